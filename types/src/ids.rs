@@ -1,13 +1,21 @@
 //! Ids and positions. Each wraps its bytes so that one cannot be taken for another.
 
+use std::cmp::Ordering;
 use std::fmt;
 
 use crate::ss58;
 
+/// The order of bytes, taken eight at a time: ids are the keys of most tables, and the first word nearly always decides.
+#[inline]
+fn compare(one: &[u8; 32], other: &[u8; 32]) -> Ordering {
+    let word = |bytes: &[u8; 8]| u64::from_be_bytes(*bytes);
+    one.as_chunks().0.iter().map(word).cmp(other.as_chunks().0.iter().map(word))
+}
+
 macro_rules! hash_type {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
+        #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
         pub struct $name([u8; 32]);
 
         impl $name {
@@ -39,6 +47,20 @@ macro_rules! hash_type {
             #[must_use]
             pub fn from_hex(text: &str) -> Option<Self> {
                 unhex(text).map(Self)
+            }
+        }
+
+        impl Ord for $name {
+            #[inline]
+            fn cmp(&self, other: &Self) -> Ordering {
+                compare(&self.0, &other.0)
+            }
+        }
+
+        impl PartialOrd for $name {
+            #[inline]
+            fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+                Some(self.cmp(other))
             }
         }
 
@@ -258,5 +280,16 @@ mod tests {
     fn epochs_saturate_at_both_ends() {
         assert_eq!(Epoch::GENESIS.previous(), Epoch::GENESIS);
         assert_eq!(Epoch::new(u64::MAX).next(), Epoch::new(u64::MAX));
+    }
+
+    #[test]
+    fn ids_are_in_the_order_of_their_bytes() {
+        let with = |at, byte| std::array::from_fn(|place| if place == at { byte } else { 7 });
+        let all: Vec<[u8; 32]> = (0..32).flat_map(|at| [with(at, 0), with(at, 200)]).collect();
+        for one in &all {
+            for other in &all {
+                assert_eq!(Digest::new(*one).cmp(&Digest::new(*other)), one.cmp(other));
+            }
+        }
     }
 }

@@ -37,6 +37,7 @@ pub mod op;
 pub mod parameters;
 pub mod peer;
 pub mod planted;
+mod preimage;
 pub mod proof;
 pub mod registry;
 pub mod seed;

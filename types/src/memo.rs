@@ -1,5 +1,5 @@
 //! Results of pure functions, remembered per thread: a simulator with a dozen nodes in one thread checks
-//! each signature once instead of a dozen times.
+//! a signature once instead of a dozen times, and not at all if it has just made it.
 //!
 //! Nothing is remembered until [`begin`]. These functions give the same for the same arguments for
 //! ever, so what is remembered can never be wrong, only forgotten ([`forget`]).
@@ -7,23 +7,24 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use crate::Digest;
 use crate::ids::Signature;
+use crate::{Digest, seed};
 
 /// Entries of each table; a full one is emptied.
 pub const ENTRIES: usize = 200_000;
 /// Elements kept of a chain at once: those of its first epochs.
 const ELEMENTS: u64 = 1_024;
 
-type Statement = ([u8; 32], [u8; 32]);
+/// What is signed, and by which public key.
+type Statement = (Digest, Digest);
 
 #[derive(Debug, Default)]
 struct Memory {
-    verdicts: BTreeMap<([u8; 64], Statement), bool>,
+    verdicts: BTreeMap<(Statement, Signature), bool>,
     signatures: BTreeMap<Statement, Signature>,
     keys: BTreeMap<[u8; 32], bool>,
     elements: BTreeMap<(Digest, u64), Digest>,
-    distances: BTreeMap<(Digest, Digest), u64>,
+    distances: BTreeMap<(Digest, Digest), Option<u64>>,
 }
 
 thread_local! {
@@ -79,11 +80,11 @@ fn remember<K: Ord, V: Copy>(
 }
 
 pub(crate) fn signature(
-    key: &[u8; 32],
+    signer: &[u8; 32],
     hash: &[u8; 32],
     sign: impl FnOnce() -> Signature,
 ) -> Signature {
-    remember(|memory| &mut memory.signatures, (*key, *hash), sign)
+    remember(|memory| &mut memory.signatures, (Digest::new(*hash), Digest::new(*signer)), sign)
 }
 
 pub(crate) fn verdict(
@@ -92,8 +93,10 @@ pub(crate) fn verdict(
     signature: &Signature,
     holds: impl FnOnce() -> bool,
 ) -> bool {
-    let key = (*signature.as_bytes(), (*signer, *hash));
-    remember(|memory| &mut memory.verdicts, key, holds)
+    let statement = (Digest::new(*hash), Digest::new(*signer));
+    let made = MEMORY.with_borrow(|memory| memory.as_ref()?.signatures.get(&statement).copied());
+    made == Some(*signature)
+        || remember(|memory| &mut memory.verdicts, (statement, *signature), holds)
 }
 
 pub(crate) fn soundness(key: &[u8; 32], is_sound: impl FnOnce() -> bool) -> bool {
@@ -113,19 +116,23 @@ pub(crate) fn element(start: &Digest, distance: u64, walk: impl Fn(u64) -> Diges
             MEMORY.with_borrow_mut(|memory| {
                 if let Some(memory) = memory {
                     memory.elements.insert((*start, at), element);
-                    memory.distances.insert((*start, element), at);
+                    memory.distances.insert((*start, element), Some(at));
                 }
             });
-            element = crate::seed::step(&element);
+            element = seed::step(&element);
         }
         wanted
     };
     remember(|memory| &mut memory.elements, (*start, distance), whole)
 }
 
-/// The distance from the tail at which an element was met; `None` if it never was.
+/// How far an element is from the tail of a chain; `None` if it is not in it.
 pub(crate) fn distance(start: &Digest, element: &Digest) -> Option<u64> {
-    MEMORY.with_borrow(|memory| memory.as_ref()?.distances.get(&(*start, *element)).copied())
+    let search = || {
+        let chain = std::iter::successors(Some(*start), |one| Some(seed::step(one)));
+        (0..=seed::CHAIN_LENGTH).rev().zip(chain).find(|(_, one)| one == element).map(|(at, _)| at)
+    };
+    remember(|memory| &mut memory.distances, (*start, *element), search)
 }
 
 #[cfg(test)]
@@ -137,7 +144,6 @@ mod tests {
 
     #[test]
     fn remembered_elements_are_those_that_are_walked_to() {
-        use crate::seed;
         let start = Digest::new([5; 32]);
         let walked: Vec<_> = [0, 1, 300].map(|at| seed::element(&start, at)).into();
         begin();

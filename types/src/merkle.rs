@@ -12,6 +12,7 @@
 //! way is the odd one at the end of its level, it has nothing beside it and the proof holds nothing.
 
 use crate::codec::{self, Canonical, DecodeError};
+use crate::preimage::Preimage;
 use crate::{Digest, proto};
 
 /// Nodes beside the way from a leaf to the root: one per bit of the count at most.
@@ -133,12 +134,12 @@ fn node(left: &Digest, right: &Digest) -> Digest {
 }
 
 fn hash(tag: u8, parts: &[&[u8]]) -> Digest {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&[tag]);
+    let mut preimage = Preimage::new();
+    preimage.push(&[tag]);
     for part in parts {
-        hasher.update(part);
+        preimage.push(part);
     }
-    Digest::new(*hasher.finalize().as_bytes())
+    Digest::new(preimage.hash())
 }
 
 #[cfg(test)]

@@ -46,8 +46,8 @@ pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
         return None;
     }
     #[cfg(feature = "simulation")]
-    if let Some(distance) = crate::memo::distance(start, shown) {
-        return element(start, distance.checked_add(steps)?);
+    if crate::memo::is_on() {
+        return element(start, crate::memo::distance(start, shown)?.checked_add(steps)?);
     }
     let window = usize::try_from(steps).ok()?.saturating_add(1);
     // The last elements passed, the present one included.

@@ -12,6 +12,7 @@ use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
 
 use crate::ids::{Hotkey, Signature, SubnetId};
 use crate::item::Kind;
+use crate::preimage::Preimage;
 use crate::{Digest, PROTOCOL_VERSION};
 
 const TAG: &[u8] = b"ganglion/item";
@@ -20,13 +21,13 @@ const SIGNED: &[u8] = b"ganglion/1 ";
 /// The hash that stands for `body` of `kind` in `subnet`.
 #[must_use]
 pub fn preimage_hash(subnet: &SubnetId, kind: Kind, body: &[u8]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(TAG);
-    hasher.update(&PROTOCOL_VERSION.to_be_bytes());
-    hasher.update(subnet.as_bytes());
-    hasher.update(&kind.number().to_be_bytes());
-    hasher.update(body);
-    *hasher.finalize().as_bytes()
+    let mut preimage = Preimage::new();
+    preimage.push(TAG);
+    preimage.push(&PROTOCOL_VERSION.to_be_bytes());
+    preimage.push(subnet.as_bytes());
+    preimage.push(&kind.number().to_be_bytes());
+    preimage.push(body);
+    preimage.hash()
 }
 
 /// Signs a preimage hash.
@@ -34,7 +35,7 @@ pub fn preimage_hash(subnet: &SubnetId, kind: Kind, body: &[u8]) -> [u8; 32] {
 pub fn sign(key: &SigningKey, hash: &[u8; 32]) -> Signature {
     let sign = || Signature::new(key.sign(&message(hash)).to_bytes());
     #[cfg(feature = "simulation")]
-    let sign = || crate::memo::signature(key.as_bytes(), hash, sign);
+    let sign = || crate::memo::signature(hotkey_of(key).as_bytes(), hash, sign);
     sign()
 }
 
@@ -69,15 +70,15 @@ pub fn hotkey_of(key: &SigningKey) -> Hotkey {
 /// `blake3(tag ‖ 0x00 ‖ parts…)` with each part preceded by its length, u64 BE.
 #[must_use]
 pub fn tagged_hash(tag: &str, parts: &[&[u8]]) -> Digest {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(tag.as_bytes());
-    hasher.update(&[0]);
+    let mut preimage = Preimage::new();
+    preimage.push(tag.as_bytes());
+    preimage.push(&[0]);
     for part in parts {
         // A slice is never longer than u64::MAX bytes.
-        hasher.update(&u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
-        hasher.update(part);
+        preimage.push(&u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+        preimage.push(part);
     }
-    Digest::new(*hasher.finalize().as_bytes())
+    Digest::new(preimage.hash())
 }
 
 fn message(hash: &[u8; 32]) -> [u8; 43] {

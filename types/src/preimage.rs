@@ -1,0 +1,62 @@
+//! blake3 of many short pieces.
+
+/// Bytes that are gathered before any is hashed: one chunk of blake3. Votes, ids and nodes of trees are shorter.
+const GATHERED: usize = 1_024;
+
+/// What is to be hashed. Gives what [`blake3::Hasher`] gives, which spends as long on taking a short piece as on
+/// hashing it.
+pub(crate) struct Preimage {
+    head: [u8; GATHERED],
+    length: usize,
+    /// Has all of it, once it no longer fits.
+    long: Option<Box<blake3::Hasher>>,
+}
+
+impl Preimage {
+    pub(crate) const fn new() -> Self {
+        Self { head: [0; GATHERED], length: 0, long: None }
+    }
+
+    #[inline]
+    pub(crate) fn push(&mut self, piece: &[u8]) {
+        let end = self.length.saturating_add(piece.len());
+        match self.head.get_mut(self.length..end) {
+            Some(room) => room.copy_from_slice(piece),
+            None => self.spill(piece),
+        }
+        self.length = end;
+    }
+
+    fn spill(&mut self, piece: &[u8]) {
+        // Empty from the second time on.
+        let gathered = self.head.get(..self.length).unwrap_or_default();
+        self.long.get_or_insert_default().update(gathered).update(piece);
+    }
+
+    pub(crate) fn hash(&self) -> [u8; 32] {
+        match &self.long {
+            Some(hasher) => hasher.finalize().into(),
+            None => blake3::hash(self.head.get(..self.length).unwrap_or_default()).into(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_hash_is_that_of_all_pieces_however_they_are_cut() {
+        for length in [0, 1, 1_023, 1_024, 1_025, 2_048, 5_000] {
+            let bytes: Vec<u8> = (0..251).cycle().take(length).collect();
+            for size in [1, 7, 512, 1_024, 1_025] {
+                let mut preimage = Preimage::new();
+                for piece in bytes.chunks(size) {
+                    preimage.push(piece);
+                    preimage.push(&[]);
+                }
+                assert_eq!(blake3::hash(&bytes), preimage.hash(), "{length} by {size}");
+            }
+        }
+    }
+}
