@@ -168,15 +168,11 @@ impl AgedTable {
         step: &mut Step,
         before: u64,
     ) -> Result<usize, StoreError> {
-        let page = tables.scan(self.aged.index, &[], None, PRUNED_AT_ONCE)?;
-        let mut removed = 0;
-        for (key, row) in page {
-            if key.0 < before {
-                self.remove(step, &key, self.aged.size(&row)?);
-                removed += 1;
-            }
+        let old = tables.scan_before(self.aged.index, &(before, [0; 32]), PRUNED_AT_ONCE)?;
+        for (key, row) in &old {
+            self.remove(step, key, self.aged.size(row)?);
         }
-        Ok(removed)
+        Ok(old.len())
     }
 
     #[cfg(test)]

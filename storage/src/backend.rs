@@ -58,7 +58,8 @@ pub trait Backend: fmt::Debug + Send + Sync {
 
 /// A batch as bytes: per operation key length u32, key, 0 or (1, value length u32, value).
 pub(crate) fn encode_operations(batch: &[Operation]) -> Vec<u8> {
-    let mut out = Vec::new();
+    let size = |(key, value): &Operation| 9 + key.len() + value.as_ref().map_or(0, Vec::len);
+    let mut out = Vec::with_capacity(batch.iter().map(size).sum());
     for (key, value) in batch {
         out.extend_from_slice(&len_u32(key));
         out.extend_from_slice(key);

@@ -1,5 +1,9 @@
 //! Reading fixed-width big-endian fields without ever panicking on what a disk gives back.
 
+use std::sync::OnceLock;
+
+use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
+
 /// The rest of a row or record that is being read.
 pub(crate) struct Fields<'a>(&'a [u8]);
 
@@ -51,9 +55,22 @@ pub(crate) fn len_u32(bytes: &[u8]) -> [u8; 4] {
     u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_be_bytes()
 }
 
+/// What a hash is for. blake3 derives a key from the words, which takes as long as hashing a short row: so it is kept.
+pub(crate) struct Context {
+    words: &'static str,
+    key: OnceLock<ContextKey>,
+}
+
+impl Context {
+    pub(crate) const fn new(words: &'static str) -> Self {
+        Self { words, key: OnceLock::new() }
+    }
+}
+
 /// blake3 of the parts, one after the other, under a context that no other use shares.
-pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new_derive_key(context);
+pub(crate) fn hash(context: &Context, parts: &[&[u8]]) -> [u8; 32] {
+    let key = context.key.get_or_init(|| hash_derive_key_context(context.words));
+    let mut hasher = blake3::Hasher::new_from_context_key(key);
     for part in parts {
         hasher.update(part);
     }
@@ -61,7 +78,7 @@ pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
 }
 
 /// The first 16 bytes of [`hash`]: enough against damage, which has no adversary behind it.
-pub(crate) fn check(context: &'static str, parts: &[&[u8]]) -> [u8; 16] {
+pub(crate) fn check(context: &Context, parts: &[&[u8]]) -> [u8; 16] {
     let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, ..] = hash(context, parts);
     [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]
 }

@@ -186,9 +186,14 @@ impl FaultyDisk {
     /// The bytes that a file has after the worst crash; `None` if it would not even be there.
     #[must_use]
     pub fn durable(&self, path: &Path) -> Option<Vec<u8>> {
+        self.look_at_durable(path, <[u8]>::to_vec)
+    }
+
+    /// What `look` makes of the same bytes, which are not copied for it. It must not use the disk.
+    pub fn look_at_durable<T>(&self, path: &Path, look: impl FnOnce(&[u8]) -> T) -> Option<T> {
         let world = self.world();
         let inode = *world.names_durable.get(path)?;
-        world.inodes.get(inode).map(|inode| inode.durable.clone())
+        world.inodes.get(inode).map(|inode| look(&inode.durable))
     }
 
     /// Puts a file there, durably.
@@ -268,20 +273,25 @@ impl Inode {
     }
 }
 
+/// Copies as many bytes as both have; how many.
+fn copy(from: &[u8], to: &mut [u8]) -> usize {
+    let length = from.len().min(to.len());
+    to.split_at_mut(length).0.copy_from_slice(from.split_at(length).0);
+    length
+}
+
 impl Change {
     /// Applies the change, of a torn write only the first `torn` bytes.
     fn apply(&self, content: &mut Vec<u8>, torn: Option<usize>) {
         match self {
             Self::Truncate { size } => content.truncate(*size),
             Self::Write { offset, bytes } => {
-                let kept = bytes.iter().take(torn.unwrap_or(bytes.len()));
-                let end = offset + kept.len();
-                if kept.len() > 0 && content.len() < end {
-                    content.resize(end, 0);
+                let kept = torn.and_then(|torn| bytes.get(..torn)).unwrap_or(bytes);
+                if !kept.is_empty() && content.len() < *offset {
+                    content.resize(*offset, 0);
                 }
-                for (place, byte) in content.iter_mut().skip(*offset).zip(kept) {
-                    *place = *byte;
-                }
+                let over = copy(kept, content.get_mut(*offset..).unwrap_or_default());
+                content.extend_from_slice(kept.split_at(over).1);
             }
         }
     }
@@ -361,15 +371,13 @@ impl World {
         let cut = self.count()?;
         let failing = self.fail_write_at == Some(self.writes);
         self.writes += 1;
-        let used = self.used();
-        let room = self.capacity.map(|capacity| capacity.saturating_sub(used));
+        let room = self.capacity.map(|capacity| capacity.saturating_sub(self.used()));
         let file = self.inode(inode)?;
         let growth = (offset + bytes.len()).saturating_sub(file.content.len());
         let full = room.is_some_and(|room| growth > room);
         let done = if cut || failing || full { bytes.len() / 2 } else { bytes.len() };
         let done = if full { done.min(bytes.len() - growth.min(bytes.len())) } else { done };
-        let change =
-            Change::Write { offset, bytes: bytes.iter().take(done).copied().collect::<Vec<_>>() };
+        let change = Change::Write { offset, bytes: bytes.split_at(done).0.to_vec() };
         change.apply(&mut file.content, None);
         file.pending.push(change);
         match (cut, full, failing) {
@@ -415,11 +423,7 @@ impl DiskFile for FaultyFile {
         let mut world = self.world()?;
         let content = &world.inode(self.inode)?.content;
         let there = content.get(position(offset)?..).unwrap_or_default();
-        let read = there.len().min(buffer.len());
-        for (place, byte) in buffer.iter_mut().zip(there) {
-            *place = *byte;
-        }
-        Ok(read)
+        Ok(copy(there, buffer))
     }
 
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {

@@ -12,9 +12,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use crate::{disk::Disk, small_file};
+use crate::{codec::Context, disk::Disk, small_file};
 
-const CONTEXT: &str = "ganglion storage fork file";
+static CONTEXT: Context = Context::new("ganglion storage fork file");
 const MAGIC: &[u8; 8] = b"GNGLFORK";
 const FORMAT: u32 = 1;
 /// Bytes of two cuts with their certificates; twice what a message of agreement has, and room.
@@ -43,7 +43,7 @@ pub(crate) fn write(
     if matches!(read(disk, &path, subnet, epoch), Ok(Some(_))) {
         return Ok(());
     }
-    small_file::write(disk, &path, CONTEXT, &header(subnet, epoch), proof)
+    small_file::write(disk, &path, &CONTEXT, &header(subnet, epoch), proof)
 }
 
 fn read(
@@ -52,7 +52,7 @@ fn read(
     subnet: &[u8; 32],
     epoch: u64,
 ) -> io::Result<Option<Vec<u8>>> {
-    small_file::read(disk, path, CONTEXT, &header(subnet, epoch), FORK_BYTES_MAX)
+    small_file::read(disk, path, &CONTEXT, &header(subnet, epoch), FORK_BYTES_MAX)
 }
 
 /// All forks kept, by epoch.

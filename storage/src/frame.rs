@@ -11,12 +11,12 @@ use std::{io, path::Path, sync::Arc};
 use ganglion_types::planted::{self, Bug};
 
 use crate::{
-    codec::{Fields, check, hash, len_u32},
+    codec::{Context, Fields, check, hash, len_u32},
     disk::{Disk, DiskFile, parent, remove_if_there},
 };
 
-const HEADER_CONTEXT: &str = "ganglion storage frame file header";
-const FRAME_CONTEXT: &str = "ganglion storage frame";
+static HEADER_CONTEXT: Context = Context::new("ganglion storage frame file header");
+static FRAME_CONTEXT: Context = Context::new("ganglion storage frame");
 /// Newest format of frame files that this release reads, and the one it writes.
 pub(crate) const FORMAT: u32 = 1;
 /// Bytes of a frame before its payload.
@@ -64,7 +64,7 @@ fn header(identity: Identity<'_>) -> (Vec<u8>, [u8; 32]) {
     out.extend_from_slice(identity.magic);
     out.extend_from_slice(&FORMAT.to_be_bytes());
     out.extend_from_slice(identity.of);
-    let digest = hash(HEADER_CONTEXT, &[&out]);
+    let digest = hash(&HEADER_CONTEXT, &[&out]);
     out.extend_from_slice(&digest);
     (out, digest)
 }
@@ -142,7 +142,7 @@ impl FrameFile {
     fn check(&self, sequence: u64, kind: u8, payload: &[u8]) -> [u8; 16] {
         let parts: [&[u8]; 5] =
             [&self.header_hash, &len_u32(payload), &sequence.to_be_bytes(), &[kind], payload];
-        check(FRAME_CONTEXT, &parts)
+        check(&FRAME_CONTEXT, &parts)
     }
 
     /// Bytes behind the last intact frame.
@@ -201,7 +201,7 @@ fn other_header(found: &[u8], identity: Identity<'_>) -> Opened {
         let (covered, digest) = found.split_last_chunk::<32>()?;
         let mut fields = Fields::new(covered);
         let ours = fields.array::<8>().as_ref() == Some(identity.magic)
-            && hash(HEADER_CONTEXT, &[covered]) == *digest;
+            && hash(&HEADER_CONTEXT, &[covered]) == *digest;
         fields.u32().filter(|format| ours && *format > FORMAT)
     };
     newer().map_or(Opened::BadHeader, Opened::Newer)

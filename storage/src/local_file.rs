@@ -9,9 +9,9 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{error::StoreError, small_file, store::Paths, table::VALUE_BYTES_MAX};
+use crate::{codec::Context, error::StoreError, small_file, store::Paths, table::VALUE_BYTES_MAX};
 
-const CONTEXT: &str = "ganglion storage local file";
+static CONTEXT: Context = Context::new("ganglion storage local file");
 const MAGIC: &[u8; 8] = b"GNGLLOCL";
 const FORMAT: u32 = 1;
 
@@ -30,7 +30,7 @@ pub(crate) fn write(paths: &Paths, name: &str, value: &[u8]) -> Result<(), Store
         return Err(StoreError::TooLarge { what, bytes, max });
     }
     let path = path(paths, name);
-    small_file::write(paths.disk.as_ref(), &path, CONTEXT, &head(paths), value)
+    small_file::write(paths.disk.as_ref(), &path, &CONTEXT, &head(paths), value)
         .map_err(StoreError::io(&path))
 }
 
@@ -38,7 +38,7 @@ pub(crate) fn write(paths: &Paths, name: &str, value: &[u8]) -> Result<(), Store
 pub(crate) fn read(paths: &Paths, name: &str) -> Result<Option<Vec<u8>>, StoreError> {
     let path = path(paths, name);
     let disk = paths.disk.as_ref();
-    match small_file::read(disk, &path, CONTEXT, &head(paths), VALUE_BYTES_MAX) {
+    match small_file::read(disk, &path, &CONTEXT, &head(paths), VALUE_BYTES_MAX) {
         Ok(None) => {
             tracing::warn!(
                 file = %path.display(),

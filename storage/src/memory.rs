@@ -59,7 +59,7 @@ impl MemoryBackend {
         let mut rows = BTreeMap::new();
         for frame in frames {
             let batch = decode_operations(&frame.payload).ok_or_else(|| damaged(Damage::Header))?;
-            apply(&mut rows, &batch);
+            apply(&mut rows, batch);
         }
         Ok(Self(Mutex::new(Inner { rows, journal })))
     }
@@ -69,11 +69,11 @@ impl MemoryBackend {
     }
 }
 
-fn apply(rows: &mut BTreeMap<Vec<u8>, Vec<u8>>, batch: &[Operation]) {
+fn apply(rows: &mut BTreeMap<Vec<u8>, Vec<u8>>, batch: impl IntoIterator<Item = Operation>) {
     for (key, value) in batch {
         match value {
-            Some(value) => drop(rows.insert(key.clone(), value.clone())),
-            None => drop(rows.remove(key)),
+            Some(value) => drop(rows.insert(key, value)),
+            None => drop(rows.remove(&key)),
         }
     }
 }
@@ -103,7 +103,7 @@ impl Backend for MemoryBackend {
         let bytes = encode_operations(batch);
         debug_assert!(bytes.len() + FRAME_HEADER_BYTES <= FRAME_BYTES_MAX);
         inner.journal.append(0, &bytes)?;
-        apply(&mut inner.rows, batch);
+        apply(&mut inner.rows, batch.iter().cloned());
         Ok(())
     }
 

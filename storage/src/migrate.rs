@@ -10,7 +10,7 @@ use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
     certificate_log::{self, CertificateLog, Logged},
-    codec::{Fields, hash},
+    codec::{Context, Fields, hash},
     disk::{DiskFile, remove_if_there},
     error::{Damage, OpenError, Part},
     store::Paths,
@@ -65,9 +65,9 @@ mod single_log {
 
     const MAGIC: &[u8; 8] = b"GNGLCERT";
     const RECORD_MAGIC: &[u8; 4] = b"CREC";
-    const HEADER_CONTEXT: &str = "ganglion storage certificate log header";
-    const RECORD_CONTEXT: &str = "ganglion storage certificate log record";
-    const PAYLOAD_CONTEXT: &str = "ganglion storage certificate log payload";
+    static HEADER_CONTEXT: Context = Context::new("ganglion storage certificate log header");
+    static RECORD_CONTEXT: Context = Context::new("ganglion storage certificate log record");
+    static PAYLOAD_CONTEXT: Context = Context::new("ganglion storage certificate log payload");
     const FORMAT: u32 = 1;
     const HEADER_BYTES: usize = 80;
     const RECORD_BYTES: usize = 112;
@@ -104,7 +104,7 @@ mod single_log {
             let read = file.read_at(0, &mut head).map_err(OpenError::io(&path))?;
             let (covered, digest) = head.split_last_chunk::<32>().ok_or_else(damaged)?;
             let mut fields = Fields::new(covered);
-            let holds = read == HEADER_BYTES && hash(HEADER_CONTEXT, &[covered]) == *digest;
+            let holds = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
             if !holds || fields.array::<8>().as_ref() != Some(MAGIC) {
                 return Err(damaged());
             }
@@ -126,7 +126,7 @@ mod single_log {
             }
             let Some((covered, found)) = head.split_last_chunk::<32>() else { return Ok(None) };
             let expected =
-                hash(RECORD_CONTEXT, &[&self.header_hash, &offset.to_be_bytes(), covered]);
+                hash(&RECORD_CONTEXT, &[&self.header_hash, &offset.to_be_bytes(), covered]);
             let mut fields = Fields::new(covered);
             let (Some(magic), Some(length), Some(epoch), Some(prev), Some(digest)) = (
                 fields.array::<4>(),
@@ -147,7 +147,7 @@ mod single_log {
             let mut payload = vec![0; length];
             let start = offset.saturating_add(RECORD_BYTES as u64);
             if self.file.read_at(start, &mut payload)? < length
-                || hash(PAYLOAD_CONTEXT, &[&payload]) != digest
+                || hash(&PAYLOAD_CONTEXT, &[&payload]) != digest
             {
                 return Ok(None);
             }

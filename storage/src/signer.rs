@@ -20,6 +20,7 @@ use std::{
 use crate::{
     agreement_log,
     certificate_log::CertificateLog,
+    codec::Context,
     disk::RealDisk,
     error::OpenError,
     look::Copy,
@@ -28,7 +29,7 @@ use crate::{
     watermark::{Watermark, WatermarkFile},
 };
 
-const CONTEXT: &str = "ganglion storage signer file";
+static CONTEXT: Context = Context::new("ganglion storage signer file");
 const MAGIC: &[u8; 8] = b"GNGLSIGN";
 const FORMAT: u32 = 1;
 /// Between the name of a file and the key whose it is.
@@ -105,11 +106,11 @@ fn head(paths: &Paths) -> Vec<u8> {
 }
 
 fn write(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
-    small_file::write(paths.disk.as_ref(), &path(paths), CONTEXT, &head(paths), hotkey)
+    small_file::write(paths.disk.as_ref(), &path(paths), &CONTEXT, &head(paths), hotkey)
 }
 
 fn read(paths: &Paths) -> io::Result<Option<[u8; 32]>> {
-    match small_file::read(paths.disk.as_ref(), &path(paths), CONTEXT, &head(paths), 32) {
+    match small_file::read(paths.disk.as_ref(), &path(paths), &CONTEXT, &head(paths), 32) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         found => Ok(found?.and_then(|hotkey| hotkey.try_into().ok())),
     }

@@ -9,7 +9,7 @@
 use std::{io, path::Path};
 
 use crate::{
-    codec::{Fields, hash},
+    codec::{Context, Fields, hash},
     disk::{Disk, parent, write_whole},
 };
 
@@ -19,7 +19,7 @@ const HASH_BYTES: usize = 32;
 pub(crate) fn write(
     disk: &dyn Disk,
     path: &Path,
-    context: &'static str,
+    context: &Context,
     head: &[u8],
     payload: &[u8],
 ) -> io::Result<()> {
@@ -35,7 +35,7 @@ pub(crate) fn write(
 pub(crate) fn read(
     disk: &dyn Disk,
     path: &Path,
-    context: &'static str,
+    context: &Context,
     head: &[u8],
     payload_max: usize,
 ) -> io::Result<Option<Vec<u8>>> {

@@ -14,7 +14,7 @@ use std::{
 };
 
 use crate::{
-    codec::{Fields, hash, len_u32},
+    codec::{Context, Fields, hash, len_u32},
     disk::{Disk, RealDisk, parent, remove_if_there},
     error::StoreError,
     partial::{self, Partial, Piece},
@@ -27,8 +27,8 @@ pub const FORMAT: u32 = 1;
 pub const PARTS_MAX: usize = 258;
 /// Bytes of one part.
 pub const PART_BYTES_MAX: usize = 8 << 20;
-const HEADER_CONTEXT: &str = "ganglion storage snapshot header";
-const PART_CONTEXT: &str = "ganglion storage snapshot part";
+static HEADER_CONTEXT: Context = Context::new("ganglion storage snapshot header");
+static PART_CONTEXT: Context = Context::new("ganglion storage snapshot part");
 const FIXED_BYTES: usize = 16;
 const ENTRY_BYTES: usize = 36;
 const HASH_BYTES: usize = 32;
@@ -52,7 +52,7 @@ impl Layout {
 
     fn read(head: &[u8]) -> Option<Self> {
         let (covered, found) = head.split_last_chunk::<HASH_BYTES>()?;
-        if hash(HEADER_CONTEXT, &[covered]) != *found {
+        if hash(&HEADER_CONTEXT, &[covered]) != *found {
             return None;
         }
         let mut fields = Fields::new(covered);
@@ -89,9 +89,9 @@ pub fn encode(parts: &[Vec<u8>]) -> Vec<u8> {
     out.extend_from_slice(&u32::try_from(parts.len()).unwrap_or(u32::MAX).to_be_bytes());
     for part in parts {
         out.extend_from_slice(&len_u32(part));
-        out.extend_from_slice(&hash(PART_CONTEXT, &[part]));
+        out.extend_from_slice(&hash(&PART_CONTEXT, &[part]));
     }
-    let digest = hash(HEADER_CONTEXT, &[&out]);
+    let digest = hash(&HEADER_CONTEXT, &[&out]);
     out.extend_from_slice(&digest);
     for part in parts {
         out.extend_from_slice(part);
@@ -107,7 +107,7 @@ pub fn decode(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut parts = Vec::with_capacity(count);
     for (length, digest) in Layout::read(head)?.parts {
         let (part, after) = rest.split_at_checked(length)?;
-        (hash(PART_CONTEXT, &[part]) == digest).then_some(())?;
+        (hash(&PART_CONTEXT, &[part]) == digest).then_some(())?;
         parts.push(part.to_vec());
         rest = after;
     }
@@ -226,7 +226,7 @@ impl SnapshotFiles {
             return Ok(None);
         }
         let bytes = read(layout.offset(part), length)?;
-        Ok(bytes.filter(|bytes| hash(PART_CONTEXT, &[bytes]) == digest))
+        Ok(bytes.filter(|bytes| hash(&PART_CONTEXT, &[bytes]) == digest))
     }
 
     /// All parts of an epoch's snapshot; `None` if one is missing or damaged.

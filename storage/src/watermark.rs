@@ -16,13 +16,13 @@ use std::{io, path::Path, sync::Arc};
 use ganglion_types::planted::{self, Bug};
 
 use crate::{
-    codec::{Fields, hash},
+    codec::{Context, Fields, hash},
     disk::{Disk, DiskFile, parent, remove_if_there},
     error::{OpenError, Part},
 };
 
 const MAGIC: &[u8; 8] = b"GNGLWMRK";
-const CONTEXT: &str = "ganglion storage watermark slot";
+static CONTEXT: Context = Context::new("ganglion storage watermark slot");
 /// Newest slot format that this release reads.
 ///
 /// Written only with a mark that a release of format 1 would not obey: it refuses the file.
@@ -195,7 +195,7 @@ fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
     }
     out.extend_from_slice(&watermark.last_record.to_be_bytes());
     out.extend_from_slice(&watermark.item_seq_reserved.to_be_bytes());
-    let digest = hash(CONTEXT, &[&out]);
+    let digest = hash(&CONTEXT, &[&out]);
     out.extend_from_slice(&digest);
     out
 }
@@ -203,7 +203,7 @@ fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
 fn decode(bytes: &[u8; SLOT_BYTES]) -> Slot {
     let Some((covered, digest)) = bytes.split_last_chunk::<32>() else { return Slot::Bad };
     let mut fields = Fields::new(covered);
-    if fields.array::<8>().as_ref() != Some(MAGIC) || hash(CONTEXT, &[covered]) != *digest {
+    if fields.array::<8>().as_ref() != Some(MAGIC) || hash(&CONTEXT, &[covered]) != *digest {
         return Slot::Bad;
     }
     match fields.u32() {
@@ -360,7 +360,7 @@ mod tests {
         let mut slot = encode(3, &at(2));
         slot.truncate(SLOT_BYTES - 32);
         slot[8..12].copy_from_slice(&3u32.to_be_bytes());
-        let digest = hash(CONTEXT, &[&slot]);
+        let digest = hash(&CONTEXT, &[&slot]);
         slot.extend_from_slice(&digest);
         disk.open(&path()).unwrap().write_at(SLOT_SPACING, &slot).unwrap();
         let refused = WatermarkFile::open(&disk, &path()).unwrap_err();

@@ -8,7 +8,7 @@ use std::{
 
 use super::{BUNDLE_BYTES_MAX, FORMAT, Logged};
 use crate::{
-    codec::{Fields, hash, len_u32},
+    codec::{Context, Fields, hash, len_u32},
     disk::{Disk, DiskFile, write_whole},
     error::{Damage, OpenError, Part},
 };
@@ -18,9 +18,9 @@ const MAGIC: &[u8; 8] = b"GNGLCERT";
 const WHOLE_MAGIC: &[u8; 4] = b"CREC";
 /// Begins a record of a cut and its certificate, without items.
 const CUT_MAGIC: &[u8; 4] = b"CCUT";
-const HEADER_CONTEXT: &str = "ganglion storage certificate log header";
-const RECORD_CONTEXT: &str = "ganglion storage certificate log record";
-const PAYLOAD_CONTEXT: &str = "ganglion storage certificate log payload";
+static HEADER_CONTEXT: Context = Context::new("ganglion storage certificate log header");
+static RECORD_CONTEXT: Context = Context::new("ganglion storage certificate log record");
+static PAYLOAD_CONTEXT: Context = Context::new("ganglion storage certificate log payload");
 /// Bytes before the first record.
 pub(super) const HEADER_BYTES: usize = 152;
 /// Bytes of a record before its payload.
@@ -48,7 +48,7 @@ impl SegmentHeader {
         out.extend_from_slice(&self.ordinal.to_be_bytes());
         out.extend_from_slice(&self.link);
         out.extend_from_slice(&self.end);
-        let digest = hash(HEADER_CONTEXT, &[&out]);
+        let digest = hash(&HEADER_CONTEXT, &[&out]);
         out.extend_from_slice(&digest);
         (out, digest)
     }
@@ -112,11 +112,11 @@ pub(super) fn ordinals(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<u64>> {
 }
 
 fn payload_digest(payload: &[u8]) -> [u8; 32] {
-    hash(PAYLOAD_CONTEXT, &[payload])
+    hash(&PAYLOAD_CONTEXT, &[payload])
 }
 
 fn record_hash(header_hash: &[u8; 32], offset: u64, fields: &[u8]) -> [u8; 32] {
-    hash(RECORD_CONTEXT, &[header_hash, &offset.to_be_bytes(), fields])
+    hash(&RECORD_CONTEXT, &[header_hash, &offset.to_be_bytes(), fields])
 }
 
 /// The bytes of a record at `offset` and its hash.
@@ -185,7 +185,7 @@ impl SegmentFile {
         let read = file.read_at(0, &mut found);
         let read = read.map_err(OpenError::io(&path_of(dir, ordinal)))?;
         let (covered, digest) = found.split_last_chunk::<32>().ok_or_else(damaged)?;
-        let holds = read == HEADER_BYTES && hash(HEADER_CONTEXT, &[covered]) == *digest;
+        let holds = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
         let mut fields = Fields::new(covered);
         if !holds || fields.array::<8>().as_ref() != Some(MAGIC) {
             return Err(damaged());

@@ -9,12 +9,12 @@ use crate::{
     backend::{
         BATCH_BYTES_MAX, BATCH_OPERATIONS_MAX, Operation, Row, decode_operations, encode_operations,
     },
-    codec::{Fields, check},
+    codec::{Context, Fields, check},
     error::StoreError,
     schema::{CHUNKS, JOURNAL},
 };
 
-const JOURNAL_CONTEXT: &str = "ganglion storage journal";
+static JOURNAL_CONTEXT: Context = Context::new("ganglion storage journal");
 
 impl Tables {
     /// Applies operations over the bounds of a batch so that all of them happen or none.
@@ -51,7 +51,7 @@ impl Tables {
     /// Writes the step's pieces, then the row that makes it happen.
     fn write_journal(&self, operations: &[Operation]) -> Result<(), StoreError> {
         let bytes = encode_operations(operations);
-        let mut head = check(JOURNAL_CONTEXT, &[&bytes]).to_vec();
+        let mut head = check(&JOURNAL_CONTEXT, &[&bytes]).to_vec();
         head.extend_from_slice(&(bytes.len() as u64).to_be_bytes());
         let pieces = (0..)
             .zip(bytes.chunks(PIECE_BYTES))
@@ -84,7 +84,7 @@ impl Tables {
                 None => return Ok(None),
             }
         }
-        let whole = check(JOURNAL_CONTEXT, &[&bytes]) == expected;
+        let whole = check(&JOURNAL_CONTEXT, &[&bytes]) == expected;
         Ok(if whole { decode_operations(&bytes) } else { None })
     }
 

@@ -24,7 +24,7 @@ use self::{
     row::{Stored, behind, damaged, expand_row, full_key, piece_key, row_check},
 };
 use crate::{
-    backend::{BATCH_BYTES_MAX, BATCH_OPERATIONS_MAX, Backend, BackendError, Operation},
+    backend::{BATCH_BYTES_MAX, BATCH_OPERATIONS_MAX, Backend, BackendError, Operation, Row},
     codec::Fields,
     error::{Damage, Part, StoreError},
     schema::{Key, META, MetaKey, STATE, Table},
@@ -157,8 +157,27 @@ impl Tables {
             first = full_key(table, after);
             first.push(0);
         }
-        let mut found = Vec::new();
-        for (key, row) in self.backend.scan(&first, &end, limit)? {
+        self.decode(table, self.backend.scan(&first, &end, limit)?)
+    }
+
+    /// At most `limit` of the first rows of a table, ending before the key `end`.
+    pub(crate) fn scan_before<K: Key>(
+        &self,
+        table: &Table<K>,
+        end: &K,
+        limit: usize,
+    ) -> Result<Vec<(K, Vec<u8>)>, StoreError> {
+        self.decode(table, self.backend.scan(&[table.prefix], &full_key(table, end), limit)?)
+    }
+
+    /// Keys and values of stored rows.
+    fn decode<K: Key>(
+        &self,
+        table: &Table<K>,
+        rows: Vec<Row>,
+    ) -> Result<Vec<(K, Vec<u8>)>, StoreError> {
+        let mut found = Vec::with_capacity(rows.len());
+        for (key, row) in rows {
             let typed = key.get(1..).and_then(K::read).ok_or_else(|| damaged(table.name))?;
             if let Some(value) = self.value(&key, row, table.name)? {
                 found.push((typed, value));

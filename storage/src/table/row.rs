@@ -3,18 +3,20 @@
 use super::VALUE_BYTES_MAX;
 use crate::{
     backend::Operation,
-    codec::{Fields, check},
+    codec::{Context, Fields, check},
     error::{Damage, Part, StoreError},
     schema::{CHUNKS, Key, Table},
 };
 
 pub(crate) const PIECE_BYTES: usize = 6 << 10;
-const ROW_CONTEXT: &str = "ganglion storage row";
+static ROW_CONTEXT: Context = Context::new("ganglion storage row");
 const INLINE: u8 = 0;
 const IN_PIECES: u8 = 1;
 
 pub(super) fn full_key<K: Key>(table: &Table<K>, key: &K) -> Vec<u8> {
-    let mut out = vec![table.prefix];
+    // Room for an epoch and a digest, which few keys exceed.
+    let mut out = Vec::with_capacity(48);
+    out.push(table.prefix);
     key.write(&mut out);
     out
 }
@@ -81,7 +83,7 @@ pub(super) fn pieces_of(length: usize) -> u32 {
 
 pub(super) fn row_check(key: &[u8], value: &[u8]) -> [u8; 16] {
     let length = (key.len() as u64).to_be_bytes();
-    check(ROW_CONTEXT, &[&length, key, value])
+    check(&ROW_CONTEXT, &[&length, key, value])
 }
 
 pub(super) fn damaged(table: &'static str) -> StoreError {
