@@ -198,7 +198,7 @@ impl Parcel {
     }
 
     fn item(&mut self, item: &Item) {
-        let bytes = item.to_bytes().len();
+        let bytes = item.encoded_len();
         if self.items.len() < limits::REQUEST_IDS && self.fits(bytes) {
             self.bytes = self.bytes.saturating_add(bytes);
             self.items.push(item.to_proto());
@@ -206,7 +206,7 @@ impl Parcel {
     }
 
     fn message(&mut self, message: &AgreementMessage) {
-        let bytes = message.to_bytes().len();
+        let bytes = message.encoded_len();
         if self.messages.len() < limits::PUSH_MESSAGES && self.fits(bytes) {
             self.bytes = self.bytes.saturating_add(bytes);
             self.messages.push(message.to_proto());
@@ -491,8 +491,7 @@ impl Participant {
             let Ok(message) = AgreementMessage::from_proto(message) else {
                 return self.send(Effect::Penalize(from, Rejection::Malformed));
             };
-            let id = *crate::close::message_digest(&message).as_bytes();
-            let result = self.take_traded_message(from, message, came);
+            let (id, result) = self.take_traded_message(from, message, came);
             if !self.note_traded(from, id, result) {
                 return;
             }
@@ -515,15 +514,16 @@ impl Participant {
         from: Hotkey,
         message: AgreementMessage,
         came: Came,
-    ) -> Result<(), Rejection> {
+    ) -> (Id, Result<(), Rejection>) {
         let bytes = message.to_bytes();
+        let digest = crate::close::encoded_digest(&bytes);
         let kind = Some(crate::close::kind_of(&message));
-        let result = self.on_agreement_message(from, message);
+        let result = self.on_agreement_message(from, message, |_| digest).map(drop);
         self.report(Report::Item { kind, rejected: result.err() });
         if result.is_ok() && came == Came::Unasked {
             self.send(Effect::Forward(Channel::Agreement, bytes));
         }
-        result
+        (*digest.as_bytes(), result)
     }
 
     /// False if the sender is to blame, so that the rest of its parcel is not looked at.

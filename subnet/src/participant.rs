@@ -491,4 +491,4 @@ fn schedule_of(state: &State) -> Schedule {
 }
 
 /// Lookup table of cached executions.
-pub(crate) type ExecutedCuts = BTreeMap<Digest, Executed>;
+pub(crate) type ExecutedCuts = BTreeMap<Digest, Arc<Executed>>;

@@ -654,8 +654,7 @@ impl Participant {
     }
 
     fn request_missing(&mut self, again: bool) {
-        let connected = self.connected.clone();
-        let requests = self.fetch.requests(&connected, again);
+        let requests = self.fetch.requests(&self.connected, again);
         for (peer, request) in requests {
             let Some(request) = request.request else { continue };
             let asked = match request {

@@ -1,6 +1,7 @@
 //! The cut: built, judged, decided.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use ganglion_consensus::agreement::inclusion::{CutContext, List};
 use ganglion_consensus::agreement::{Decision, inclusion};
@@ -41,13 +42,13 @@ impl Participant {
         let held: Vec<Item> = self.pool.iter().cloned().collect();
         let ids = propose_items(&self.state, &demanded, &held);
         let time = inclusion::median_time(&self.committee, &lists, self.last_time);
-        let Some((items, executed)) = self.execute_ids(&ids, time) else { return };
+        let Some(executed) = self.execute_ids(&ids, time) else { return };
         let cut = Cut {
             subnet: self.subnet,
             epoch: self.close.epoch,
             prev: self.state.head(),
             lists: cited,
-            items: items.iter().map(Item::id).collect(),
+            items: ids,
             time,
             registry: executed.state().registry_digest(),
             result_root: executed.roots.result_root,
@@ -75,30 +76,33 @@ impl Participant {
         (self.judge(&proposal) == Some(true)).then_some(proposal.cut)
     }
 
+    /// Copies of items by id; `None` if one is missing.
+    fn items(&self, ids: &[ItemId]) -> Option<Vec<Item>> {
+        ids.iter().map(|id| self.item(id).cloned()).collect()
+    }
+
     /// Executes items by id, once per set; `None` if one is missing or they cannot be executed, which
     /// is said.
-    pub(super) fn execute_ids(
-        &mut self,
-        ids: &[ItemId],
-        time: u64,
-    ) -> Option<(Vec<Item>, Executed)> {
-        let items: Vec<Item> =
-            ids.iter().map(|id| self.item(id).cloned()).collect::<Option<_>>()?;
+    pub(super) fn execute_ids(&mut self, ids: &[ItemId], time: u64) -> Option<Arc<Executed>> {
+        if ids.iter().any(|id| self.item(id).is_none()) {
+            return None;
+        }
         let clock = time.to_be_bytes();
         let mut parts: Vec<&[u8]> = vec![&clock];
         parts.extend(ids.iter().map(|id| id.as_bytes().as_slice()));
         let key = tagged_hash("ganglion/item-set", &parts);
         if let Some(executed) = self.close.executed.get(&key) {
-            return Some((items, executed.clone()));
+            return Some(Arc::clone(executed));
         }
+        let items = self.items(ids)?;
         self.out.insert(0, Effect::Report(Report::Executed));
-        match execute(&self.state, time, &items) {
+        match execute(&self.state, time, &items).map(Arc::new) {
             Ok(executed) => {
                 if self.close.executed.len() >= EXECUTIONS {
                     self.close.executed.pop_first();
                 }
-                self.close.executed.insert(key, executed.clone());
-                Some((items, executed))
+                self.close.executed.insert(key, Arc::clone(&executed));
+                Some(executed)
             }
             Err(error) => {
                 let note = format!("epoch {} cannot be executed: {error}", self.close.epoch);
@@ -173,8 +177,7 @@ impl Participant {
             self.report(Report::Odd(note));
             return Some(false);
         }
-        let ids = cut.items.clone();
-        let Some((_, executed)) = self.execute_ids(&ids, cut.time) else { return Some(false) };
+        let Some(executed) = self.execute_ids(&cut.items, cut.time) else { return Some(false) };
         let registry = executed.state().registry_digest();
         if cut.registry != registry {
             let note =
@@ -255,19 +258,21 @@ impl Participant {
     /// Agreement is reached: store the epoch.
     pub(super) fn decided(&mut self, decision: Decision) {
         let Decision { cut, certificate } = decision;
-        let ids = cut.items.clone();
         // A node that never judged the cut (it voted nil, or watches) may lack items: it follows by
         // certificate like one that was away.
-        let Some((items, executed)) = self.execute_ids(&ids, cut.time) else {
+        let executed = self.execute_ids(&cut.items, cut.time);
+        let Some((items, executed)) = self.items(&cut.items).zip(executed) else {
             let peers: Vec<Hotkey> = self.connected.iter().copied().collect();
             for peer in peers {
                 self.ask_status(peer);
             }
             return;
         };
-        match differing_root(&cut, &executed.roots) {
-            Some(_) => self.diverged(&cut, &executed),
-            None => self.commit_epoch(cut, certificate, items, executed, false),
+        if differing_root(&cut, &executed.roots).is_some() {
+            return self.diverged(&cut, &executed);
         }
+        // So that the state need not be copied.
+        self.close.executed.clear();
+        self.commit_epoch(cut, certificate, items, Arc::unwrap_or_clone(executed), false);
     }
 }

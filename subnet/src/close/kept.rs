@@ -26,9 +26,10 @@ impl Participant {
             return;
         }
         let Some(item) = self.item(id) else { return };
-        let record = record_of(ITEM, &item.to_bytes());
-        if self.may_sign() && self.close.logged.insert(Digest::new(*id.as_bytes())) {
-            self.send(Effect::Log(record));
+        let digest = Digest::new(*id.as_bytes());
+        if self.may_sign() && !self.close.logged.contains(&digest) {
+            self.send(Effect::Log(record_of(ITEM, &item.to_bytes())));
+            self.close.logged.insert(digest);
         }
     }
 
@@ -44,9 +45,8 @@ impl Participant {
         let digests: BTreeSet<Digest> = lists.map(|(list, _)| list.body).collect();
         for digest in digests {
             let Some(body) = self.close.bodies.get(&digest) else { continue };
-            let record = record_of(BODY, &body.to_bytes());
             if self.may_sign() && self.close.logged.insert(digest) {
-                self.send(Effect::Log(record));
+                self.send(Effect::Log(record_of(BODY, &body.to_bytes())));
             }
         }
     }
@@ -80,7 +80,5 @@ impl Participant {
 }
 
 fn record_of(kind: u8, bytes: &[u8]) -> Vec<u8> {
-    let mut record = vec![kind];
-    record.extend_from_slice(bytes);
-    record
+    [&[kind], bytes].concat()
 }

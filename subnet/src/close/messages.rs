@@ -21,17 +21,14 @@ impl Participant {
     pub(crate) fn on_agreement_gossip(&mut self, from: Hotkey, token: GossipToken, bytes: Vec<u8>) {
         let decoded = AgreementMessage::from_bytes(&bytes, limits::AGREEMENT_BYTES);
         let kind = decoded.as_ref().ok().map(kind_of);
-        let digest = decoded.as_ref().ok().map(message_digest);
         let result = match decoded {
-            Ok(message) => self.on_agreement_message(from, message),
+            Ok(message) => self.on_agreement_message(from, message, |_| encoded_digest(&bytes)),
             Err(error) => Err(Rejection::from(&error)),
         };
         self.report(Report::Item { kind, rejected: result.err() });
         let verdict = match result {
-            Ok(()) => {
-                if let Some(digest) = digest {
-                    self.differences.came_by_gossip(*digest.as_bytes(), self.now.mono);
-                }
+            Ok(digest) => {
+                self.differences.came_by_gossip(*digest.as_bytes(), self.now.mono);
                 Verdict::Accept
             }
             Err(Rejection::Early) if self.keep_early(from, token, Channel::Agreement, bytes) => {
@@ -50,7 +47,7 @@ impl Participant {
                 return;
             };
             let kind = Some(kind_of(&message));
-            let result = self.on_agreement_message(from, message);
+            let result = self.on_agreement_message(from, message, message_digest);
             self.report(Report::Item { kind, rejected: result.err() });
             if let Err(rejection) = result
                 && rejection.blames_sender()
@@ -61,14 +58,16 @@ impl Participant {
         }
     }
 
-    /// The arrival checks for one message of agreement, then what it means.
+    /// The arrival checks for one message of agreement, then what it means. Gives its digest, which `hash` is asked for
+    /// only if the cheaper checks leave it open.
     pub(crate) fn on_agreement_message(
         &mut self,
         from: Hotkey,
         message: AgreementMessage,
-    ) -> Result<(), Rejection> {
+        hash: impl FnOnce(&AgreementMessage) -> Digest,
+    ) -> Result<Digest, Rejection> {
         let step = Spoken::of(&message);
-        let result = self.take_agreement_message(from, message);
+        let result = self.take_agreement_message(from, message, hash);
         self.report(Report::Heard { step, rejected: result.err() });
         result
     }
@@ -77,7 +76,8 @@ impl Participant {
         &mut self,
         from: Hotkey,
         message: AgreementMessage,
-    ) -> Result<(), Rejection> {
+        hash: impl FnOnce(&AgreementMessage) -> Digest,
+    ) -> Result<Digest, Rejection> {
         let closing = self.close.epoch;
         let list = matches!(message, AgreementMessage::List(_));
         match message.epoch() {
@@ -88,7 +88,7 @@ impl Participant {
             _ => {}
         }
         self.check_message_form(&message)?;
-        let digest = message_digest(&message);
+        let digest = self.close.voices.digest_of(&message).unwrap_or_else(|| hash(&message));
         if self.close.voices.has_seen(&digest) {
             return Err(Rejection::Duplicate);
         }
@@ -106,10 +106,10 @@ impl Participant {
                 self.check_twin(item, &digest);
                 self.take_list(item);
                 self.pursue_agreement();
-                Ok(())
             }
-            _ => self.feed_engine(digest, &message),
+            _ => self.feed_engine(digest, &message)?,
         }
+        Ok(digest)
     }
 
     /// Subnet and membership: cheap, before any signature.
@@ -177,10 +177,11 @@ impl Participant {
     /// Gossips a message of ours the first time; afterwards it only goes out in pushes, because
     /// gossip drops what it has seen.
     pub(super) fn say(&mut self, message: AgreementMessage) {
-        let digest = message_digest(&message);
+        let bytes = message.to_bytes();
+        let digest = encoded_digest(&bytes);
         self.close.voices.note(digest, &Arc::new(message.clone()));
         if self.close.gossiped.insert(digest) {
-            self.send(Effect::Publish(Channel::Agreement, message.to_bytes()));
+            self.send(Effect::Publish(Channel::Agreement, bytes));
             self.report(Report::Said(Spoken::of(&message)));
             self.contradict(&message);
             self.say_again(message);
@@ -246,5 +247,10 @@ pub(crate) const fn kind_of(message: &AgreementMessage) -> Kind {
 
 /// What a message of agreement is named by between nodes.
 pub(crate) fn message_digest(message: &AgreementMessage) -> Digest {
-    tagged_hash("ganglion/agreement-message", &[&message.to_bytes()])
+    encoded_digest(&message.to_bytes())
+}
+
+/// The same, from its canonical bytes.
+pub(crate) fn encoded_digest(bytes: &[u8]) -> Digest {
+    tagged_hash("ganglion/agreement-message", &[bytes])
 }

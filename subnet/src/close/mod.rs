@@ -34,7 +34,7 @@ use crate::fetch::Want;
 use crate::intake::Rejection;
 use crate::participant::{ExecutedCuts, Participant};
 use crate::voting::Recovered;
-pub(crate) use messages::{kind_of, message_digest};
+pub(crate) use messages::{encoded_digest, kind_of, message_digest};
 
 use messages::rejection_of;
 use voices::{Voices, proposes};

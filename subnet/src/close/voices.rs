@@ -47,7 +47,7 @@ impl Slot {
     }
 
     /// Messages kept of it: two of a signer show that it signed two.
-    const fn room(&self) -> u8 {
+    const fn room(&self) -> usize {
         match self {
             Self::List(_) | Self::Vote(..) => 2,
             Self::Proposal(_) => 4,
@@ -60,8 +60,8 @@ impl Slot {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Voices {
     held: BTreeMap<Digest, Arc<AgreementMessage>>,
-    /// How many are held of each.
-    slots: BTreeMap<Slot, u8>,
+    /// The digests of those, by what they are one of.
+    slots: BTreeMap<Slot, Vec<Digest>>,
     /// Own messages that are not to be told.
     echoes: BTreeSet<Digest>,
     round: Round,
@@ -100,6 +100,12 @@ impl Voices {
         self.held.contains_key(digest) || self.echoes.contains(digest)
     }
 
+    /// The digest of a message if that very message is held. Most of what is pushed is, and is not hashed again.
+    pub(super) fn digest_of(&self, message: &AgreementMessage) -> Option<Digest> {
+        let held = self.slots.get(&Slot::of(message))?;
+        held.iter().find(|digest| self.get(digest) == Some(message)).copied()
+    }
+
     /// From now on a repetition of this message is dropped before it is looked at.
     pub(crate) fn note_echo(&mut self, digest: Digest) {
         self.echoes.insert(digest);
@@ -119,7 +125,7 @@ impl Voices {
             return Err(Rejection::Future);
         }
         let slot = Slot::of(message);
-        if self.slots.get(&slot).is_some_and(|held| *held >= slot.room()) {
+        if self.slots.get(&slot).is_some_and(|held| held.len() >= slot.room()) {
             let single = single || matches!(slot, Slot::List(_));
             return Err(if single { Rejection::SignerRate } else { Rejection::Duplicate });
         }
@@ -148,8 +154,7 @@ impl Voices {
     /// Holds a message that was taken or is our own.
     pub(super) fn note(&mut self, digest: Digest, message: &Arc<AgreementMessage>) {
         if self.held.insert(digest, Arc::clone(message)).is_none() {
-            let held = self.slots.entry(Slot::of(message)).or_insert(0);
-            *held = held.saturating_add(1);
+            self.slots.entry(Slot::of(message)).or_default().push(digest);
         }
     }
 
@@ -181,11 +186,10 @@ impl Voices {
             }
             stays
         });
-        self.slots.clear();
-        for message in self.held.values() {
-            let held = self.slots.entry(Slot::of(message)).or_insert(0);
-            *held = held.saturating_add(1);
-        }
+        self.slots.retain(|_, held| {
+            held.retain(|digest| !forgotten.contains(digest));
+            !held.is_empty()
+        });
         forgotten
     }
 
