@@ -27,7 +27,7 @@ impl World {
     /// Whether a vote is no junk, which proves nothing.
     fn is_signed(&self, bytes: &[u8]) -> bool {
         let message = AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES);
-        matches!(message, Ok(AgreementMessage::Vote(vote)) if vote.verify(&self.manifest.subnet_id()))
+        matches!(message, Ok(AgreementMessage::Vote(vote)) if vote.verify(&self.subnet))
     }
 
     /// A message arrives at a node: checkers are told of votes that every honest one may hear in time.

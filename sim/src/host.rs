@@ -1,6 +1,7 @@
 //! One process's world: production storage over a disk that fails, and a tray for what it sends.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, Keeper, snapshots, stored_answer};
@@ -42,7 +43,7 @@ pub(crate) enum Note {
     /// The proof of two certified cuts was stored.
     Forked(u64),
     /// The sender of this message was blamed for it.
-    Refused(u64, Vec<u8>),
+    Refused(u64, Arc<[u8]>),
     /// A peer was blamed.
     Blamed([u8; 32], &'static str),
     /// Something left the process that the medium does not hold.
@@ -79,6 +80,7 @@ pub(crate) struct SimHost {
     medium: Medium,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
+    with_lines: bool,
     /// The oldest epoch with items, as the participant was told.
     oldest: u64,
     seen: Vec<(GossipToken, Heard)>,
@@ -88,7 +90,7 @@ pub(crate) struct SimHost {
 #[derive(Debug)]
 pub(crate) struct Heard {
     pub(crate) channel: Channel,
-    pub(crate) bytes: Vec<u8>,
+    pub(crate) bytes: Arc<[u8]>,
     /// Whether others were not told.
     pub(crate) to_some: bool,
     /// Whether a dishonest node has sent it.
@@ -101,6 +103,7 @@ impl SimHost {
         disk: FaultyDisk,
         me: Option<Hotkey>,
         snapshot_every: u64,
+        with_lines: bool,
     ) -> Self {
         let me = me.map(|hotkey| *hotkey.as_bytes());
         Self {
@@ -109,6 +112,7 @@ impl SimHost {
             medium: Medium::new(disk, home(), me),
             notes: Vec::new(),
             snapshot_every,
+            with_lines,
             seen: Vec::new(),
         }
     }
@@ -123,6 +127,12 @@ impl SimHost {
 
     pub(crate) fn reader(&self) -> &Reader {
         self.keeper.reader()
+    }
+
+    fn line(&mut self, text: impl FnOnce() -> String) {
+        if self.with_lines {
+            self.notes.push(Note::Line(text()));
+        }
     }
 
     /// As the binary does after each epoch.
@@ -151,8 +161,9 @@ impl SimHost {
             snapshots::keep(self.keeper.reader().snapshots(), state, cut, certificate);
         }
         let (round, items) = (certificate.round.get(), cut.items.len());
-        let line = format!("certified {} round {round}, {items} items, {:?}", cut.epoch, cut.id());
-        self.notes.push(Note::Line(line));
+        self.line(|| {
+            format!("certified {} round {round}, {items} items, {:?}", cut.epoch, cut.id())
+        });
     }
 }
 
@@ -271,24 +282,24 @@ impl Host for SimHost {
     }
 
     fn submitted(&mut self, _: Ticket, result: Result<ItemId, String>) {
-        self.notes.push(Note::Line(format!("submitted: {result:?}")));
+        self.line(|| format!("submitted: {result:?}"));
     }
 
     fn report(&mut self, _: Now, report: Report) {
         match report {
             Report::Certified(certified) => self.certified(&certified),
             Report::Voting { active, reason } => self.notes.push(Note::Signing(active, reason)),
-            Report::Odd(odd) => self.notes.push(Note::Line(format!("odd: {odd}"))),
+            Report::Odd(odd) => self.line(|| format!("odd: {odd}")),
             Report::Round { epoch, round, proposer } => {
-                self.notes.push(Note::Line(format!("epoch {epoch} round {round} by {proposer}")));
+                self.line(|| format!("epoch {epoch} round {round} by {proposer}"));
             }
             Report::Phase { epoch, phase, .. } => {
-                self.notes.push(Note::Line(format!("epoch {epoch} {}", phase.name())));
+                self.line(|| format!("epoch {epoch} {}", phase.name()));
             }
             Report::Frozen(forks) => {
-                self.notes.push(Note::Line(format!("frozen, {} forks known", forks.len())));
+                self.line(|| format!("frozen, {} forks known", forks.len()));
             }
-            Report::Stranded(why) => self.notes.push(Note::Line(format!("stranded: {why:?}"))),
+            Report::Stranded(why) => self.line(|| format!("stranded: {why:?}")),
             Report::Item { .. }
             | Report::Heard { .. }
             | Report::Said(_)

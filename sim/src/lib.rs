@@ -8,6 +8,7 @@
 //! must hold is checked by [`checkers`], which share no code with what they check. `docs/SIMULATION.md`
 //! has the fault model and how to replay a seed.
 
+mod agenda;
 mod amnesia;
 mod byzantine;
 mod calm;

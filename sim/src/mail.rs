@@ -12,7 +12,7 @@ use crate::plan::Trick;
 use crate::world::{BROKEN_MS, Event, World};
 
 /// A request without an answer fails after this long, as in the binary.
-const EXPIRES_MS: u64 = 10_000;
+pub(crate) const EXPIRES_MS: u64 = 10_000;
 
 impl World {
     /// A message arrives by gossip.
@@ -20,12 +20,12 @@ impl World {
         &mut self,
         to: usize,
         from: usize,
-        (channel, bytes): (Channel, &[u8]),
+        (channel, bytes): (Channel, &Arc<[u8]>),
         to_some: bool,
     ) {
         let hotkey = self.hotkey(from);
-        self.order += 1;
-        let token = GossipToken(((from as u64) << 48) | self.order);
+        self.gossiped += 1;
+        let token = GossipToken(((from as u64) << 48) | self.gossiped);
         let is_a_lie = self.nodes.get(from).is_some_and(|node| !node.is_honest());
         let Some(node) = self.nodes.get_mut(to) else { return };
         if let Some(liar) = &mut node.liar {
@@ -38,7 +38,7 @@ impl World {
         self.overhear(to, channel, bytes);
         let Some(node) = self.nodes.get_mut(to) else { return };
         let Some(runner) = node.runner.as_mut() else { return };
-        let heard = Heard { channel, bytes: bytes.to_vec(), to_some, is_a_lie };
+        let heard = Heard { channel, bytes: Arc::clone(bytes), to_some, is_a_lie };
         runner.host_mut().arrives(token, heard);
         self.give(to, Input::Gossip { from: hotkey, token, channel, bytes: bytes.to_vec() });
     }

@@ -64,6 +64,8 @@ pub(crate) struct Node {
     pub(crate) twin_of: Option<usize>,
     /// Percent of tasks that a miner answers rightly.
     pub(crate) skill: u64,
+    /// Whether it tells people what it does.
+    pub(crate) with_lines: bool,
     pub(crate) asked: BTreeMap<AnswerToken, (usize, u64, AskId)>,
     pub(crate) pending: BTreeSet<AskId>,
     pub(crate) next_token: u64,
@@ -102,6 +104,7 @@ impl Node {
             lost_tables: false,
             twin_of: None,
             skill: 0,
+            with_lines: false,
             asked: BTreeMap::new(),
             pending: BTreeSet::new(),
             next_token: 0,
@@ -210,7 +213,8 @@ impl Node {
         let mut keeper = Keeper::new(store, self.archive).retaining(keeping.retained);
         keeper.keep_committee(participant.state());
         let every = keeping.snapshot_every;
-        let host = SimHost::new(keeper, self.disk.clone(), Some(self.hotkey), every);
+        let host =
+            SimHost::new(keeper, self.disk.clone(), Some(self.hotkey), every, self.with_lines);
         self.signing = false;
         self.runner = Some(Runner::new(participant, host));
         Ok(())

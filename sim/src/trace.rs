@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 /// Bytes that are hashed at once.
-const PENDING: usize = 64 * 1024;
+const PENDING: usize = 16 * 1024;
 
 /// Hash of everything that happened, in order; on demand the lines too.
 #[derive(Debug)]
@@ -31,9 +31,16 @@ impl Trace {
         self.pending.extend_from_slice(what.as_bytes());
         self.pending.extend_from_slice(bytes);
         if self.pending.len() >= PENDING {
-            self.hasher.update(&self.pending);
-            self.pending.clear();
+            // Whole chunks, which blake3 hashes side by side.
+            let whole = self.pending.len() / PENDING * PENDING;
+            self.hasher.update(&self.pending[..whole]);
+            self.pending.drain(..whole);
         }
+    }
+
+    /// Whether anybody asked for lines.
+    pub(crate) const fn has_lines(&self) -> bool {
+        self.lines.is_some()
     }
 
     /// Adds a line for people, if anybody asked for lines.

@@ -8,7 +8,7 @@
 //! A run has two halves. While there are faults, only safety is demanded. Then every process is up, the
 //! network mends, and each honest node must certify a new epoch within two epoch lengths.
 
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
@@ -19,6 +19,7 @@ use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Input};
 use ganglion_types::{Epoch, Hotkey, Manifest, SubnetId, proto};
 
+use crate::agenda::Agenda;
 use crate::byzantine::{Brain, Liar};
 use crate::chaos::Ambush;
 use crate::checkers::{Checkers, Violation};
@@ -26,6 +27,7 @@ use crate::client::Client;
 use crate::deaf;
 use crate::genesis;
 use crate::host::Note;
+use crate::mail::EXPIRES_MS;
 use crate::net::Net;
 use crate::node::Node;
 use crate::plan::{EPOCH_MS, Mode, Plan, Weather};
@@ -99,30 +101,6 @@ pub(crate) enum Event {
     },
 }
 
-#[derive(Debug)]
-struct Queued {
-    at: u64,
-    order: u64,
-    event: Event,
-}
-
-impl PartialEq for Queued {
-    fn eq(&self, other: &Self) -> bool {
-        (self.at, self.order) == (other.at, other.order)
-    }
-}
-impl Eq for Queued {}
-impl PartialOrd for Queued {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-impl Ord for Queued {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        (other.at, other.order).cmp(&(self.at, self.order))
-    }
-}
-
 /// See the module's head.
 #[derive(Debug)]
 pub struct World {
@@ -146,12 +124,12 @@ pub struct World {
     pub(crate) relayed: BTreeSet<Vec<u8>>,
     /// Epochs of which a node has kept two certificates.
     pub(crate) proved: BTreeSet<u64>,
-    queue: BinaryHeap<Queued>,
+    agenda: Agenda<Event>,
     steps: u64,
     /// A partition that waits for a vote.
     pub(crate) ambush: Option<Ambush>,
-    /// Counts events.
-    pub(crate) order: u64,
+    /// Counts what arrives by gossip.
+    pub(crate) gossiped: u64,
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
 }
 
@@ -179,10 +157,10 @@ impl World {
             beyond: false,
             relayed: BTreeSet::new(),
             proved: BTreeSet::new(),
-            queue: BinaryHeap::new(),
+            agenda: Agenda::new(EXPIRES_MS),
             steps: 0,
             ambush: None,
-            order: 0,
+            gossiped: 0,
             by_hotkey: BTreeMap::new(),
             plan,
             manifest,
@@ -206,6 +184,7 @@ impl World {
         if let Err(error) = node.init(&self.subnet) {
             self.checkers.report("start", format!("node {at} was not initialised: {error}"));
         }
+        node.with_lines = self.trace.has_lines();
         self.by_hotkey.entry(node.hotkey).or_insert(at);
         self.nodes.push(node);
         self.push(0, Event::Start(at));
@@ -219,8 +198,7 @@ impl World {
     }
 
     pub(crate) fn push(&mut self, after: u64, event: Event) {
-        self.order += 1;
-        self.queue.push(Queued { at: self.now + after, order: self.order, event });
+        self.agenda.push(self.now, after, event);
     }
 
     pub(crate) fn line(&mut self, node: usize, text: impl FnOnce() -> String) {
@@ -247,7 +225,7 @@ impl World {
 
     /// The next event or timer, whichever is first.
     fn advance(&mut self, end: u64) -> bool {
-        let event = self.queue.peek().map_or(u64::MAX, |queued| queued.at);
+        let event = self.agenda.due().unwrap_or(u64::MAX);
         let timers = self.nodes.iter().enumerate();
         let timers = timers.filter_map(|(at, node)| Some((node.due?, at)));
         let (timer, at) = timers.min().unwrap_or((u64::MAX, 0));
@@ -261,8 +239,8 @@ impl World {
             self.checkers.report("liveness", "the world does not come to an end");
         }
         if event <= timer {
-            if let Some(queued) = self.queue.pop() {
-                self.deliver(queued.event);
+            if let Some(event) = self.agenda.pop() {
+                self.deliver(event);
             }
         } else {
             self.fire(at);

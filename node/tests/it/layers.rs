@@ -153,12 +153,13 @@ const LAYERS: [Layer; 11] = [
             "ganglion-subnet",
             "ganglion-types",
         ],
-        // Hashes and keys: what the checkers restate, and what the dishonest sign. An allocator for small things. The
+        // Hashes and keys: what the checkers restate, and what the dishonest sign. An allocator and tables that are quick. The
         // others are the command line's.
         others: &[
             "blake3",
             "clap",
             "ed25519-dalek",
+            "foldhash",
             "futures",
             "mimalloc",
             "prost",

@@ -4,12 +4,14 @@
 //! vote, a proposal or a list it is the signature that must be in the agreement log of its epoch; of a
 //! numbered item that its number is below the reserved one in the watermark file.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use foldhash::HashSet;
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;
+
+use super::wire;
 
 /// The medium of one process.
 #[derive(Debug)]
@@ -20,7 +22,7 @@ pub(crate) struct Medium {
     /// Numbers below this one are known to be reserved.
     reserved: u64,
     /// Signatures found on the medium: what is durable stays so while the process lives.
-    found: BTreeSet<Vec<u8>>,
+    found: HashSet<Vec<u8>>,
 }
 
 /// Where the slots of a watermark file begin (`docs/spec/storage.md`, section 4).
@@ -28,8 +30,8 @@ const SLOTS: [usize; 2] = [0, 4_096];
 const SLOT_BYTES: usize = 154;
 
 impl Medium {
-    pub(crate) const fn new(disk: FaultyDisk, home: PathBuf, me: Option<[u8; 32]>) -> Self {
-        Self { disk, home, me, reserved: 0, found: BTreeSet::new() }
+    pub(crate) fn new(disk: FaultyDisk, home: PathBuf, me: Option<[u8; 32]>) -> Self {
+        Self { disk, home, me, reserved: 0, found: HashSet::default() }
     }
 
     /// An encoded message of agreement leaves.
@@ -41,36 +43,37 @@ impl Medium {
     pub(crate) fn message_leaves(&mut self, message: &proto::AgreementMessage) -> Option<String> {
         let (what, epoch, signer, signature) = match message.message.as_ref()? {
             Message::Vote(vote) => {
-                ("a vote", vote.body.as_ref()?.epoch, vote.signer.clone(), &vote.signature)
+                ("a vote", vote.body.as_ref()?.epoch, wire::key(&vote.signer), &vote.signature)
             }
             Message::Proposal(proposal) => {
                 let epoch = proposal.body.as_ref()?.epoch;
-                ("a proposal", epoch, proposal.signer.clone(), &proposal.signature)
+                ("a proposal", epoch, wire::key(&proposal.signer), &proposal.signature)
             }
             Message::List(item) => {
                 let list = proto::InclusionList::decode(item.body.as_slice()).ok()?;
-                ("a list", list.epoch, list.signer, &item.signature)
+                ("a list", list.epoch, wire::key(&list.signer), &item.signature)
             }
             Message::Polka(_) | Message::RoundCertificate(_) => return None,
         };
-        if self.me.is_none_or(|me| me.as_slice() != signer)
-            || self.found.contains(signature)
-            || self.is_certified(epoch)
-        {
+        if self.me != Some(signer) || self.found.contains(signature) {
             return None;
         }
-        let log = self.disk.durable(&self.home.join(format!("agreement-{epoch:020}.log")));
-        let held = log.is_some_and(|log| contains(&log, signature));
+        let held = self.disk.look_at_durable(&self.log(epoch), |log| contains(log, signature))
+            == Some(true);
         if held {
             self.found.insert(signature.clone());
         }
-        (!held).then(|| format!("{what} of epoch {epoch} left before its record was durable"))
+        (!held && !self.is_certified(epoch))
+            .then(|| format!("{what} of epoch {epoch} left before its record was durable"))
     }
 
     /// Whether the next height has begun on the medium: then this one is certified and its log may go.
     fn is_certified(&self, epoch: u64) -> bool {
-        let later = self.home.join(format!("agreement-{:020}.log", epoch + 1));
-        self.disk.durable(&later).is_some()
+        self.disk.look_at_durable(&self.log(epoch + 1), |_| ()).is_some()
+    }
+
+    fn log(&self, epoch: u64) -> PathBuf {
+        self.home.join(format!("agreement-{epoch:020}.log"))
     }
 
     /// An encoded item leaves.
@@ -107,18 +110,13 @@ pub(crate) fn numbered(item: &proto::Item) -> Option<(Vec<u8>, u64)> {
     })
 }
 
-fn contains(haystack: &[u8], needle: &[u8]) -> bool {
-    let Some((first, _)) = needle.split_first() else { return false };
-    let mut from = 0;
-    while let Some(at) =
-        haystack.get(from..).and_then(|rest| rest.iter().position(|one| one == first))
-    {
-        if haystack.get(from + at..).is_some_and(|rest| rest.starts_with(needle)) {
-            return true;
-        }
-        from += at + 1;
-    }
-    false
+/// Looks from the end, where the newest record is.
+fn contains(log: &[u8], signature: &[u8]) -> bool {
+    !signature.is_empty()
+        && log
+            .windows(signature.len())
+            .rev()
+            .any(|bytes| bytes[0] == signature[0] && bytes == signature)
 }
 
 /// The number below which items are reserved, by whichever slot says more.

@@ -35,8 +35,10 @@ pub(crate) mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::hash::Hash;
 
-use ganglion_types::proto;
+use foldhash::{HashMap, HashSet};
+use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;
 
 use crate::host::{Committed, Note};
@@ -93,8 +95,12 @@ pub struct Checkers {
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
     attempted: BTreeMap<usize, Committed>,
-    /// Who first judged a message of a dishonest node, and whether it took it, by hash.
-    verdicts: BTreeMap<Key, (usize, bool)>,
+    /// Who first judged a message of a dishonest node, and whether it took it.
+    verdicts: HashMap<Vec<u8>, (usize, bool)>,
+    /// Votes, lists and items of cuts that were looked at. They come by again and again, and show nothing new then.
+    votes: HashSet<proto::Vote>,
+    lists: HashSet<proto::Item>,
+    decided: HashSet<Vec<u8>>,
     found: Vec<Violation>,
     /// In a world above the fault bound, safety is not claimed.
     pub(crate) safety: bool,
@@ -123,7 +129,10 @@ impl Checkers {
             windows: window::Windows::default(),
             now: 0,
             attempted: BTreeMap::new(),
-            verdicts: BTreeMap::new(),
+            verdicts: HashMap::default(),
+            votes: HashSet::default(),
+            lists: HashSet::default(),
+            decided: HashSet::default(),
             honest,
             ledger,
             found: Vec::new(),
@@ -232,12 +241,17 @@ impl Checkers {
         self.message(&message, honest);
     }
 
-    pub(crate) fn message(&mut self, message: &proto::agreement_message::Message, honest: bool) {
+    pub(crate) fn message(&mut self, message: &Message, honest: bool) {
         if !honest && wire::signer(message).is_some_and(|signer| self.honest.contains(&signer)) {
             return;
         }
+        match message {
+            Message::Vote(vote) if !is_new(&mut self.votes, vote) => return,
+            Message::List(item) if !is_new(&mut self.lists, item) => return,
+            _ => {}
+        }
         let facts = self.signatures.said(message, &self.honest);
-        if let proto::agreement_message::Message::List(item) = message {
+        if let Message::List(item) = message {
             self.inclusion.list(item);
             self.windows.list(item);
         }
@@ -333,6 +347,9 @@ impl Checkers {
             self.extend("justice", facts);
         }
         for bytes in &committed.items {
+            if !is_new(&mut self.decided, bytes) {
+                continue;
+            }
             if let Some(facts) = self.evidence.item(bytes, &self.honest) {
                 self.report("evidence", facts);
             }
@@ -346,10 +363,10 @@ impl Checkers {
     /// An honest node judges a message that a dishonest one made: it blames whoever brought it, or hands it on. If two
     /// judge differently, the one is blamed by the other.
     pub(crate) fn judges(&mut self, node: usize, bytes: &[u8], accepts: bool) {
-        let hash = *blake3::hash(bytes).as_bytes();
-        let (by, first) = *self.verdicts.entry(hash).or_insert((node, accepts));
+        let (by, first) = *self.verdicts.entry(bytes.to_vec()).or_insert((node, accepts));
         if first != accepts && self.safety {
-            let (what, word) = (wire::short(&hash), if accepts { "takes" } else { "refuses" });
+            let what = wire::short(blake3::hash(bytes).as_bytes());
+            let word = if accepts { "takes" } else { "refuses" };
             let facts = format!("node {node} {word} message {what}, unlike node {by}");
             self.report("blame", facts);
         }
@@ -385,6 +402,11 @@ impl Checkers {
         }
         stored.is_some()
     }
+}
+
+/// Notes a thing; whether that is the first time. It is copied only then.
+fn is_new<T: Clone + Eq + Hash>(seen: &mut HashSet<T>, thing: &T) -> bool {
+    !seen.contains(thing) && seen.insert(thing.clone())
 }
 
 /// Kind of the item that shows a hidden row.

@@ -114,9 +114,9 @@ impl Signatures {
         if slot.2 == PREVOTE {
             self.counts(&signer, slot);
         }
-        let who = wire::short(&signer);
         let mut facts = Vec::new();
         if twice {
+            let who = wire::short(&signer);
             let (epoch, round, kind) = slot;
             facts.push(format!(
                 "{who} signed two votes of type {kind}, epoch {epoch}, round {round}"
@@ -182,8 +182,10 @@ impl Signatures {
         let slot = self.proposals.entry((signer, body.epoch, body.round)).or_default();
         slot.insert((body.cut.clone(), body.pol_round));
         let twice = slot.len() > 1 && honest.contains(&signer);
-        let (who, epoch, round) = (wire::short(&signer), body.epoch, body.round);
-        twice.then(|| format!("{who} signed two proposals, epoch {epoch}, round {round}"))
+        let (epoch, round) = (body.epoch, body.round);
+        twice.then(|| {
+            format!("{} signed two proposals, epoch {epoch}, round {round}", wire::short(&signer))
+        })
     }
 
     fn list(&mut self, item: &proto::Item, honest: &BTreeSet<Key>) -> Option<String> {

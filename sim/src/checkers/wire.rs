@@ -17,11 +17,8 @@ pub(crate) fn hash(tag: &str, parts: &[&[u8]]) -> [u8; 32] {
 
 /// The id of a signed item: the hash that its signature covers.
 pub(crate) fn item_id(item: &proto::Item) -> [u8; 32] {
-    let mut bytes = b"ganglion/item".to_vec();
-    bytes.extend_from_slice(&1u32.to_be_bytes());
-    bytes.extend_from_slice(&item.subnet);
-    bytes.extend_from_slice(&item.kind.to_be_bytes());
-    bytes.extend_from_slice(&item.body);
+    let (version, kind) = (1u32.to_be_bytes(), item.kind.to_be_bytes());
+    let bytes = [b"ganglion/item".as_slice(), &version, &item.subnet, &kind, &item.body].concat();
     *blake3::hash(&bytes).as_bytes()
 }
 
