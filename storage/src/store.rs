@@ -401,7 +401,19 @@ impl Store {
         })
     }
 
+    /// Comes before the watermark is written for anything but a vote. Else one loss of power could tear a record and a slot,
+    /// which cannot be told from damage of what was sent, and the node would be mute.
+    fn sync_records(&self) -> Result<(), StoreError> {
+        match (&self.agreement, &self.watermark) {
+            (Some(log), Some((_, watermark))) if log.last_record() > watermark.last_record => {
+                log.sync()
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn start_log(&mut self, epoch: u64) -> Result<(), StoreError> {
+        self.sync_records()?;
         let Paths { disk, dir, subnet, .. } = self.paths.clone();
         let path = self.paths.watermark();
         let log = AgreementLog::reset(disk.as_ref(), &dir, &subnet, epoch)?;
@@ -476,6 +488,7 @@ impl Store {
             if end <= store.item_seq_reserved {
                 return Ok(());
             }
+            store.sync_records()?;
             // A watermark made now would end the silence too early.
             if let Some((file, watermark)) = &mut store.watermark {
                 let path = store.paths.watermark();

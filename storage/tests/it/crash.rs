@@ -65,11 +65,14 @@ fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreErr
             acked.position = position;
         }
         let block = 64 * epoch;
+        // What others say is recorded too, and no sync follows it.
+        store.record(9, b"heard before numbers are reserved")?;
         store.reserve_item_seq(block)?;
         acked.item_seq = acked.item_seq.max(block);
         store.put_local("scores", &epoch.to_be_bytes())?;
         acked.scores = epoch;
         store.put_item(epoch, model::item_id(epoch, 9), b"from gossip")?;
+        store.record(9, b"heard before the next log begins")?;
         acked.committing = epoch;
         store.commit_epoch(model::commit(epoch))?;
         acked.committed = epoch;
@@ -157,10 +160,10 @@ fn wherever_the_power_goes_nothing_acknowledged_is_lost_and_the_node_goes_on() {
     assert_eq!(open(&whole).unwrap().0.reader().whole_from(), Some(3), "no items were removed");
     let operations = whole.operations();
     assert!(operations > 100, "{operations} operations are too few to mean anything");
-    let mut crashes = vec![Crash::LoseAll];
+    let mut crashes = vec![Crash::LoseAll, Crash::TornAt(30)];
     if crate::SLOW {
         crashes.push(Crash::KeepAll);
-        crashes.extend([0, 1, 30, 100, 200].map(Crash::TornAt));
+        crashes.extend([0, 1, 100, 200].map(Crash::TornAt));
         crashes.extend((0..12).map(Crash::Seeded));
     }
     let (mut trials, mut in_between) = (0, 0);
