@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use ganglion_consensus::agreement::Equivocation;
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::evidence::ProposalHead;
+use ganglion_types::planted::{self, Bug};
 use ganglion_types::{Body, Canonical as _, Evidence, Item, ItemId, Kind};
 
 use crate::effect::{Effect, Report};
@@ -33,6 +34,16 @@ impl Participant {
             }
         };
         self.hold_evidence(evidence);
+    }
+
+    /// The epoch is taken from a peer. The engine tells of offences only when it decides, and an equivocator can see to it
+    /// that nobody who has heard both of its votes does.
+    pub(crate) fn prove_offences_heard(&mut self) {
+        for (offender, evidence) in self.close.voices.take_offences() {
+            if Some(offender) != self.me && !planted::is(Bug::EquivocatorSpared) {
+                self.hold_evidence(Some(evidence));
+            }
+        }
     }
 
     /// An authentic row or commit that is about to be held: one that contradicts another is proof of it.

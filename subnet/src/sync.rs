@@ -634,6 +634,7 @@ impl Participant {
         }
         self.phase = Phase::CatchingUp;
         self.sync.brought_epoch(&from);
+        self.prove_offences_heard();
         self.commit_epoch(cut, certificate, items, executed, true);
         true
     }

@@ -214,7 +214,7 @@ const fn cut(bug: Bug) -> Origin {
         Bug::ThirdListRefused => {
             from("subnet/src/close/mod.rs", "this repository, e8cbd44: so it was before", 15)
         }
-        Bug::OmissionUnseen => from("consensus/src/agreement/inclusion/check.rs", OWN, 25),
+        Bug::OmissionUnseen => from("consensus/src/agreement/inclusion/check.rs", OWN, 53),
         Bug::MandatoryCapped => from("consensus/src/agreement/inclusion/mod.rs", OWN, 6),
         Bug::TimeOfFastest => from(
             "consensus/src/agreement/inclusion/mod.rs",
@@ -312,7 +312,7 @@ const fn following(bug: Bug) -> Origin {
         Bug::CutUnbound => from(
             "subnet/src/sync.rs",
             "ava-labs/Simplex#555: checks are skipped for what only looks the same",
-            168,
+            258,
         ),
         Bug::LiarAskedForever => from(
             "subnet/src/sync.rs",

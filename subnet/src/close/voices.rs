@@ -13,7 +13,9 @@ use std::sync::Arc;
 
 use ganglion_consensus::agreement::ROUNDS_AHEAD;
 use ganglion_consensus::certificate::Committee;
-use ganglion_types::{AgreementMessage, CutId, Digest, Hotkey, Proposal, Round, VoteType};
+use ganglion_types::{
+    AgreementMessage, CutId, Digest, Evidence, Hotkey, Proposal, Round, VoteType,
+};
 
 use crate::intake::Rejection;
 
@@ -64,6 +66,8 @@ pub(crate) struct Voices {
     slots: BTreeMap<Slot, Vec<Digest>>,
     /// Own messages that are not to be told.
     echoes: BTreeSet<Digest>,
+    /// The first proof against each member that signed two things for one slot. It outlives its round.
+    offences: BTreeMap<Hotkey, Evidence>,
     round: Round,
     /// The newest polka known when the round began.
     polka: Option<(Round, CutId)>,
@@ -153,9 +157,20 @@ impl Voices {
 
     /// Holds a message that was taken or is our own.
     pub(super) fn note(&mut self, digest: Digest, message: &Arc<AgreementMessage>) {
-        if self.held.insert(digest, Arc::clone(message)).is_none() {
-            self.slots.entry(Slot::of(message)).or_default().push(digest);
+        if self.held.insert(digest, Arc::clone(message)).is_some() {
+            return;
         }
+        let slot = self.slots.entry(Slot::of(message)).or_default();
+        let offence = slot.iter().find_map(|other| contradiction(self.held.get(other)?, message));
+        slot.push(digest);
+        if let Some(evidence) = offence {
+            self.offences.entry(*evidence.offender()).or_insert(evidence);
+        }
+    }
+
+    /// Gives up what proves two votes or two proposals for one slot, by offender.
+    pub(crate) fn take_offences(&mut self) -> BTreeMap<Hotkey, Evidence> {
+        std::mem::take(&mut self.offences)
     }
 
     /// A round begins: forgets what no longer matters, and tells it.
@@ -205,6 +220,19 @@ impl Voices {
     }
 }
 
+/// What two messages prove, if one member may not sign both.
+fn contradiction(one: &AgreementMessage, other: &AgreementMessage) -> Option<Evidence> {
+    match (one, other) {
+        (AgreementMessage::Vote(one), AgreementMessage::Vote(other)) => {
+            Evidence::of_votes(one, other)
+        }
+        (AgreementMessage::Proposal(one), AgreementMessage::Proposal(other)) => {
+            Evidence::of_proposals(&one.as_ref().into(), &other.as_ref().into())
+        }
+        _ => None,
+    }
+}
+
 /// Whether a round is over for so long that little of it matters.
 const fn is_behind(round: Round, current: Round) -> bool {
     round.get().saturating_add(ROUNDS_BEHIND) < current.get()
@@ -247,7 +275,7 @@ fn newest_polka<'a>(
 mod tests {
     use ganglion_consensus::certificate::Member;
     use ganglion_types::{
-        Cut, Epoch, PolkaCertificate, RoundCertificate, Signature, SubnetId, Vote,
+        Cut, Epoch, Evidence, PolkaCertificate, RoundCertificate, Signature, SubnetId, Vote,
     };
 
     use super::*;

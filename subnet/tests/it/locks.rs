@@ -1,4 +1,4 @@
-//! Members that are locked on a cut which the others do not vote for.
+//! Members that are locked on a cut which the others do not vote for, and the liars who bring that about.
 
 use ganglion_consensus::agreement::proposer::proposer_order;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -138,4 +138,22 @@ fn two_of_seven_cannot_keep_an_epoch_open() {
     assert_eq!(host.rounds[&3], 6, "the locked member proposes in round 6");
     assert_eq!(host.bundles[&3].cut.id(), x.id());
     cluster.assert_one_cut_per_epoch();
+}
+
+/// The only one that hears both votes is cut off while the others decide, and takes the epoch from them.
+#[test]
+fn two_votes_are_proven_by_a_witness_that_does_not_decide_their_epoch() {
+    let mut cluster = Cluster::new(62, manifest(&[10; 7], 0), &[], 0);
+    assert!(cluster.run_to_epoch(&[0, 1, 2, 3, 4, 5, 6], 2, 5 * EPOCH_MS));
+    let (others, witness, liar) = ([0, 1, 2, 3, 4], 5, Liar(6));
+    cluster.kill(liar.0);
+    others.iter().for_each(|other| cluster.partition(witness, *other, true));
+    assert!(cluster.run_to_epoch(&others, 3, 3 * EPOCH_MS));
+    liar.prevote(&mut cluster, &[witness], 0, None);
+    liar.prevote(&mut cluster, &[witness], 0, Some(CutId::new([1; 32])));
+    cluster.run_until(10, |_| false);
+    others.iter().for_each(|other| cluster.partition(witness, *other, false));
+
+    assert!(cluster.run_to_epoch(&others, 6, 6 * EPOCH_MS));
+    assert_eq!(cluster.state(0).uid_of(&cluster.nodes[liar.0].hotkey), None, "it kept its seat");
 }
