@@ -3,6 +3,7 @@
 
   scripts/seeds.py run --to 100000 [--from 0] [--chunk 1000]    goes on where the table of evidence ends
   scripts/seeds.py run --again COMMIT ...                       what those commits ran, or what showed something, anew
+  scripts/seeds.py build [--profdata FILE]                      a simulator for this processor, guided by a profile
   scripts/seeds.py run --binary FILE                            with a simulator that was built otherwise
   scripts/seeds.py page                                         writes the page beside it
 
@@ -13,8 +14,10 @@ Rows are never taken away: of a chunk that was run again, the page counts the la
 import argparse
 import json
 import os
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from collections import Counter
 from pathlib import Path
@@ -22,6 +25,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 TABLE = ROOT / "docs" / "evidence" / "seeds.tsv"
 PAGE = TABLE.with_suffix(".md")
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
 COLUMNS = ["from", "to", "commit", "load", "seconds", "violations", "epochs", "hours", "stored", "mandatory",
            "lost", "replayed", "demanded", "given", "beyond", "faults", "liars"]
 
@@ -66,12 +70,30 @@ def add(made):
         table.write("\t".join(str(one) for one in made) + "\n")
 
 
+def simulator(*flags):
+    """Builds the simulator with these flags of the compiler, which build scripts are spared; its file."""
+    host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
+    subprocess.run(["cargo", "build", "--profile", "soak", "--target", host, "-p", "ganglion-sim"], cwd=ROOT, check=True,
+                   env={**os.environ, "CARGO_ENCODED_RUSTFLAGS": "\x1f".join(["-Ctarget-cpu=native", *flags])})
+    return TARGET / host / "soak/ganglion-sim"
+
+
+def build(profdata):
+    """Counts what some worlds run through, builds the simulator by that, and prints its file."""
+    if not shutil.which(profdata):
+        sys.exit(f"{profdata} is not there: `rustup component add llvm-tools` has it, and --profdata names it")
+    profile = TARGET.resolve() / "sim.profdata"
+    with tempfile.TemporaryDirectory() as counts:
+        # Threads would fight over the counters.
+        subprocess.run([simulator(f"-Cprofile-generate={counts}"), "--seeds", "0..40", "--jobs", "1"], check=True,
+                       stdout=subprocess.DEVNULL)
+        subprocess.run([profdata, "merge", "--output", profile, counts], check=True)
+    print(simulator(f"-Cprofile-use={profile}"))
+
+
 def run(arguments):
     """Chunk after chunk."""
-    binary = arguments.binary
-    if not binary:
-        subprocess.run(["cargo", "build", "--profile", "soak", "-p", "ganglion-sim"], cwd=ROOT, check=True)
-        binary = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "soak/ganglion-sim"
+    binary = arguments.binary or simulator()
     commit = subprocess.run(["git", "rev-parse", "--short", "HEAD"], cwd=ROOT, check=True, capture_output=True,
                             text=True).stdout.strip()
     failed = 0
@@ -151,15 +173,18 @@ worlds had empty cuts. Those figures are in this repository's history, and count
 def main():
     """Reads the command line."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("what", choices=["run", "page"])
+    parser.add_argument("what", choices=["run", "build", "page"])
     parser.add_argument("--from", dest="first", type=int, default=0)
     parser.add_argument("--to", type=int, default=100_000)
     parser.add_argument("--chunk", type=int, default=1_000)
     parser.add_argument("--again", nargs="+", metavar="COMMIT")
     parser.add_argument("--binary", type=Path)
+    parser.add_argument("--profdata", default="llvm-profdata", metavar="FILE", help="of the LLVM of `rustc -vV`")
     arguments = parser.parse_args()
     if arguments.what == "run":
         run(arguments)
+    elif arguments.what == "build":
+        build(arguments.profdata)
     else:
         page()
 
