@@ -197,7 +197,8 @@ fn another_subnet_and_a_newer_format_are_named_as_such() {
     assert!(matches!(refused, OpenError::OtherSubnet { .. }));
     let mut content = disk.content(&path()).unwrap();
     content[FORMAT_AT] = 3;
-    let digest = hash("ganglion storage certificate log header", &[&content[..HASH_AT]]);
+    let context = crate::codec::Context::new("ganglion storage certificate log header");
+    let digest = hash(&context, &[&content[..HASH_AT]]);
     content[HASH_AT..HEADER_BYTES].copy_from_slice(&digest);
     disk.plant(&path(), &content);
     let refused = open(&disk, None).unwrap_err();

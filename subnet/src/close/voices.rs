@@ -275,7 +275,7 @@ fn newest_polka<'a>(
 mod tests {
     use ganglion_consensus::certificate::Member;
     use ganglion_types::{
-        Cut, Epoch, Evidence, PolkaCertificate, RoundCertificate, Signature, SubnetId, Vote,
+        Cut, Epoch, PolkaCertificate, RoundCertificate, Signature, SubnetId, Vote,
     };
 
     use super::*;
@@ -405,8 +405,8 @@ mod tests {
                 assert_eq!(voices.take(&message), Ok(()), "round {round}");
             }
             assert!(voices.held.len() <= 6 * 8, "{}", voices.held.len());
-            let places: Vec<u8> =
-                voices.held.values().map(|held| voices.slots[&Slot::of(held)]).collect();
+            let places: Vec<usize> =
+                voices.held.values().map(|held| voices.slots[&Slot::of(held)].len()).collect();
             assert!(places.iter().all(|held| *held == 1), "{places:?}");
             assert_eq!(voices.slots.len(), voices.held.len());
         }
