@@ -157,7 +157,7 @@ impl Tables {
             first = full_key(table, after);
             first.push(0);
         }
-        self.decode(table, self.backend.scan(&first, &end, limit)?)
+        self.typed(table, self.backend.scan(&first, &end, limit)?)
     }
 
     /// At most `limit` of the first rows of a table, ending before the key `end`.
@@ -167,11 +167,11 @@ impl Tables {
         end: &K,
         limit: usize,
     ) -> Result<Vec<(K, Vec<u8>)>, StoreError> {
-        self.decode(table, self.backend.scan(&[table.prefix], &full_key(table, end), limit)?)
+        self.typed(table, self.backend.scan(&[table.prefix], &full_key(table, end), limit)?)
     }
 
     /// Keys and values of stored rows.
-    fn decode<K: Key>(
+    fn typed<K: Key>(
         &self,
         table: &Table<K>,
         rows: Vec<Row>,
