@@ -1,7 +1,8 @@
 //! Checker: who signs two votes for one slot, and has everybody hear of both, is slashed and loses its seat.
 //!
-//! Asked once the faults have stopped. An offence counts if each of the two votes has arrived at every honest node while
-//! that one was closing the epoch of the votes. It helps nobody to leave, to become a miner or to take another name.
+//! Asked once the faults have stopped. An offence counts if each of the two votes has arrived at two honest nodes while
+//! these were closing the epoch of the votes, and is of a round that nodes read. It helps nobody to leave, to become a miner
+//! or to take another name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,9 @@ const WITHIN: u64 = 3;
 /// Honest nodes that know of both votes: each of them alone would tell all others, if it lives to do so.
 const WITNESSES: usize = 2;
 
+/// Votes further ahead of a node's round are dropped unread: `docs/spec/limits.md`.
+const ROUNDS_AHEAD: u32 = 10;
+
 /// Signer, epoch, round, type.
 type Slot = (Key, u64, u32, u32);
 
@@ -25,6 +29,8 @@ type Slot = (Key, u64, u32, u32);
 pub struct Justice {
     /// Nodes by slot and cut, of the epochs that are being closed.
     heard: BTreeMap<Slot, BTreeMap<Vec<u8>, BTreeSet<usize>>>,
+    /// The highest round that an honest member has voted in, of the same epochs.
+    reached: BTreeMap<u64, u32>,
     /// Offenders that all know of, with the epoch of the offence.
     guilty: BTreeMap<Key, u64>,
     /// Those of them that were punished.
@@ -32,9 +38,20 @@ pub struct Justice {
 }
 
 impl Justice {
+    /// An honest member votes.
+    pub(crate) fn honest_vote(&mut self, vote: &proto::Vote) {
+        let Some(body) = &vote.body else { return };
+        let reached = self.reached.entry(body.epoch).or_default();
+        *reached = body.round.max(*reached);
+    }
+
     /// A vote of a member arrives at an honest node, one of `all`, that closes its epoch.
     pub(crate) fn arrives(&mut self, node: usize, vote: &proto::Vote, all: usize) {
         let Some(body) = &vote.body else { return };
+        let reached = self.reached.get(&body.epoch).copied().unwrap_or_default();
+        if body.round.saturating_sub(reached) > ROUNDS_AHEAD {
+            return;
+        }
         let signer = wire::key(&vote.signer);
         let slot = (signer, body.epoch, body.round, body.r#type);
         let cuts = self.heard.entry(slot).or_default();
@@ -57,6 +74,7 @@ impl Justice {
     pub(crate) fn committed(&mut self, epoch: u64, ledger: &Ledger) -> Vec<String> {
         // Others may still be closing it.
         self.heard.retain(|(_, of, _, _), _| *of >= epoch);
+        self.reached.retain(|of, _| *of >= epoch);
         let next = ledger.committee(epoch + 1);
         next.map_or_else(Vec::new, |next| self.late(epoch, next, |who| ledger.is_slashed(who)))
     }

@@ -248,6 +248,7 @@ impl Checkers {
         match message {
             Message::Vote(vote) if !is_new(&mut self.votes, vote) => return,
             Message::List(item) if !is_new(&mut self.lists, item) => return,
+            Message::Vote(vote) if self.is_honest(&vote.signer) => self.justice.honest_vote(vote),
             _ => {}
         }
         let facts = self.signatures.said(message, &self.honest);

@@ -74,6 +74,22 @@ fn who_keeps_its_seat_after_two_votes_that_two_have_heard_is_found() {
     }
 }
 
+/// Seed 51123: both votes were of round 1000, which no node reads.
+#[test]
+fn two_votes_count_as_heard_up_to_ten_rounds_ahead_of_the_honest() {
+    for (reached, round, due) in [(0, 10, 4), (0, 11, 0), (1, 1000, 0), (20, 30, 4), (20, 31, 0)] {
+        let mut checkers = checkers();
+        checkers.message(&vote(1, 1, reached, &[]), true);
+        for cut in [&[2; 32][..], &[]] {
+            let message = vote(4, 1, round, cut);
+            checkers.message(&message, false);
+            let Message::Vote(vote) = message else { unreachable!() };
+            checkers.vote_arrives(0, &vote, 1);
+        }
+        assert_eq!(checkers.due(), due, "round {round}, heard in round {reached}");
+    }
+}
+
 #[test]
 fn who_leaves_with_its_stake_after_two_votes_is_found() {
     let mut checkers = checkers();
