@@ -134,7 +134,7 @@ def page():
     text = f"""# Seeds
 
 Worlds of [SIMULATION.md](../SIMULATION.md), below the fault bound, each run twice to one trace. Made by `scripts/seeds.py page` from [seeds.tsv](seeds.tsv), which has a row for each
-run; the runs by `scripts/seeds.py run`, in several sittings and at several commits, with a load average of {min(loads):.0f} to {max(loads):.0f} on two cores, mostly of other work.
+run; the runs by `scripts/seeds.py run`, in several sittings and at several commits, with a load average of {min(loads):.0f} to {max(loads):.0f} on two cores.
 
 | | |
 |---|---|
@@ -154,6 +154,12 @@ What was run at each commit; some seeds were run again, after what older ones ha
 |---|---|---|
 {each}
 What a seed has shown has a test of its own beside the code that was mended: a change of what is drawn gives each seed another world.
+
+Seeds 1976, 4116 and 4815 showed [two flaws of the node](../SIMULATION.md#what-it-has-found), which were mended before 1b3822f. Seed 51123 showed one of the checker `justice`: it demanded a punishment for two votes of
+round 1000, which nodes [must drop unread](../spec/limits.md). Since 7fe887c it demands that much less; worlds and node are the same, so what had held before was not run again.
+
+A row names the commit that was checked out. Those of 2e12802 and be7bb14 were made by the simulator of 1b3822f, from which they differ by tests, evidence and the name of a function. Both simulators were built
+with a profile, and that of 7fe887c was laid out by BOLT as well: a plain release build is slower.
 
 Until December 20 another simulator ran 100,000 worlds, the last run of each without a violation. Readers then found that it showed less than it seemed to: who equivocated was stopped by its own process within some epochs, and half of the
 worlds had empty cuts. Those figures are in this repository's history, and count for nothing here.
