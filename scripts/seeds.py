@@ -158,7 +158,7 @@ What a seed has shown has a test of its own beside the code that was mended: a c
 Seeds 1976, 4116 and 4815 showed [two flaws of the node](../SIMULATION.md#what-it-has-found), which were mended before 1b3822f. Seed 51123 showed one of the checker `justice`: it demanded a punishment for two votes of
 round 1000, which nodes [must drop unread](../spec/limits.md). Since 7fe887c it demands that much less; worlds and node are the same, so what had held before was not run again.
 
-A row names the commit that was checked out. Those of 2e12802 and be7bb14 were made by the simulator of 1b3822f, from which they differ by tests, evidence and the name of a function. Both simulators were built
+A row names the commit that was checked out. Those of 2e12802 and be7bb14 were made by the simulator of 1b3822f, from which they differ by tests, evidence and the name of a function; those of 13b6f25 by that of 7fe887c. Both simulators were built
 with a profile, and that of 7fe887c was laid out by BOLT as well: a plain release build is slower.
 
 Until December 20 another simulator ran 100,000 worlds, the last run of each without a violation. Readers then found that it showed less than it seemed to: who equivocated was stopped by its own process within some epochs, and half of the
