@@ -128,7 +128,9 @@ fn commit() -> String {
         let output = Command::new("git").args(arguments).output().ok()?;
         output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
     };
-    let changed = git(&["status", "--porcelain"]).is_some_and(|list| !list.is_empty());
+    // Pages that earlier trials of the same run wrote are no change of the source.
+    let status = git(&["status", "--porcelain", "--", ":/", ":/!docs/evidence"]);
+    let changed = status.is_some_and(|list| !list.is_empty());
     let commit = git(&["rev-parse", "--short=12", "HEAD"]).unwrap_or_else(|| "unknown".into());
     format!("{commit}{}", if changed { "+" } else { "" })
 }
