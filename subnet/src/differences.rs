@@ -321,8 +321,6 @@ impl Participant {
         made
     }
 
-    // ---- the answerer ----
-
     pub(crate) fn on_differences_request(
         &mut self,
         from: Hotkey,
@@ -379,8 +377,6 @@ impl Participant {
             parcel.item(item);
         }
     }
-
-    // ---- the asker ----
 
     pub(crate) fn on_differences(
         &mut self,
@@ -465,8 +461,6 @@ impl Participant {
         }
         self.take_parcel(from, trade.items, trade.messages, Came::Wanted);
     }
-
-    // ---- both ----
 
     /// The arrival checks for everything in a parcel, as if it had come by gossip.
     fn take_parcel(

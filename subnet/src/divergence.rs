@@ -239,8 +239,6 @@ impl Participant {
         self.send(Effect::Answer(token, proto::Response { response: Some(answer) }));
     }
 
-    // ---- roots that cannot be reproduced ----
-
     /// A certified cut whose roots are not ours. Asks peers which row it is, then halts.
     pub(crate) fn diverged(&mut self, cut: &Cut, executed: &Executed) {
         let Some((what, certified, own)) = differing_root(cut, &executed.roots) else { return };
@@ -373,8 +371,6 @@ impl Participant {
         };
         self.halt(halt);
     }
-
-    // ---- two certified cuts ----
 
     /// Another certified cut for an epoch that we hold: freeze, keep both, never choose.
     pub(crate) fn check_fork(&mut self, cut: &Cut, certificate: &Certificate) {

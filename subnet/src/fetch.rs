@@ -3,7 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::planted::{self, Bug};
-use ganglion_types::{Digest, Hotkey, ItemId, limits, proto};
+use ganglion_types::{Canonical, Digest, Hotkey, Item, ItemId, ListBody, limits, proto};
+
+use crate::effect::{Effect, Timer};
+use crate::intake::Rejection;
+use crate::participant::Participant;
+use crate::sync::Asked;
 
 /// A thing known by name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -157,6 +162,73 @@ fn chunks(list: Vec<Vec<u8>>, size: usize) -> impl Iterator<Item = Vec<Vec<u8>>>
         let chunk: Vec<Vec<u8>> = rest.by_ref().take(size).collect();
         (!chunk.is_empty()).then_some(chunk)
     })
+}
+
+impl Participant {
+    /// Asks for what has become missing, and again, elsewhere, until it is there.
+    pub(crate) fn start_fetching(&mut self) {
+        self.request_missing(false);
+    }
+
+    pub(crate) fn on_fetch(&mut self) {
+        if planted::is(Bug::FetchedOnce) {
+            return;
+        }
+        self.fetch.fired();
+        self.request_missing(true);
+    }
+
+    fn request_missing(&mut self, again: bool) {
+        let requests = self.fetch.requests(&self.connected, again);
+        for (peer, request) in requests {
+            let Some(request) = request.request else { continue };
+            let asked = match request {
+                proto::request::Request::Items(_) => Asked::Items,
+                _ => Asked::Bodies,
+            };
+            self.ask_for(peer, asked, request);
+        }
+        // What is not here by then is asked of the next peer, or of the first one that is connected.
+        if self.fetch.arm() {
+            let next = self.now.mono.saturating_add(self.schedule.resend.max(200));
+            self.set_timer(Timer::Fetch, next);
+        }
+    }
+
+    pub(crate) fn on_items(&mut self, from: Hotkey, items: proto::Items) {
+        for item in items.items.into_iter().take(limits::REQUEST_IDS) {
+            let Ok(item) = Item::from_proto(item) else {
+                self.send(Effect::Penalize(from, Rejection::Malformed));
+                return;
+            };
+            if !self.fetch.is_wanted(&Want::Item(item.id())) {
+                continue;
+            }
+            if *item.subnet() != self.subnet || !self.verify(&item) {
+                self.send(Effect::Penalize(from, Rejection::BadSignature));
+                return;
+            }
+            self.fetch.found(&Want::Item(item.id()));
+            self.take_wanted(item);
+        }
+        self.pursue_agreement();
+    }
+
+    pub(crate) fn on_bodies(&mut self, from: Hotkey, bodies: proto::ListBodies) {
+        for body in bodies.bodies.into_iter().take(limits::REQUEST_BODIES) {
+            let Ok(body) = ListBody::from_proto(body) else {
+                self.send(Effect::Penalize(from, Rejection::Malformed));
+                return;
+            };
+            let want = Want::Body(body.digest());
+            if self.fetch.is_wanted(&want) {
+                self.fetch.found(&want);
+                self.take_body(body);
+            }
+        }
+        self.want_listed_items();
+        self.pursue_agreement();
+    }
 }
 
 #[cfg(test)]

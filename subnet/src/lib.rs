@@ -29,6 +29,7 @@ pub mod input;
 pub mod intake;
 pub mod participant;
 pub mod pool;
+mod requests;
 pub mod runner;
 pub mod schedule;
 pub mod scores;

@@ -5,14 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_consensus::ledger::{admissible, execute};
 use ganglion_types::planted::{self, Bug};
-use ganglion_types::{
-    Canonical, CutId, Digest, Epoch, EpochBundle, Hotkey, Item, ListBody, limits, proto,
-};
+use ganglion_types::{Canonical, CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
 
 use crate::divergence::differing_root;
 use crate::effect::{Disagreement, Effect, Following, Phase, Report, Stranded, Timer};
-use crate::fetch::Want;
-use crate::input::{AnswerToken, AskId};
+use crate::input::AskId;
 use crate::intake::Rejection;
 use crate::participant::Participant;
 
@@ -280,80 +277,6 @@ impl Participant {
     fn is_late(&self) -> bool {
         self.now.mono > self.deadline.saturating_add(self.schedule.epoch / 4)
     }
-
-    // ---- requests of peers ----
-
-    pub(crate) fn on_request(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
-        use proto::request::Request;
-        use proto::response::Response;
-        let answer = match request.request {
-            Some(Request::Status(status)) => {
-                if let Some(mine) = status.mine {
-                    self.on_status(from, &mine);
-                }
-                Response::Status(self.status())
-            }
-            Some(Request::Items(asked)) => match self.held_items(&asked) {
-                Some(items) => Response::Items(items),
-                None => {
-                    let request = Some(Request::Items(asked));
-                    return self.send(Effect::AnswerFromStore(token, proto::Request { request }));
-                }
-            },
-            Some(Request::ListBodies(asked)) => Response::ListBodies(self.held_bodies(&asked)),
-            Some(Request::Epochs(asked)) => {
-                let request = Some(Request::Epochs(asked));
-                return self.send(Effect::AnswerFromStore(token, proto::Request { request }));
-            }
-            Some(stored @ (Request::Snapshots(_) | Request::Chunk(_) | Request::Cuts(_))) => {
-                let request = Some(stored);
-                return self.send(Effect::AnswerFromStore(token, proto::Request { request }));
-            }
-            Some(Request::Push(pushed)) => {
-                self.on_push(from, pushed);
-                // Whoever pushes at a decided epoch learns that it is decided.
-                Response::Pushed(proto::Pushed { status: Some(self.status()) })
-            }
-            Some(Request::Stages(asked)) => {
-                self.divergence.told_stages(&asked).map_or_else(not_kept, Response::Stages)
-            }
-            Some(Request::StageRows(asked)) => {
-                self.divergence.told_rows(&asked).map_or_else(not_kept, Response::StageRows)
-            }
-            Some(Request::Forks(_)) => Response::Forks(self.divergence.told_forks()),
-            Some(Request::Differences(asked)) => self.on_differences_request(from, &asked),
-            Some(Request::Trade(trade)) => self.on_trade_request(from, trade),
-            _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
-        };
-        let response = proto::Response { response: Some(answer) };
-        self.send(Effect::Answer(token, response));
-    }
-
-    /// The items asked for, as far as one answer takes them, if we hold any of them here; the store
-    /// may hold others.
-    fn held_items(&self, asked: &proto::ItemsRequest) -> Option<proto::Items> {
-        let mut bytes = 0_usize;
-        let ids = asked.ids.iter().take(limits::REQUEST_IDS);
-        let held = ids.filter_map(|id| self.item(&ganglion_types::ItemId::from_slice(id)?));
-        let told = held.take_while(|item| {
-            let room = bytes < limits::RESPONSE_ITEMS_BYTES;
-            bytes = bytes.saturating_add(item.encoded_len());
-            room
-        });
-        let items: Vec<proto::Item> = told.map(Canonical::to_proto).collect();
-        (!items.is_empty()).then_some(proto::Items { items })
-    }
-
-    fn held_bodies(&self, asked: &proto::ListBodiesRequest) -> proto::ListBodies {
-        let digests = asked.digests.iter().take(limits::REQUEST_BODIES);
-        let bodies = digests.filter_map(|digest| {
-            let digest = ganglion_types::Digest::from_slice(digest)?;
-            self.close.body(&digest).map(Canonical::to_proto)
-        });
-        proto::ListBodies { bodies: bodies.collect() }
-    }
-
-    // ---- answers of peers ----
 
     pub(crate) fn on_response(
         &mut self,
@@ -638,76 +561,4 @@ impl Participant {
         self.commit_epoch(cut, certificate, items, executed, true);
         true
     }
-
-    // ---- missing items and bodies ----
-
-    /// Asks for what has become missing, and again, elsewhere, until it is there.
-    pub(crate) fn start_fetching(&mut self) {
-        self.request_missing(false);
-    }
-
-    pub(crate) fn on_fetch(&mut self) {
-        if planted::is(Bug::FetchedOnce) {
-            return;
-        }
-        self.fetch.fired();
-        self.request_missing(true);
-    }
-
-    fn request_missing(&mut self, again: bool) {
-        let requests = self.fetch.requests(&self.connected, again);
-        for (peer, request) in requests {
-            let Some(request) = request.request else { continue };
-            let asked = match request {
-                proto::request::Request::Items(_) => Asked::Items,
-                _ => Asked::Bodies,
-            };
-            self.ask_for(peer, asked, request);
-        }
-        // What is not here by then is asked of the next peer, or of the first one that is connected.
-        if self.fetch.arm() {
-            let next = self.now.mono.saturating_add(self.schedule.resend.max(200));
-            self.set_timer(Timer::Fetch, next);
-        }
-    }
-
-    fn on_items(&mut self, from: Hotkey, items: proto::Items) {
-        for item in items.items.into_iter().take(limits::REQUEST_IDS) {
-            let Ok(item) = Item::from_proto(item) else {
-                self.send(Effect::Penalize(from, Rejection::Malformed));
-                return;
-            };
-            if !self.fetch.is_wanted(&Want::Item(item.id())) {
-                continue;
-            }
-            if *item.subnet() != self.subnet || !self.verify(&item) {
-                self.send(Effect::Penalize(from, Rejection::BadSignature));
-                return;
-            }
-            self.fetch.found(&Want::Item(item.id()));
-            self.take_wanted(item);
-        }
-        self.pursue_agreement();
-    }
-
-    fn on_bodies(&mut self, from: Hotkey, bodies: proto::ListBodies) {
-        for body in bodies.bodies.into_iter().take(limits::REQUEST_BODIES) {
-            let Ok(body) = ListBody::from_proto(body) else {
-                self.send(Effect::Penalize(from, Rejection::Malformed));
-                return;
-            };
-            let want = Want::Body(body.digest());
-            if self.fetch.is_wanted(&want) {
-                self.fetch.found(&want);
-                self.take_body(body);
-            }
-        }
-        self.want_listed_items();
-        self.pursue_agreement();
-    }
-}
-
-fn not_kept() -> proto::response::Response {
-    let reason = "that epoch is not kept in memory here".into();
-    proto::response::Response::Refused(proto::Refused { code: 20, reason })
 }

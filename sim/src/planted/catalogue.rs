@@ -320,7 +320,7 @@ const fn following(bug: Bug) -> Origin {
             3,
         ),
         Bug::BodiesNotFetched => from("subnet/src/fetch.rs", OWN, 1),
-        Bug::FetchedOnce => from("subnet/src/sync.rs", OWN, 2),
+        Bug::FetchedOnce => from("subnet/src/fetch.rs", OWN, 2),
         Bug::SaidOnce => from(
             "subnet/src/close/messages.rs, differences.rs",
             "category-labs/monad-bft#1670, circlefin/malachite#922: what is lost is not said again",

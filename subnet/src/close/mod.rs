@@ -167,8 +167,6 @@ impl Participant {
         self.pool.get(id).or_else(|| self.close.named.get(id)).or_else(listed)
     }
 
-    // ---- lists ----
-
     pub(crate) fn on_deadline(&mut self) {
         if self.close.deadline_passed {
             return;
@@ -314,8 +312,6 @@ impl Participant {
         }
     }
 
-    // ---- from lists to agreement ----
-
     /// Does whatever the lists, bodies and items at hand now allow.
     pub(crate) fn pursue_agreement(&mut self) {
         if self.close.lists.is_empty() && self.close.judging.is_empty() {
@@ -460,8 +456,6 @@ impl Participant {
         let reason = "an entry of the agreement log cannot be read".into();
         self.halt(Halt::Agreement { epoch: self.close.epoch, reason });
     }
-
-    // ---- the engine ----
 
     /// Takes a message that is new: to the engine, or, its signature checked, for when it starts.
     fn feed_engine(
