@@ -22,26 +22,59 @@ const LIBRARY: [&str; 4] = [
     "/usr/lib64/faketime/libfaketimeMT.so.1",
 ];
 
-/// What happens to clocks: the words of libfaketime, and whether to all nodes or to one validator. The first
+/// What happens to clocks, and whether to all nodes or to one validator. The first
 /// [`QUICK`] are the quick set.
-const CASES: [(&str, &str, bool); 11] = [
-    ("one, 10 s ahead", "+10", false),
-    ("one, 1 h behind", "-3600", false),
-    ("one, 5 % too fast", "+0 x1.05", false),
-    ("all, 10 s ahead", "+10", true),
-    ("all, 10 s behind", "-10", true),
-    ("all, 1 h ahead", "+3600", true),
-    ("one, 1 s ahead", "+1", false),
-    ("one, 1 s behind", "-1", false),
-    ("one, 10 s behind", "-10", false),
-    ("one, 1 h ahead", "+3600", false),
-    ("one, 5 % too slow", "+0 x0.95", false),
+const CASES: [(&str, Clock, bool); 11] = [
+    ("one, 10 s ahead", Clock::Ahead(10), false),
+    ("one, 1 h behind", Clock::Ahead(-3600), false),
+    ("one, 5 % too fast", Clock::Fast, false),
+    ("all, 10 s ahead", Clock::Ahead(10), true),
+    ("all, 10 s behind", Clock::Ahead(-10), true),
+    ("all, 1 h ahead", Clock::Ahead(3600), true),
+    ("one, 1 s ahead", Clock::Ahead(1), false),
+    ("one, 1 s behind", Clock::Ahead(-1), false),
+    ("one, 10 s behind", Clock::Ahead(-10), false),
+    ("one, 1 h ahead", Clock::Ahead(3600), false),
+    ("one, 5 % too slow", Clock::Slow, false),
 ];
 
 const QUICK: usize = 6;
 
 /// A clock that is wrong by less may be right: what a write to a log takes.
-const WRONG_MS: i64 = 100;
+const WRONG_MS: i64 = 500;
+
+/// How a wall clock is set.
+#[derive(Clone, Copy, Debug)]
+enum Clock {
+    /// By so many seconds, at the true rate.
+    Ahead(i64),
+    /// By 5 %, counted from the start of the process: so it begins with a jump.
+    Fast,
+    /// As much the other way.
+    Slow,
+}
+
+impl Clock {
+    const RIGHT: Self = Self::Ahead(0);
+
+    /// In the words of libfaketime, which keeps the last rate unless it is told another.
+    fn faketime(self) -> String {
+        match self {
+            Self::Ahead(seconds) => format!("{seconds:+} x1"),
+            Self::Fast => "+0 x1.05".into(),
+            Self::Slow => "+0 x0.95".into(),
+        }
+    }
+
+    /// Whether a clock that is set so can be seen that far ahead.
+    const fn explains(self, ahead_ms: i64) -> bool {
+        match self {
+            Self::Ahead(seconds) => (ahead_ms - seconds * 1_000).abs() < WRONG_MS,
+            Self::Fast => ahead_ms >= WRONG_MS,
+            Self::Slow => ahead_ms <= -WRONG_MS,
+        }
+    }
+}
 
 /// What a case showed, over its rounds.
 #[derive(Debug, Default)]
@@ -62,7 +95,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut report = Report::new("Wrong clocks under real nodes");
     let mut cluster = Cluster::new(options, "clocks", Size::SMALL)?;
     for at in 0..cluster.nodes.len() {
-        set(&cluster, at, "+0")?;
+        set(&cluster, at, Clock::RIGHT)?;
         let file = file(&cluster, at);
         cluster.start_with(at, |command| {
             command
@@ -130,7 +163,7 @@ fn one(
         seen.reasons.extend(ready.into_iter().flat_map(|ready| ready.reasons));
         right.retain(|at| {
             let log = cluster.layout.log(&cluster.nodes[*at].record.name);
-            !ahead(&log, since).is_some_and(|ahead| is_so(clock, ahead))
+            !ahead(&log, since).is_some_and(|ahead| clock.explains(ahead))
         });
         pause(LOOK * 10);
     }
@@ -144,7 +177,7 @@ fn one(
     });
     seen.epochs += many - base;
     let mended = Instant::now();
-    victims.iter().try_for_each(|at| set(cluster, *at, "+0"))?;
+    victims.iter().try_for_each(|at| set(cluster, *at, Clock::RIGHT))?;
     let goal = many + 1;
     for at in 0..cluster.nodes.len() {
         let limit = Duration::from_millis(cluster.epoch_ms * 20);
@@ -170,21 +203,15 @@ fn ahead(log: &Path, since: SystemTime) -> Option<i64> {
     i64::try_from(stamp).ok()?.checked_sub(i64::try_from(real).ok()?)
 }
 
-/// Whether a clock goes wrong in the way that the words of libfaketime say.
-fn is_so(clock: &str, ahead: i64) -> bool {
-    let behind = clock.starts_with('-') || clock.contains("x0.");
-    if behind { ahead <= -WRONG_MS } else { ahead >= WRONG_MS }
-}
-
 fn file(cluster: &Cluster, at: usize) -> PathBuf {
     cluster.layout.dir().join(format!("{}.clock", cluster.nodes[at].record.name))
 }
 
 /// Written beside and moved: it is read at every look at the clock.
-fn set(cluster: &Cluster, at: usize, clock: &str) -> anyhow::Result<()> {
+fn set(cluster: &Cluster, at: usize, clock: Clock) -> anyhow::Result<()> {
     let file = file(cluster, at);
     let beside = file.with_extension("new");
-    std::fs::write(&beside, format!("{clock}\n"))?;
+    std::fs::write(&beside, clock.faketime() + "\n")?;
     Ok(std::fs::rename(&beside, &file)?)
 }
 
@@ -195,14 +222,16 @@ mod tests {
     #[test]
     fn a_log_shows_whether_a_clock_went_wrong() {
         let log = tempfile::NamedTempFile::new().unwrap();
-        let shows = |by: i64, clock: &str| {
+        let shows = |by: i64, clock: Clock| {
             let stamp = units::show_time(units::now_ms().checked_add_signed(by).unwrap());
             std::fs::write(log.path(), format!("{stamp}  INFO certified epoch=3\n")).unwrap();
-            ahead(log.path(), UNIX_EPOCH).is_some_and(|ahead| is_so(clock, ahead))
+            ahead(log.path(), UNIX_EPOCH).is_some_and(|ahead| clock.explains(ahead))
         };
-        assert!(shows(10_000, "+10") && shows(500, "+0 x1.05"));
-        assert!(shows(-10_000, "-10") && shows(-500, "+0 x0.95"));
-        assert!(!shows(0, "+10") && !shows(10_000, "-10"), "it did not move, or the other way");
+        assert!(shows(10_000, Clock::Ahead(10)) && shows(5_000, Clock::Fast));
+        assert!(shows(-10_000, Clock::Ahead(-10)) && shows(-5_000, Clock::Slow));
+        assert!(!shows(0, Clock::Ahead(10)), "it did not move");
+        assert!(!shows(10_000, Clock::Ahead(-10)), "it moved the other way");
+        assert!(!shows(12_000, Clock::Ahead(10)), "it drifts on from an earlier case");
         assert_eq!(ahead(log.path(), SystemTime::now() + Duration::from_secs(1)), None, "old");
     }
 }
