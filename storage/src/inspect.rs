@@ -92,7 +92,7 @@ fn kind_of(name: &str) -> Option<&'static str> {
         "state" | "state.journal" => "tables",
         "snapshots" => "snapshots",
         "certificates.log" => "certificate log",
-        "node.toml" | "subnet.toml" | "api.addr" | "api.token" | "testnet" => "settings",
+        "node.toml" | "subnet.toml" | "api.addr" | "api.token" | "testnet-node" => "settings",
         "anchors" => "anchors",
         "worker" => "worker",
         "log" => "log",
@@ -290,6 +290,7 @@ mod tests {
 
         fs::write(dir.path().join("stray"), b"x").unwrap();
         fs::write(dir.path().join("node.toml"), b"x").unwrap();
+        fs::write(dir.path().join("testnet-node"), b"x").unwrap();
         fs::create_dir(dir.path().join("state.corrupt-1")).unwrap();
         // A torn tail is what a start would cut; looking leaves it.
         let log = dir.path().join("certificates-00000000.log");
