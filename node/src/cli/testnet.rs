@@ -17,7 +17,7 @@ use crate::testnet::control::{self, ControlError, Order};
 use crate::testnet::layout::{Layout, Lock};
 use crate::testnet::load::{Load, Plan};
 use crate::testnet::observe::Observation;
-use crate::testnet::screen::Show;
+use crate::testnet::screen::{self, Show};
 use crate::testnet::setup::State;
 use crate::testnet::spec::{self, Flags, Spec};
 use crate::testnet::up::{self, Options};
@@ -271,7 +271,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
         );
     }
     let seen: Observation = serde_json::from_value(value).map_err(anyhow::Error::new)?;
-    let mut text = table::render(&seen, units::now_ms());
+    let mut text = table::render(&seen, units::now_ms(), screen::width());
     let first = seen.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
         text.push_str(&format!("\nAsk {} at {}\n", node.record.name, node.record.api()));

@@ -25,6 +25,13 @@ impl Show {
     }
 }
 
+/// Characters that a line of standard output holds without wrapping; any number in a file or pipe.
+#[must_use]
+pub fn width() -> usize {
+    terminal_size::terminal_size_of(io::stdout())
+        .map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1))
+}
+
 /// Draws. What cannot be written is lost: nobody is looking.
 pub struct Screen {
     show: Show,
@@ -71,13 +78,13 @@ impl Screen {
         if self.show != Show::Live {
             return;
         }
-        let (width, height) = terminal_size::terminal_size()
-            .map_or((120, 50), |(width, height)| (usize::from(width.0), usize::from(height.0)));
+        let height = terminal_size::terminal_size().map_or(50, |(_, height)| usize::from(height.0));
+        let width = width();
         // A line that wraps, or one that scrolls away, could not be redrawn in place.
         let lines: Vec<String> = text
             .lines()
             .take(height.saturating_sub(2).max(1))
-            .map(|line| line.chars().take(width.saturating_sub(1)).collect())
+            .map(|line| line.chars().take(width).collect())
             .collect();
         let up = self.back();
         let _ = writeln!(self.data, "{up}{}", lines.join("\n")).and_then(|()| self.data.flush());

@@ -23,9 +23,13 @@ pub fn units(rao: u64) -> String {
     format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000)
 }
 
-/// The state of the testnet at `now_ms`, some twenty lines without control characters.
+/// Columns that give way on a narrow terminal, the least needed first.
+const SPARE: [&str; 6] = ["role", "paid last", "stake/score", "paid total", "uid", "model"];
+
+/// The state of the testnet at `now_ms`, some twenty lines without control characters. Whole columns are left out
+/// of a table that is wider than `width` characters.
 #[must_use]
-pub fn render(seen: &Observation, now_ms: u64) -> String {
+pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     let mut text = head(seen, now_ms);
     let header = [
         "uid",
@@ -56,6 +60,15 @@ pub fn render(seen: &Observation, now_ms: u64) -> String {
         .collect();
     for node in &seen.nodes {
         table.add_row(row(seen, node, rows.get(node.record.hotkey.as_str()).copied()));
+    }
+    for spare in SPARE {
+        if table.lines().all(|line| line.trim_end().chars().count() <= width) {
+            break;
+        }
+        let at = header.iter().position(|name| *name == spare);
+        if let Some(column) = at.and_then(|at| table.column_mut(at)) {
+            column.set_constraint(comfy_table::ColumnConstraint::Hidden);
+        }
     }
     for line in table.to_string().lines() {
         text.push_str(line.trim_end());
@@ -213,7 +226,7 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
         .unwrap_or_default();
     let round = match summary.round {
         0 => "in the first round".to_owned(),
-        round => format!("in round {round}, after {round} without a decision"),
+        round => format!("in round {round} (after {round} without a decision)"),
     };
     let signers: Vec<String> =
         detail.signed_by.iter().map(|hotkey| name_of(seen, hotkey)).collect();
@@ -411,7 +424,7 @@ pub(super) mod tests {
 
     #[test]
     fn the_table_shows_everybody_and_how_far_they_agree() {
-        let text = render(&observation(), 1);
+        let text = render(&observation(), 1, 120);
         let expected = "\
 subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
  uid  name      role       model       accuracy  stake/score  incentive  dividends  paid last  paid total  state
@@ -424,10 +437,18 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
+    fn a_narrow_table_keeps_what_each_earns_and_whether_it_runs() {
+        let text = render(&observation(), 1, 79);
+        assert!(text.lines().all(|line| line.len() <= 79), "{text}");
+        let header = text.lines().nth(1).unwrap();
+        assert!(header.ends_with("accuracy  incentive  dividends  paid total  state"), "{text}");
+    }
+
+    #[test]
     fn before_genesis_it_counts_down_and_says_who_is_ready() {
         let mut seen = observation();
         seen.genesis_ms = 5_000;
-        let text = render(&seen, 1_500);
+        let text = render(&seen, 1_500, 120);
         let first = text.lines().next().unwrap();
         assert_eq!(
             first,

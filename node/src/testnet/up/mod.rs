@@ -25,7 +25,7 @@ use super::fleet::Fleet;
 use super::layout::{Layout, Lock};
 use super::observe::{self, Life, NodeView, Reply};
 use super::report::Report;
-use super::screen::{Screen, Show};
+use super::screen::{self, Screen, Show};
 use super::setup::{self, State};
 use super::spec::Spec;
 use super::{process, table};
@@ -256,7 +256,7 @@ impl Run {
                 ));
             }
         }
-        screen.table(&table::render(&seen, now));
+        screen.table(&table::render(&seen, now, screen::width()));
     }
 }
 
