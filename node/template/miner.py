@@ -1,0 +1,19 @@
+"""The miner of __NAME__: forecasts the next value of a noisy series."""
+
+import os
+import statistics
+
+import ganglion_sdk
+
+# How many recent points the model uses. testnet.toml varies it to get miners of different strength.
+WINDOW = int(os.environ.get("WINDOW", "32"))
+
+
+# Replace this function with your model. The type hints validate its input and output.
+@ganglion_sdk.miner
+def forecast(series: list[float]) -> float:
+    return statistics.linear_regression(range(-WINDOW, 0), series[-WINDOW:]).intercept
+
+
+if __name__ == "__main__":
+    ganglion_sdk.serve(name=f"trend-{WINDOW}")
