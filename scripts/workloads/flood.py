@@ -1,0 +1,148 @@
+"""External tasks must not cost a miner its round score, or show callers its private output."""
+
+import itertools
+import json
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from statistics import mean
+
+from .node import Node
+from .scenario import Context, Figures, Json, Scenario, require
+from .spec import Spec, node, task
+from .testnet import Testnet, running
+from .worker import PRIVATE, text
+
+TASKS = 16
+ROUNDS_PER_STAGE = 3
+SCORE_MIN = 0.95
+REQUESTS_PER_SENDER_MAX = 400
+PAUSE_SECONDS = 0.1
+
+# Rounds keep a serial worker busy for 1.3 s of its 3 s, and a restart takes 0.5 s more.
+MODEL: Json = {"answer_time": 0.04, "startup_time": 0.5}
+MINERS = [
+    node("serial", "miner", max_concurrency=1, **MODEL),
+    node("threaded", "miner", max_concurrency=4, threaded=True, **MODEL),
+    node("serial-claims-4", "miner", max_concurrency=4, **MODEL),
+]
+
+
+def request(task_input: object, timeout_ms: int) -> Json:
+    return {"input": task_input, "miners": len(MINERS), "timeout_ms": timeout_ms}
+
+
+def slow(seconds: float) -> Json:
+    return {"external": "slow", "data": "", "size": 40, "sleep": seconds}
+
+
+# Each list is one sender, which repeats its requests in turn.
+MALFORMED = [request({"external": "raise"}, 1_000), request([1, 2], 1_000), request(None, 1_000)]
+SLOW = [[request(slow(0.8), 1_000)], [request(slow(4), 5_000)]]
+# These occupy the worker long after the caller's timeout.
+OVERRUNNING = [[request(slow(30), 1_000)], [request(slow(30), 8_000)]]
+CRASHING = [request({"external": "crash"}, 1_000)]
+# A miner may throttle the caller of a task that crashes or overruns. The stages are separate so
+# that this does not keep the other kinds away from the worker.
+STAGES = {
+    "slow": [MALFORMED, MALFORMED, *SLOW, *SLOW],
+    "crash": [MALFORMED, CRASHING, CRASHING],
+    "overrun": [MALFORMED, *OVERRUNNING],
+}
+
+
+@contextmanager
+def flooding(callers: list[Node], senders: list[list[Json]]) -> Iterator[list[tuple[int, str]]]:
+    """Sends requests through every caller until the block ends; yields the responses."""
+    responses: list[tuple[int, str]] = []
+    done = threading.Event()
+
+    def send(caller: Node, requests: list[Json]) -> None:
+        for body in itertools.islice(itertools.cycle(requests), REQUESTS_PER_SENDER_MAX):
+            responses.append(caller.request("/v1/tasks", body))
+            if done.wait(PAUSE_SECONDS):
+                return
+
+    pairs = itertools.product(callers, senders)
+    threads = [threading.Thread(target=send, args=pair) for pair in pairs]
+    for thread in threads:
+        thread.start()
+    try:
+        yield responses
+    finally:
+        done.set()
+        for thread in threads:
+            thread.join()
+
+
+def mean_score(net: Testnet, miner: Node, epochs: range) -> float:
+    """Returns the mean over validators and rounds; a missing score counts as 0."""
+    return mean(
+        float(net.results(validator, epoch).get(miner.name, {}).get("score") or 0)
+        for validator in net.role("validator")
+        for epoch in epochs
+    )
+
+
+def flood(context: Context) -> Figures:
+    spec = Spec({"epoch_length": "10s"}, [node("validator", "validator", 2), *MINERS], task(TASKS))
+    with running(context, spec) as net:
+        callers = [net.nodes["observer"], net.nodes["validator-2"]]
+        last = net.first_round()
+        net.require_no_loss(last, TASKS)
+        scores: dict[str, dict[str, float]] = {miner.name: {} for miner in net.role("miner")}
+        responses: list[tuple[int, str]] = []
+        for stage, senders in STAGES.items():
+            epochs = range(last + 1, last + 1 + ROUNDS_PER_STAGE)
+            last = epochs[-1]
+            with flooding(callers, senders) as received:
+                for miner in net.role("miner"):
+                    scores[miner.name][stage] = mean_score(net, miner, epochs)
+            responses += received
+        figures: Figures = {"requests": len(responses)}
+        for miner in net.role("miner"):
+            worst = min(scores[miner.name].values())
+            require(worst >= SCORE_MIN, f"{miner.name} lost its score: {scores}", miner.name)
+            figures[f"{miner.name}_score"] = round(worst, 3)
+            figures[f"{miner.name}_reached"] = require_reached(miner)
+        for status, body in responses:
+            require(status != 0, f"a caller got no HTTP response: {body}")
+            require(PRIVATE not in body, f"a caller saw the worker's private output: {body}")
+        return figures
+
+
+def require_reached(miner: Node) -> int:
+    """Requires that the flood got through to the worker; returns how many of its tasks did."""
+    seen = miner.journal("external")
+    kinds, callers = {one["kind"] for one in seen}, {one["registered"] for one in seen}
+    require(
+        kinds == {"raise", "slow", "crash"} and callers == {True, False},
+        f"the flood did not test {miner.name}: its worker saw {kinds}, registered in {callers}",
+        miner.name,
+    )
+    return len(seen)
+
+
+def long_task(context: Context) -> Figures:
+    spec = Spec(
+        {"epoch_length": "6s"},
+        [node("validator", "validator"), node("miner", "miner", max_concurrency=4, threaded=True)],
+        task(TASKS),
+    )
+    with running(context, spec) as net:
+        first = net.first_round()
+        options = ["--input", json.dumps(slow(20)), "--timeout", "60s", "--json"]
+        answers = json.loads(net.nodes["observer"].cli("task", "submit", *options))["answers"]
+        expected = text(38, "None", net.nodes["miner"].hotkey, "")
+        require([one["output"] for one in answers] == [expected], f"wrong answers: {answers}")
+        last = net.nodes["validator"].get("/v1/status")["epoch"] + 1
+        for epoch in range(first, last + 1):
+            net.require_no_loss(epoch, TASKS)
+        latency = round(answers[0]["latency_ms"] / 1000, 1)
+        return {"latency_s": latency, "full_rounds_meanwhile": last + 1 - first}
+
+
+SCENARIOS = [
+    Scenario("hostile-tasks", "flood", "malformed, slow and crashing external tasks", flood),
+    Scenario("long-task", "flood", "an external task of 20 s on a threaded worker", long_task),
+]

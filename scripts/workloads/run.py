@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Runs acceptance scenarios on local testnets and prints one line of figures for each.
+
+The binary is GANGLION, or `ganglion` on PATH. The group `mixed` also needs GANGLION_RELEASE, the
+binary of release 64a8e2b. Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
+"""
+
+import argparse
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+sys.path[0] = str(Path(__file__).resolve().parent.parent)
+
+from workloads import causes, flood, mixed, params, sizes, traffic
+from workloads.scenario import Context, Json, Scenario, ScenarioError
+
+SCENARIOS = [
+    *sizes.SCENARIOS,
+    *traffic.SCENARIOS,
+    *causes.SCENARIOS,
+    *flood.SCENARIOS,
+    *mixed.SCENARIOS,
+    *params.SCENARIOS,
+]
+
+
+def make_parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="GROUP_OR_SCENARIO", help="or `all`")
+    parser.add_argument("--json", action="store_true", help="print one JSON object at the end")
+    parser.add_argument("--list", action="store_true", help="list the scenarios and run none")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the testnets below DIR")
+    return parser
+
+
+def select(parser: argparse.ArgumentParser, names: list[str]) -> list[Scenario]:
+    def aliases(scenario: Scenario) -> set[str]:
+        return {"all", scenario.group, scenario.name}
+
+    for name in names:
+        if not any(name in aliases(one) for one in SCENARIOS):
+            parser.error(f"unknown group or scenario {name!r}; see --list")
+    return [one for one in SCENARIOS if aliases(one) & set(names)]
+
+
+def find_binary(parser: argparse.ArgumentParser, variable: str, default: str = "") -> Path:
+    name = os.environ.get(variable) or default
+    found = shutil.which(name)
+    if found is None:
+        parser.error(f"no executable {name!r}; set {variable} to the path of the binary")
+    return Path(found).resolve()
+
+
+def run(scenario: Scenario, context: Context) -> Json:
+    def expire(*_: object) -> None:
+        raise ScenarioError(f"not finished after {scenario.limit} s")
+
+    began = time.monotonic()
+    result: Json = {"name": scenario.name, "group": scenario.group, "figures": {}, "error": None}
+    signal.signal(signal.SIGALRM, expire)
+    signal.alarm(scenario.limit)
+    try:
+        result["figures"] = scenario.run(context)
+    except ScenarioError as error:
+        result["error"] = str(error)
+        print(error.details, file=sys.stderr)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        result["error"] = str(error)
+    finally:
+        signal.alarm(0)
+    return {**result, "passed": result["error"] is None, "seconds": round(time.monotonic() - began)}
+
+
+def run_in_directory(
+    scenario: Scenario, binary: Path, release: Path | None, keep: Path | None
+) -> Json:
+    if keep is not None:
+        keep.mkdir(parents=True, exist_ok=True)
+    directory = Path(tempfile.mkdtemp(prefix=f"{scenario.name}-", dir=keep)).resolve()
+    try:
+        result = run(scenario, Context(binary, release, directory))
+        return {**result, "directory": str(directory) if keep else None}
+    finally:
+        if keep is None:
+            shutil.rmtree(directory, ignore_errors=True)
+
+
+def describe(result: Json) -> str:
+    figures = " ".join(f"{name}={value}" for name, value in result["figures"].items())
+    verdict = "ok" if result["passed"] else "FAILED"
+    line = f"{verdict:6} {result['name']:14} {result['seconds']:3} s  {result['error'] or figures}"
+    return line + (f"  [{result['directory']}]" if result["directory"] else "")
+
+
+def main() -> int:
+    parser = make_parser()
+    options = parser.parse_args()
+    if not options.names and not options.list:
+        parser.error("name a group, a scenario or `all`; see --list")
+    scenarios = select(parser, options.names or ["all"])
+    if options.list:
+        rows = [{"group": s.group, "name": s.name, "description": s.description} for s in scenarios]
+        lines = ["{group:8} {name:15} {description}".format(**row) for row in rows]
+        print(json.dumps(rows, indent=2) if options.json else "\n".join(lines))
+        return 0
+    binary = find_binary(parser, "GANGLION", "ganglion")
+    needs_release = any(one.group == "mixed" for one in scenarios)
+    release = find_binary(parser, "GANGLION_RELEASE") if needs_release else None
+    # Unwind as for Ctrl-C, so that the running testnet is stopped.
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    results = []
+    for scenario in scenarios:
+        results.append(run_in_directory(scenario, binary, release, options.keep))
+        print(describe(results[-1]), file=sys.stderr if options.json else sys.stdout, flush=True)
+    passed = all(result["passed"] for result in results)
+    if options.json:
+        print(json.dumps({"passed": passed, "scenarios": results}, indent=2))
+    return 0 if passed else 1
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -1,0 +1,65 @@
+"""Builds testnet files."""
+
+import json
+import sys
+from dataclasses import dataclass, field
+
+from . import worker
+from .scenario import Json
+
+
+def command(**settings: object) -> list[str]:
+    """Returns the command line of a synthetic worker; see `worker.Settings`."""
+    arguments = [f"{name}={json.dumps(value)}" for name, value in settings.items()]
+    return [sys.executable, "-I", "-S", worker.__file__, *arguments]
+
+
+def node(name: str, role: str, count: int = 1, **settings: object) -> Json:
+    """Returns a `[[node]]` table with a synthetic worker. Several are called NAME-1, NAME-2..."""
+    table: Json = {"name": name, "role": role, "command": command(**settings)}
+    if role == "validator":
+        table["stake"] = "100"
+    if count > 1:
+        table["count"] = count
+    return table
+
+
+def task(batch_size: int, **fields: object) -> Json:
+    """Returns the `[manifest.task]` table of the synthetic task, in round format 2."""
+    names = {"type": worker.TASK, "scorer": f"{worker.TASK}-scorer"}
+    return {**names, "batch_size": batch_size, "max_output_bytes": 65_536, **fields}
+
+
+def times(answer: int, scoring: int) -> Json:
+    """Returns a `[testnet]` table that derives the schedule from these seconds."""
+    return {"answer_time": f"{answer}s", "scoring_time": f"{scoring}s"}
+
+
+@dataclass(frozen=True)
+class Spec:
+    """A testnet file. Nodes in `manual` are registered, but `testnet up` does not start them."""
+
+    testnet: Json
+    nodes: list[Json]
+    task: Json = field(default_factory=dict)
+    params: Json = field(default_factory=dict)
+    hyperparameters: Json = field(default_factory=dict)
+    manual: list[Json] = field(default_factory=list)
+    # Seconds from the start of the nodes to the first round.
+    genesis_in: int = 6
+
+    def toml(self) -> str:
+        tables = [
+            ("[testnet]", self.testnet),
+            ("[manifest.task]", self.task),
+            ("[manifest.task.params]", self.params),
+            ("[manifest.hyperparameters]", self.hyperparameters),
+            *(("[[node]]", table) for table in self.nodes),
+            *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
+        ]
+        lines = []
+        for header, table in tables:
+            if table:
+                # JSON strings, integers, booleans and arrays are valid TOML.
+                lines += [header, *(f"{k} = {json.dumps(v)}" for k, v in table.items()), ""]
+        return "\n".join(lines)
