@@ -1,0 +1,28 @@
+#!/bin/sh
+# Checks the Python code: check.sh VENV_DIR [lint] [types] [test]   (default: all three)
+#
+# Creates the virtual environment if needed. Tests against a real node use $GANGLION, or
+# `ganglion` on PATH; with GANGLION_TEST_BINARY=required they fail instead of being skipped.
+set -eu
+
+[ $# -ge 1 ] || { echo "usage: $0 VENV_DIR [lint] [types] [test]" >&2; exit 2; }
+sdk=$(cd "$(dirname "$0")" && pwd)
+[ -x "$1/bin/python" ] || python3 -m venv "$1"
+bin=$(cd "$1/bin" && pwd)
+shift
+[ $# -ge 1 ] || set -- lint types test
+
+# Only the dependencies are installed, so that an SDK wheel in this environment stays as it is.
+if ! cmp -s "$sdk/requirements-dev.txt" "$bin/../ganglion-requirements-dev.txt"; then
+  "$bin/python" -m pip install --quiet --disable-pip-version-check -r "$sdk/requirements-dev.txt"
+  cp "$sdk/requirements-dev.txt" "$bin/../ganglion-requirements-dev.txt"
+fi
+
+for step; do
+  case $step in
+    lint) (cd "$sdk/../.." && "$bin/ruff" check . && "$bin/ruff" format --check sdk/python node/template) ;;
+    types) (cd "$sdk" && "$bin/mypy" --strict ganglion_sdk ../../node/template) ;;
+    test) "$bin/python" -m pytest -q "$sdk" ;;
+    *) echo "unknown step $step: expected lint, types or test" >&2; exit 2 ;;
+  esac
+done

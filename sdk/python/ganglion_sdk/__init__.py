@@ -1,0 +1,75 @@
+"""Write Ganglion miners and validators as Python functions, and talk to nodes."""
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+from . import _stdio
+from ._decorators import configure, feedback, health, make_task, miner, score, setup
+from ._server import serve
+from .context import Caller, Context, Feedback, Participant
+from .errors import (
+    ApiError,
+    GanglionError,
+    InvalidInput,
+    NoAnswer,
+    ReceiptError,
+    Refused,
+    TestnetError,
+)
+
+if TYPE_CHECKING:
+    from .client import Answer, Client, Failure, TaskResult
+    from .receipt import Receipt, verify_receipt
+    from .testnet import Testnet
+
+__version__ = "0.1.0"
+
+__all__ = [
+    "Answer",
+    "ApiError",
+    "Caller",
+    "Client",
+    "Context",
+    "Failure",
+    "Feedback",
+    "GanglionError",
+    "InvalidInput",
+    "NoAnswer",
+    "Participant",
+    "Receipt",
+    "ReceiptError",
+    "Refused",
+    "TaskResult",
+    "Testnet",
+    "TestnetError",
+    "configure",
+    "feedback",
+    "health",
+    "make_task",
+    "miner",
+    "score",
+    "serve",
+    "setup",
+    "verify_receipt",
+]
+
+# Workers use none of these, so their modules are imported on first use.
+_LAZY = {
+    "Answer": "client",
+    "Client": "client",
+    "Failure": "client",
+    "TaskResult": "client",
+    "Receipt": "receipt",
+    "verify_receipt": "receipt",
+    "Testnet": "testnet",
+}
+
+if not TYPE_CHECKING:  # Type checkers would otherwise accept any misspelled name.
+
+    def __getattr__(name: str) -> object:
+        if name not in _LAZY:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module(f".{_LAZY[name]}", __name__), name)
+
+
+_stdio.claim_if_started_by_node()

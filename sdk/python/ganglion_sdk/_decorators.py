@@ -1,0 +1,117 @@
+"""The decorators. They only mark functions; `serve` looks for the marks."""
+
+import functools
+import inspect
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from types import MethodType
+from typing import Any, TypeVar, cast, overload
+
+from .errors import DefinitionError
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+CONCURRENCY_MAX = 1024
+_ATTRIBUTE = "__ganglion_marks__"
+
+
+@dataclass(frozen=True)
+class Mark:
+    """The role of a decorated function, with the decorator's options."""
+
+    kind: str
+    batch: int | None = None
+    batch_wait: float = 0.0
+
+
+Marked = dict[str, tuple[Callable[..., Any], Mark]]
+
+
+def _mark(function: F, mark: Mark) -> F:
+    if not callable(function):
+        raise TypeError(f"@{mark.kind} must be applied to a function; its options are keywords")
+    marks = (*_marks(function), mark)
+    if not inspect.isfunction(function):  # Bound methods and built-ins take no attributes.
+        function = cast(F, functools.partial(function))
+    setattr(function, _ATTRIBUTE, marks)
+    return function
+
+
+def _marks(value: object) -> tuple[Mark, ...]:
+    # A static lookup, because lazy modules and proxies run code on attribute access.
+    if type(value) is MethodType:
+        value = value.__func__
+    marks: tuple[Mark, ...] = inspect.getattr_static(value, _ATTRIBUTE, ())
+    return marks
+
+
+def collect(values: Iterable[Any], *, explicit: bool) -> Marked:
+    """Returns the decorated functions among `values`, by kind."""
+    found: Marked = {}
+    for value in values:
+        marks = _marks(value)
+        if explicit and not marks:
+            raise DefinitionError(f"serve() got {value!r}, which has no ganglion_sdk decorator")
+        for mark in marks:
+            if found.setdefault(mark.kind, (value, mark))[0] != value:
+                raise DefinitionError(
+                    f"several functions are decorated with @{mark.kind}; "
+                    "pass the ones to use as arguments of serve()"
+                )
+    return found
+
+
+@overload
+def miner(function: F, /) -> F: ...
+@overload
+def miner(*, batch: int | None = None, batch_wait: float = 0.01) -> Callable[[F], F]: ...
+def miner(
+    function: F | None = None, /, *, batch: int | None = None, batch_wait: float = 0.01
+) -> F | Callable[[F], F]:
+    """Marks `(input) -> output` as the function that answers tasks.
+
+    With `batch`, the function takes a list of up to that many inputs and returns a list of as
+    many outputs. The first call of a batch waits up to `batch_wait` seconds for others.
+    """
+    if batch is not None and not (type(batch) is int and 1 <= batch <= CONCURRENCY_MAX):
+        raise ValueError(f"batch must be an integer from 1 to {CONCURRENCY_MAX}, not {batch!r}")
+    if not 0 <= batch_wait <= 60:
+        raise ValueError(f"batch_wait must be 0 to 60 seconds, not {batch_wait!r}")
+    mark = Mark("miner", batch, batch_wait)
+    return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
+
+
+def make_task(function: F, /) -> F:
+    """Marks `(rng) -> (input, secret)` as the function that draws one task.
+
+    `rng` is a seeded `random.Random`, and must be the only source of randomness.
+    """
+    return _mark(function, Mark("make_task"))
+
+
+def score(function: F, /) -> F:
+    """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1."""
+    return _mark(function, Mark("score"))
+
+
+def setup(function: F, /) -> F:
+    """Marks `([params]) -> state` to run before the first call. It sets `Context.state`."""
+    return _mark(function, Mark("setup"))
+
+
+def configure(function: F, /) -> F:
+    """Marks `([params]) -> state` to run when the params are revised, instead of a restart.
+
+    A return value other than None replaces `Context.state`.
+    """
+    return _mark(function, Mark("configure"))
+
+
+def feedback(function: F, /) -> F:
+    """Marks `(report: Feedback)` to run after each certified epoch."""
+    return _mark(function, Mark("feedback"))
+
+
+def health(function: F, /) -> F:
+    """Marks `() -> bool` as the health check. False or an exception means unhealthy."""
+    return _mark(function, Mark("health"))

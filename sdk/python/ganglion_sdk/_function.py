@@ -1,0 +1,181 @@
+"""Calls a decorated function: reads its signature, passes the context, and runs async code."""
+
+import contextlib
+import functools
+import inspect
+import json
+import threading
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any, get_type_hints
+
+from . import _json, _pydantic
+from ._hints import Converter, converter
+from ._text import describe
+from .context import Context
+from .errors import DefinitionError, NoAnswer
+
+if TYPE_CHECKING:
+    import asyncio
+
+# For each decorator: the least and the most arguments that it passes, and their names.
+_SIGNATURES = {
+    "miner": (1, 1, "input"),
+    "make_task": (1, 1, "rng"),
+    "score": (1, 3, "answer, secret[, input]"),
+    "setup": (0, 1, "[params]"),
+    "configure": (0, 1, "[params]"),
+    "feedback": (1, 1, "report"),
+    "health": (0, 0, ""),
+}
+_Parameter = inspect.Parameter
+
+
+class Function:
+    """A decorated function with its resolved type hints."""
+
+    def __init__(self, function: Callable[..., Any], kind: str, scope: dict[str, Any]) -> None:
+        self._function = function
+        target = inspect.unwrap(getattr(function, "func", function))
+        self._globals = getattr(target, "__globals__", scope)
+        self._scope = scope
+        self.name = f"@{kind} {getattr(target, '__name__', type(target).__name__)}()"
+        self.hints: list[Any] = []
+        """The hints of the arguments, without the context."""
+        self._context: tuple[str, int | None] | None = None
+        signature = inspect.signature(function)
+        self._read_parameters(signature, *_SIGNATURES[kind])
+        self.result_hint: Any = Any
+        with contextlib.suppress(DefinitionError):  # Results can be sent without a hint.
+            self.result_hint = self._resolve(signature.return_annotation)
+
+    def _read_parameters(
+        self, signature: inspect.Signature, least: int, most: int, names: str
+    ) -> None:
+        mistake = DefinitionError(f"{self.name} must take ({names}), and optionally a Context")
+        for position, parameter in enumerate(signature.parameters.values()):
+            if parameter.kind in (_Parameter.VAR_POSITIONAL, _Parameter.VAR_KEYWORD):
+                continue
+            positional = parameter.kind is not _Parameter.KEYWORD_ONLY
+            passed = positional and position == len(self.hints) + (self._context is not None)
+            if parameter.name == "ctx" or self._is_context(parameter.annotation):
+                self._context = parameter.name, position if passed else None
+            elif passed and len(self.hints) < most:
+                self.hints.append(self._resolve(parameter.annotation))
+            elif parameter.default is _Parameter.empty:
+                raise mistake
+        if len(self.hints) < least:
+            raise mistake
+
+    def _is_context(self, annotation: Any) -> bool:
+        try:
+            return self._resolve(annotation) in (Context, Context | None)
+        except DefinitionError:
+            return False
+
+    def _resolve(self, annotation: Any) -> Any:
+        if annotation is _Parameter.empty:
+            return Any
+        holder = SimpleNamespace(__annotations__={"hint": annotation})
+        scope = {**self._scope, **self._globals}
+        try:
+            return get_type_hints(holder, scope, include_extras=True)["hint"]
+        except Exception as error:
+            raise DefinitionError(f"invalid type hint in {self.name}: {describe(error)}") from None
+
+    def converter(self, hint: Any, name: str) -> Converter:
+        """Returns the converter of an argument."""
+        try:
+            return converter(hint, name)
+        except DefinitionError as error:
+            raise DefinitionError(f"invalid {name} of {self.name}: {error}") from None
+
+    def __call__(self, context: Context, *arguments: Any) -> Any:
+        """Returns the function's result; for a generator, the list of its chunks as Chunks."""
+        positional, keywords = list(arguments[: len(self.hints)]), {}
+        if self._context is not None:
+            name, position = self._context
+            if position is None:
+                keywords[name] = context
+            else:
+                positional.insert(position, context)
+        result = self._function(*positional, **keywords)
+        if inspect.isawaitable(result):
+            result = _wait(result)
+        if inspect.isasyncgen(result):
+            return _wait(_drain_async(result, context))
+        return _drain(result, context) if inspect.isgenerator(result) else result
+
+
+class Chunks(list[Any]):
+    """The values that a generator yielded."""
+
+    def add(self, chunk: Any, context: Context) -> None:
+        """Appends a chunk, or raises NoAnswer if the deadline has passed."""
+        if not context.time_left():
+            raise NoAnswer("the deadline passed before the generator finished")
+        self.append(chunk)
+
+
+def _drain(generator: Generator[Any, Any, Any], context: Context) -> Chunks:
+    chunks = Chunks()
+    with contextlib.closing(generator):
+        for chunk in generator:
+            chunks.add(chunk, context)
+    return chunks
+
+
+async def _drain_async(generator: AsyncGenerator[Any, Any], context: Context) -> Chunks:
+    chunks = Chunks()
+    async with contextlib.aclosing(generator):
+        async for chunk in generator:
+            chunks.add(chunk, context)
+    return chunks
+
+
+def encoder(hint: Any, name: str) -> Callable[[Any], bytes]:
+    """Returns a function that encodes a result as JSON and checks it against `hint`."""
+    try:
+        check = None if hint is Any else converter(hint, name)
+    except DefinitionError:  # For example a tensor, which can be sent but not read back.
+        check = None
+
+    def encode(value: Any) -> bytes:
+        encoded = _json.encode(value)
+        validated = type(value) is hint and (hint in (bytes, str) or _pydantic.is_model(hint))
+        if check is not None and not validated:
+            check(json.loads(encoded))
+        return encoded
+
+    return encode
+
+
+_loop_lock = threading.Lock()
+
+
+@functools.cache
+def _event_loop() -> "asyncio.AbstractEventLoop":
+    import asyncio
+
+    loop = asyncio.new_event_loop()
+
+    def run() -> None:
+        while True:
+            # asyncio lets these escape from any task; the task's waiter still receives them.
+            with contextlib.suppress(SystemExit, KeyboardInterrupt):
+                loop.run_forever()
+
+    threading.Thread(target=run, name="ganglion-async", daemon=True).start()
+    return loop
+
+
+def _wait(awaitable: Awaitable[Any]) -> Any:
+    """Runs `awaitable` on the shared event loop and blocks until it finishes."""
+    import asyncio
+
+    async def run() -> Any:
+        return await awaitable
+
+    with _loop_lock:
+        loop = _event_loop()
+    return asyncio.run_coroutine_threadsafe(run(), loop).result()

@@ -1,0 +1,130 @@
+"""The `forward` method: runs the miner's function on single calls or on batches."""
+
+import math
+import time
+from collections import abc
+from dataclasses import dataclass, replace
+from typing import Any, get_args, get_origin
+
+from . import _json
+from ._call import Call, reraise_interrupt
+from ._decorators import Mark
+from ._function import Chunks, Function, encoder
+from ._hints import Mismatch, converter
+from .context import Caller, Context
+from .errors import DefinitionError, InvalidInput, NoAnswer
+
+_STREAMS = (abc.Iterator, abc.Generator, abc.Iterable)
+_ASYNC_STREAMS = (abc.AsyncIterator, abc.AsyncGenerator, abc.AsyncIterable)
+
+
+@dataclass
+class _Params:
+    input: Any
+    caller: Caller | None = None
+    deadline_ms: float = math.inf
+
+
+@dataclass
+class _Task:
+    call: Call
+    input: Any
+    caller: Caller | None
+    deadline: float
+
+
+def _item_hint(hint: Any, containers: tuple[type, ...]) -> Any:
+    return get_args(hint)[0] if get_origin(hint) in containers and get_args(hint) else Any
+
+
+class Miner:
+    """Answers `forward` calls."""
+
+    def __init__(self, function: Function, mark: Mark) -> None:
+        self._function = function
+        self._batched = mark.batch is not None
+        self.batch = mark.batch or 1
+        self.batch_wait = mark.batch_wait
+        takes, gives = function.hints[0], function.result_hint
+        self._chunk_hint = _item_hint(gives, _STREAMS + _ASYNC_STREAMS)
+        if self._batched:
+            if takes is not Any and (get_origin(takes) or takes) not in (list, abc.Sequence):
+                raise DefinitionError(f"{function.name} is batched, so it must take a list")
+            takes = _item_hint(takes, (list, abc.Sequence))
+            gives = _item_hint(gives, (list, abc.Sequence, *_STREAMS, *_ASYNC_STREAMS))
+        self._read_params = converter(_Params, "params")
+        self._read_input = function.converter(takes, "input")
+        self._encode = encoder(gives, "output")
+        self._encode_chunk = encoder(self._chunk_hint, "chunk")
+
+    def forward(self, calls: list[Call], context: Context) -> None:
+        """Replies to each of `calls`; there are several only if the function is batched."""
+        tasks = []
+        for call in calls:
+            try:
+                tasks.append(self._read(call))
+            except BaseException as error:
+                call.fail(error)
+        self._run(tasks, context)
+
+    def _read(self, call: Call) -> _Task:
+        try:
+            params = self._read_params(call.params)
+            deadline = call.received + params.deadline_ms / 1000
+            return _Task(call, self._read_input(params.input), params.caller, deadline)
+        except Mismatch as mismatch:
+            raise InvalidInput(f"invalid {mismatch}") from None
+
+    def _run(self, tasks: list[_Task], context: Context) -> None:
+        live = []
+        for task in tasks:
+            if time.monotonic() < task.deadline:
+                live.append(task)
+            else:
+                task.call.fail(NoAnswer("the deadline passed before the model was free"))
+        if not live:
+            return
+        try:
+            outputs = self._outputs(live, context)
+        except BaseException as error:
+            reraise_interrupt(error)
+            if len(live) == 1:
+                live[0].call.fail(error)
+                return
+        else:
+            for task, output in zip(live, outputs, strict=True):
+                self._reply(task.call, output)
+            return
+        # One input must not fail the others in its batch. The retry runs outside the except
+        # block, whose traceback would keep the failed attempt's (GPU) memory alive.
+        middle = len(live) // 2
+        self._run(live[:middle], context)
+        self._run(live[middle:], context)
+
+    def _outputs(self, tasks: list[_Task], context: Context) -> list[Any]:
+        context = replace(context, deadline=min(task.deadline for task in tasks))
+        if not self._batched:
+            return [self._function(replace(context, caller=tasks[0].caller), tasks[0].input)]
+        outputs = self._function(context, [task.input for task in tasks])
+        if isinstance(outputs, str | bytes | dict) or not isinstance(outputs, abc.Iterable):
+            raise TypeError(f"{self._function.name} is batched, so it must return a list")
+        outputs = list(outputs)
+        if len(outputs) != len(tasks):
+            raise ValueError(
+                f"{self._function.name} returned {len(outputs)} outputs for {len(tasks)} inputs"
+            )
+        return outputs
+
+    def _reply(self, call: Call, output: Any) -> None:
+        try:
+            encoded = self._join(output) if isinstance(output, Chunks) else self._encode(output)
+        except BaseException as error:
+            call.fail(error)
+        else:
+            call.succeed(b'{"output":%b}' % encoded)
+
+    def _join(self, chunks: Chunks) -> bytes:
+        kind = type(chunks[0]) if chunks and self._chunk_hint is Any else self._chunk_hint
+        if kind in (str, bytes) and all(isinstance(chunk, kind) for chunk in chunks):
+            return _json.encode(kind().join(chunks))
+        return b"[%b]" % b",".join(map(self._encode_chunk, chunks))

@@ -1,0 +1,101 @@
+"""Support for pydantic 2, which is imported only if the worker's own hints use it.
+
+pydantic treats a `bytes` field as UTF-8 text. Here it is base64, as everywhere else in the SDK.
+"""
+
+import base64
+import functools
+from collections.abc import Callable
+from typing import Annotated, Any, get_args, get_origin
+
+_Leaf = Callable[[Any, bool], Any]
+
+
+def is_model(hint: Any) -> bool:
+    """Returns whether `hint` is a pydantic model class."""
+    return isinstance(hint, type) and hasattr(hint, "model_fields") and hasattr(hint, "model_dump")
+
+
+def has_constraints(hint: Any) -> bool:
+    """Returns whether `hint` is `Annotated` with metadata that pydantic enforces."""
+    if get_origin(hint) is not Annotated:
+        return False
+    packages = {type(item).__module__.partition(".")[0] for item in get_args(hint)[1:]}
+    return not packages.isdisjoint({"pydantic", "annotated_types"})
+
+
+def validator(hint: Any) -> Callable[[Any], Any]:
+    """Returns a function that converts a JSON value to `hint` or raises ValueError."""
+    import pydantic
+
+    adapter = pydantic.TypeAdapter(hint)
+
+    def validate(value: Any) -> Any:
+        try:
+            return adapter.validate_python(_map_bytes(hint, value, _from_base64))
+        except pydantic.ValidationError as error:
+            first = error.errors()[0]
+            path = ".".join(map(str, first["loc"]))
+            raise ValueError(f"{path}: {first['msg']}" if path else first["msg"]) from None
+
+    return validate
+
+
+def dump(model: Any) -> Any:
+    """Returns the JSON value of a model instance."""
+    from pydantic_core import to_jsonable_python
+
+    value = _map_bytes(type(model), model.model_dump(by_alias=True), _to_base64)
+    return to_jsonable_python(value, inf_nan_mode="constants", fallback=_to_list)
+
+
+def _to_list(value: Any) -> Any:
+    if not hasattr(value, "tolist"):
+        raise TypeError(f"a value of type {type(value).__name__} cannot be sent as JSON")
+    return value.tolist()
+
+
+def _from_base64(value: Any, has_encoder: bool) -> Any:
+    if has_encoder or not isinstance(value, str):
+        return value
+    return base64.b64decode(value, validate=True)
+
+
+def _to_base64(value: Any, has_encoder: bool) -> Any:
+    if has_encoder or not isinstance(value, bytes):
+        return value
+    return base64.b64encode(value).decode("ascii")
+
+
+@functools.cache
+def _fields(model: Any) -> dict[str, Any]:
+    fields = model.model_fields.items()
+    return {field.alias or name: field.rebuild_annotation() for name, field in fields}
+
+
+def _map_bytes(hint: Any, value: Any, leaf: _Leaf) -> Any:
+    """Applies `leaf` to the parts of `value` that `hint` declares as bytes."""
+    args = get_args(hint)
+    if hint is bytes:
+        return leaf(value, False)
+    if get_origin(hint) is Annotated:
+        has_encoder = any(hasattr(item, "encoder") for item in args[1:])
+        return leaf(value, True) if has_encoder else _map_bytes(args[0], value, leaf)
+    if is_model(hint):
+        fields = _fields(hint)
+        if hint.__pydantic_root_model__:
+            return _map_bytes(fields["root"], value, leaf)
+        if isinstance(value, dict):
+            return {key: _map_bytes(fields.get(key), item, leaf) for key, item in value.items()}
+        return value
+    if not any(arg is bytes or get_args(arg) or is_model(arg) for arg in args):
+        return value
+    if not isinstance(get_origin(hint), type) or get_origin(hint).__name__.startswith("Union"):
+        present = [arg for arg in args if arg is not type(None)]
+        return _map_bytes(present[0], value, leaf) if len(present) == 1 else value
+    if isinstance(value, dict):
+        return {key: _map_bytes(args[-1], item, leaf) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        fixed = get_origin(hint) is tuple and Ellipsis not in args and len(args) == len(value)
+        return [_map_bytes(args[i if fixed else 0], item, leaf) for i, item in enumerate(value)]
+    return value

@@ -1,0 +1,142 @@
+"""The `make_task` and `score` methods."""
+
+import hashlib
+import random
+from dataclasses import dataclass, replace
+from typing import Any, get_args, get_origin
+
+from . import _json
+from ._call import reraise_interrupt
+from ._function import Function, encoder
+from ._hints import Mismatch, converter
+from ._text import describe, log, log_traceback, printable
+from .context import Context
+from .errors import CallError, InvalidInput
+
+# Single-precision arithmetic can leave a similarity slightly outside 0 to 1.
+_SCORE_TOLERANCE = 1e-4
+
+
+@dataclass
+class _Draw:
+    seed: str
+    round: int
+    n: int
+    start: int = 0
+
+
+@dataclass
+class _Response:
+    uid: int
+    output: Any = None
+    hotkey: str | None = None
+    latency_ms: int | None = None
+
+
+@dataclass
+class _Answers:
+    responses: list[_Response]
+    input: Any = None
+    secret: Any = None
+
+
+def task_rng(seed: str, round_number: int, index: int) -> random.Random:
+    """Returns the generator of one task. Validators compare draws, so this must never change."""
+    material = f"ganglion-sdk task v1:{seed}:{round_number}:{index}".encode()
+    return random.Random(int.from_bytes(hashlib.sha256(material).digest(), "big"))
+
+
+class TaskMaker:
+    """Answers `make_task` calls."""
+
+    def __init__(self, function: Function) -> None:
+        self._function = function
+        hints = get_args(function.result_hint)
+        if get_origin(function.result_hint) is not tuple or len(hints) != 2 or ... in hints:
+            hints = (Any, Any)
+        self._read_params = converter(_Draw, "params")
+        self._encode_input = encoder(hints[0], "input")
+        self._encode_secret = encoder(hints[1], "secret")
+
+    def make_task(self, params: dict[str, Any], context: Context) -> bytes:
+        """Returns the encoded result of the call."""
+        try:
+            draw = self._read_params(params)
+        except Mismatch as mismatch:
+            raise InvalidInput(f"invalid {mismatch}") from None
+        tasks = []
+        for index in range(draw.start, draw.start + draw.n):
+            rng = task_rng(draw.seed, draw.round, index)
+            task = self._function(replace(context, index=index), rng)
+            if not isinstance(task, tuple) or len(task) != 2:
+                raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
+            encoded = self._encode_input(task[0]), self._encode_secret(task[1])
+            tasks.append(b'{"input":%b,"secret":%b}' % encoded)
+        return b'{"tasks":[%b]}' % b",".join(tasks)
+
+
+class Scorer:
+    """Answers `score` calls."""
+
+    def __init__(self, function: Function) -> None:
+        self._function = function
+        hints = [*function.hints, Any, Any]
+        self._read_params = converter(_Answers, "params")
+        self._read_answer = function.converter(hints[0], "answer")
+        self._read_secret = function.converter(hints[1], "secret")
+        self._read_input = function.converter(hints[2], "input")
+
+    def score(self, params: dict[str, Any], context: Context) -> bytes:
+        """Returns the encoded result of the call. A bad answer costs only its own score."""
+        try:
+            answers = self._read_params(params)
+            task = self._read_secret(answers.secret), self._read_input(answers.input)
+        except Mismatch as mismatch:
+            raise InvalidInput(f"invalid {mismatch}") from None
+        scores = [0.0] * len(answers.responses)
+        notes: list[str] = []
+        first_failure, scored = None, 0
+        for position, response in enumerate(answers.responses):
+            if response.output is None:
+                continue
+            try:
+                answer = self._read_answer(response.output)
+            except BaseException as error:  # The validators of a model may raise anything.
+                reraise_interrupt(error)
+                problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
+                notes.append(f"uid {response.uid} scores 0: {problem}")
+                continue
+            try:
+                scores[position] = self._score_one(answer, task, response, context)
+                scored += 1
+            except BaseException as error:
+                reraise_interrupt(error)
+                notes.append(f"uid {response.uid} scores 0: {describe(error)}")
+                if first_failure is None:
+                    first_failure = describe(error)
+                    log_traceback(error)
+        if first_failure is not None and not scored:
+            raise CallError(first_failure)
+        if not notes:
+            return _json.encode({"scores": scores})
+        summary = printable("; ".join(notes))
+        log(summary)
+        return _json.encode({"scores": scores, "notes": summary})
+
+    def _score_one(
+        self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
+    ) -> float:
+        context = replace(
+            context,
+            miner_uid=response.uid,
+            miner_hotkey=response.hotkey,
+            latency_ms=response.latency_ms,
+        )
+        result = self._function(context, answer, *task)
+        if not hasattr(result, "__float__"):
+            kind = type(result).__name__
+            raise TypeError(f"{self._function.name} must return a number, not {kind}")
+        value = float(result)
+        if not -_SCORE_TOLERANCE <= value <= 1 + _SCORE_TOLERANCE:
+            raise ValueError(f"{self._function.name} returned {value}; a score is 0 to 1")
+        return min(1.0, max(0.0, value))

@@ -1,0 +1,159 @@
+"""A worker's state, and the dispatch of calls to its decorated functions."""
+
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from . import _json
+from ._call import DEFAULT_LINE_BYTES, Call, reraise_interrupt
+from ._decorators import CONCURRENCY_MAX, Marked
+from ._function import Function
+from ._hints import Mismatch, converter
+from ._miner import Miner
+from ._text import describe, log_traceback, printable
+from ._validator import Scorer, TaskMaker
+from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
+from .errors import DefinitionError, InvalidInput, InvalidRequest, UnknownMethod
+
+PROTOCOL = 1
+
+
+@dataclass(frozen=True)
+class Options:
+    """The arguments of `serve`."""
+
+    tasks: list[str] | None
+    name: str
+    version: str
+    concurrency: int
+
+
+@dataclass
+class _Hello:
+    protocol: int
+    role: str
+    task: str
+    subnet: str = ""
+    dir: str | None = None
+    hotkey: str | None = None
+    params: dict[str, Any] | None = field(default_factory=dict)
+    max_input_bytes: int = DEFAULT_PAYLOAD_BYTES
+    max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
+    max_line_bytes: int = DEFAULT_LINE_BYTES
+
+
+def _read(hint: Any, value: Any, name: str = "params") -> Any:
+    try:
+        return converter(hint, name)(value)
+    except Mismatch as mismatch:
+        raise InvalidInput(f"invalid {mismatch}") from None
+
+
+class Worker:
+    """Replies to the node's calls."""
+
+    def __init__(self, marked: Marked, scope: dict[str, Any], options: Options) -> None:
+        if ("make_task" in marked) != ("score" in marked):
+            raise DefinitionError("a validator needs both a @make_task and a @score function")
+        if "miner" not in marked and "score" not in marked:
+            raise DefinitionError(
+                "serve() found no function decorated with @ganglion_sdk.miner, "
+                "or with @ganglion_sdk.make_task and @ganglion_sdk.score"
+            )
+        self.options = options
+        functions = {kind: Function(value, kind, scope) for kind, (value, _) in marked.items()}
+        self._functions = functions
+        self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
+        self._maker = TaskMaker(functions["make_task"]) if "score" in marked else None
+        self._scorer = Scorer(functions["score"]) if "score" in marked else None
+        self.context: Context | None = None
+        """None until `hello` has succeeded. Replaced as a whole, so calls see one version."""
+
+    def handle(self, calls: list[Call]) -> None:
+        """Replies to one call, or to a batch of `forward` calls."""
+        if calls[0].method == "forward" and self.miner and self.context:
+            self.miner.forward(calls, self.context)
+            return
+        for call in calls:
+            try:
+                result = self._result(call)
+            except BaseException as error:
+                call.fail(error)
+            else:
+                call.succeed(result)
+
+    def is_instant(self, call: Call) -> bool:
+        """Returns whether `call` runs no user code, and so need not wait for the model."""
+        return call.method == "health" and "health" not in self._functions and bool(self.context)
+
+    def _result(self, call: Call) -> bytes:
+        if call.method == "hello":
+            return _json.encode(self._hello(call))
+        context = self.context
+        if context is None:
+            raise InvalidRequest("the first call must be hello")
+        if call.method == "make_task" and self._maker:
+            return self._maker.make_task(call.params, context)
+        if call.method == "score" and self._scorer:
+            return self._scorer.score(call.params, context)
+        if call.method == "health":
+            return _json.encode(self._health(context))
+        if call.method == "configure" and "configure" in self._functions:
+            params = _read(dict[str, Any] | None, call.params.get("params")) or {}
+            self.context = self._load("configure", replace(context, params=params))
+        elif call.method == "feedback" and "feedback" in self._functions:
+            self._functions["feedback"](context, _read(Feedback, call.params))
+        else:
+            raise UnknownMethod(f"this worker does not offer {call.method}")
+        return b"null"
+
+    def _hello(self, call: Call) -> dict[str, Any]:
+        if call.params.get("protocol") != PROTOCOL:
+            raise InvalidInput(f"unsupported protocol: this worker speaks version {PROTOCOL}")
+        hello = _read(_Hello, call.params)
+        if hello.role == "miner" and not self.miner:
+            raise InvalidInput("the node is a miner, but this worker has no @miner function")
+        if hello.role == "validator" and not self._scorer:
+            raise InvalidInput("the node is a validator, but this worker has no @score function")
+        call.replies.max_line_bytes = hello.max_line_bytes
+        context = Context(
+            params=hello.params or {},
+            task=hello.task,
+            subnet=hello.subnet,
+            role=hello.role,
+            hotkey=hello.hotkey,
+            dir=Path(hello.dir) if hello.dir else None,
+            max_input_bytes=hello.max_input_bytes,
+            max_output_bytes=hello.max_output_bytes,
+        )
+        tasks = self.options.tasks or [hello.task]
+        if hello.task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
+            self.context = self._load("setup", context)
+        offered = {"configure": "configure" in self._functions, "task_ranges": self._maker}
+        batch = self.miner.batch if self.miner and hello.role == "miner" else 1
+        return {
+            "name": printable(self.options.name, 64),
+            "version": printable(self.options.version, 32),
+            "tasks": tasks,
+            "max_concurrency": min(self.options.concurrency * batch, CONCURRENCY_MAX),
+            "features": [feature for feature, present in offered.items() if present],
+        }
+
+    def _load(self, kind: str, context: Context) -> Context:
+        """Runs the `setup` or `configure` hook, and returns the context with its state."""
+        hook = self._functions.get(kind)
+        if hook is None:
+            return context
+        params = _read(hook.hints[0] if hook.hints else Any, context.params, "task params")
+        state = hook(context, params)
+        return context if state is None else replace(context, state=state)
+
+    def _health(self, context: Context) -> dict[str, Any]:
+        hook = self._functions.get("health")
+        try:
+            result = None if hook is None else hook(context)
+            return {"ok": result is None or bool(result)}
+        except BaseException as error:
+            reraise_interrupt(error)
+            log_traceback(error)
+            return {"ok": False, "message": describe(error)}

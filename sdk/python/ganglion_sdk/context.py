@@ -1,0 +1,86 @@
+"""The values that the SDK passes to decorated functions."""
+
+import math
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+DEFAULT_PAYLOAD_BYTES = 64 * 1024
+
+
+@dataclass(frozen=True)
+class Caller:
+    """The node that sent a task, already authenticated."""
+
+    hotkey: str
+    uid: int | None = None
+    """None if the caller is not registered."""
+    stake: int = 0
+    """In rao."""
+    permit: bool = False
+    """Whether the caller may set weights."""
+
+
+@dataclass(frozen=True)
+class Context:
+    """Information about the subnet, this node and the current call."""
+
+    params: Mapping[str, Any] = field(default_factory=dict)
+    """The subnet's task params."""
+    state: Any = None
+    """The return value of the `setup` or `configure` hook."""
+    task: str = ""
+    subnet: str = ""
+    role: str = ""
+    hotkey: str | None = None
+    """This node's hotkey; None if the node is too old to send it."""
+    dir: Path | None = None
+    """A directory for the worker's own files."""
+    max_input_bytes: int = DEFAULT_PAYLOAD_BYTES
+    max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
+    caller: Caller | None = None
+    """In a miner that is not batched: the sender of the task."""
+    deadline: float = math.inf
+    """In a miner: the `time.monotonic()` value after which the answer is dropped."""
+    index: int | None = None
+    """In `make_task`: the task's position in the round."""
+    miner_hotkey: str | None = None
+    """In `score`: the hotkey of the miner that gave the answer."""
+    miner_uid: int | None = None
+    """In `score`: the uid of the miner that gave the answer."""
+    latency_ms: int | None = None
+    """In `score`: the latency that the node reports for the answer."""
+
+    def time_left(self) -> float:
+        """Returns the seconds until the deadline; infinity if there is none."""
+        return max(0.0, self.deadline - time.monotonic())
+
+
+@dataclass(frozen=True)
+class Participant:
+    """One participant's result in an epoch."""
+
+    uid: int
+    hotkey: str
+    incentive: float
+    rank: int
+    score: float | None = None
+
+
+@dataclass(frozen=True)
+class Feedback:
+    """This node's result in a certified epoch."""
+
+    epoch: int
+    uid: int
+    incentive: float
+    """Share of the miners' reward, 0 to 1."""
+    rank: int
+    """1 is the best."""
+    consensus_weight: float
+    score: float | None = None
+    """The validators' common opinion, 0 to 1; None if none of them scored this node."""
+    field: tuple[Participant, ...] = ()
+    """All participants, this node included."""
