@@ -2,7 +2,7 @@
 
 Usage: miner.py [digits.csv.gz]    (only the rows for miners, 0 to 1199, are read)
 """
-import csv, gzip, json, math, pathlib, sys
+import csv, gzip, json, math, pathlib, re, sys
 
 path = sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2] / "node/data/digits.csv.gz"
 rows = [[float(v) for v in row] for row in csv.reader(gzip.open(path, "rt"))][:1200]
@@ -17,12 +17,18 @@ def forward(image):
     return min((math.dist(image, pixels), label) for pixels, label in known)[1]
 
 for line in sys.stdin:  # one JSON-RPC call per line, one reply per line; print nothing else to stdout
-    call = json.loads(line)
+    try:
+        call = json.loads(line)
+    except (ValueError, RecursionError):  # an input too deep or a number too long for Python; the id precedes it
+        call = {"id": int(re.search(r'"id": ?(\d+)', line)[1]), "method": "forward"}
     reply = {"jsonrpc": "2.0", "id": call.get("id")}
     if call["method"] == "hello":
         reply["result"] = {"name": "python-nearest", "version": "1", "tasks": ["digits"], "max_concurrency": 4}
     elif call["method"] == "forward":
-        reply["result"] = {"output": {"label": forward(call["params"]["input"]["pixels"])}}
+        try:
+            reply["result"] = {"output": {"label": forward(call["params"]["input"]["pixels"])}}
+        except Exception:  # anyone can send an input: fail this call only
+            reply["error"] = {"code": -32602, "message": 'expected {"pixels": [64 numbers]}'}
     else:  # feedback, health and whatever comes later: the node does not mind
         reply["error"] = {"code": -32601, "message": "not offered"}
     print(json.dumps(reply), flush=True)
