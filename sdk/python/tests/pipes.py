@@ -1,0 +1,110 @@
+"""The node's side of the worker protocol, over real pipes."""
+
+import json
+import os
+import queue
+import subprocess
+import sys
+import tempfile
+import threading
+from pathlib import Path
+
+SDK = Path(__file__).resolve().parents[1]
+REPOSITORY = SDK.parents[1]
+HANG_GUARD_SECONDS = 120
+SEED = "0b" * 32
+DEEP_JSON = "[" * 200_000 + "]" * 200_000
+
+
+def environment(**extra):
+    inherited = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
+    return {**inherited, "PYTHONPATH": str(SDK), **extra}
+
+
+class WorkerProcess:
+    def __init__(self, path, announce=True, **variables):
+        if announce:
+            variables["GANGLION_WORKER_PROTOCOL"] = "1"
+        self._stderr = tempfile.TemporaryFile()  # noqa: SIM115 (closed by kill)
+        self.process = subprocess.Popen(
+            [sys.executable, path],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=self._stderr,
+            env=environment(**variables),
+        )
+        self._lines = queue.Queue()
+        self._replies = {}
+        self._last_id = 0
+        threading.Thread(target=self._read, daemon=True).start()
+
+    def _read(self):
+        with self.process.stdout as stdout:
+            for line in stdout:
+                self._lines.put(line)
+        self._lines.put(None)
+
+    def write(self, line):
+        self.process.stdin.write(line.encode() + b"\n")
+        self.process.stdin.flush()
+
+    def send(self, method, raw=None, **params):
+        """Sends a call and returns its id. The string "RAW" is replaced by the JSON text `raw`."""
+        self._last_id += 1
+        call = {"jsonrpc": "2.0", "id": self._last_id, "method": method, "params": params}
+        line = json.dumps(call)
+        self.write(line if raw is None else line.replace('"RAW"', raw))
+        return self._last_id
+
+    def reply(self, call_id):
+        while call_id not in self._replies:
+            line = self._lines.get(timeout=HANG_GUARD_SECONDS)
+            assert line is not None, f"the worker exited:\n{self.log()}"
+            reply = json.loads(line)
+            assert reply["jsonrpc"] == "2.0"
+            assert ("result" in reply) != ("error" in reply)
+            assert reply["id"] not in self._replies
+            self._replies[reply["id"]] = reply
+        return self._replies.pop(call_id)
+
+    def call(self, method, **params):
+        return self.reply(self.send(method, **params))
+
+    def hello(self, **params):
+        defaults = {"protocol": 1, "role": "miner", "subnet": "5f" * 32, "task": "demo"}
+        return self.call("hello", **{**defaults, **params})
+
+    def submit(self, input, **params):
+        defaults = {"task": "demo", "caller": None, "deadline_ms": 600_000}
+        return self.send("forward", input=input, **{**defaults, **params})
+
+    def forward(self, input, **params):
+        return self.reply(self.submit(input, **params))
+
+    def output(self, input, **params):
+        reply = self.forward(input, **params)
+        assert "result" in reply, reply
+        return reply["result"]["output"]
+
+    def tasks(self, n, **params):
+        return self.call("make_task", **{"seed": SEED, "round": 0, "n": n, **params})
+
+    def score(self, outputs, secret=None, input=None, raw=None):
+        responses = [
+            {"uid": uid, "hotkey": f"key{uid}", "output": output, "latency_ms": 7}
+            for uid, output in enumerate(outputs)
+        ]
+        return self.call("score", input=input, secret=secret, responses=responses, raw=raw)
+
+    def log(self):
+        return os.pread(self._stderr.fileno(), 1 << 20, 0).decode(errors="replace")
+
+    def finish(self):
+        """Closes the worker's input and returns its exit code."""
+        self.process.stdin.close()
+        return self.process.wait(HANG_GUARD_SECONDS)
+
+    def kill(self):
+        self.process.kill()
+        self.finish()
+        self._stderr.close()

@@ -1,0 +1,86 @@
+"""The client's HTTP behavior, against a mock server."""
+
+import json
+import socket
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from ganglion_sdk import ApiError, Client, ReceiptError, Testnet, TestnetError
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        self.server.requests.append((self.path, self.headers.get("authorization"), body))
+        status, response = self.server.routes[self.path]
+        data = response if isinstance(response, bytes) else json.dumps(response).encode()
+        self.send_response(status)
+        self.send_header("content-length", str(len(data)))
+        self.send_header("location", "/elsewhere")
+        self.end_headers()
+        self.wfile.write(data)
+
+    do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+@pytest.fixture
+def server():
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        server.requests, server.routes = [], {"/v1/status": (200, {"task": "t", "subnet": "00"})}
+        server.address = f"127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+def test_the_token_is_sent_only_with_post_and_never_redirected(server):
+    server.routes["/v1/ops"] = (307, {})
+    client = Client(server.address, token="secret-secret-secret\n")
+    client.status()
+    with pytest.raises(ApiError, match="HTTP 307"):
+        client.post("/v1/ops", {})
+    assert [token for _, token, _ in server.requests] == [None, "Bearer secret-secret-secret"]
+    assert "secret" not in repr(client)
+
+
+def test_a_refusal_becomes_an_error_without_control_characters(server):
+    server.routes["/v1/rounds?limit=2"] = (404, {"code": "c", "message": "a\x1bb", "cure": "Do."})
+    with pytest.raises(ApiError) as caught:
+        Client(server.address).rounds(2)
+    error = caught.value
+    assert (error.status, error.code, error.message, error.hint) == (404, "c", "a b", "Do.")
+
+
+@pytest.mark.parametrize("response", [b"<html>", [], {"answers": [], "failures": []}])
+def test_a_malformed_response_is_an_api_error(server, response):
+    server.routes["/v1/tasks"] = (200, response)
+    with pytest.raises(ApiError):
+        Client(server.address).submit(1)
+
+
+def test_an_older_node_is_trusted_only_on_request(server):
+    answer = {"output": 2, "uid": 1, "hotkey": "5A", "latency_ms": 1.0, "receipt": "00"}
+    server.routes["/v1/tasks"] = (200, {"answers": [answer], "failures": []})
+    client = Client(server.address)
+    with pytest.raises(ReceiptError, match="verify=False"):
+        client.submit(b"a")
+    unverified = client.submit(b"a", miners=2, timeout=1.5, verify=False).answers[0]
+    assert (unverified.output, unverified.receipt) == (2, None)
+    assert server.requests[-1][2] == b'{"input":"YQ==","miners":2,"timeout_ms":1500}'
+
+
+def test_an_unreachable_node_is_named():
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        with pytest.raises(ApiError, match="cannot reach the node at http"):
+            Client(f"127.0.0.1:{closed.getsockname()[1]}").status()
+
+
+def test_a_missing_binary_is_explained(tmp_path):
+    with pytest.raises(TestnetError, match="install the ganglion-node wheel"):
+        Testnet(binary=tmp_path / "missing")
