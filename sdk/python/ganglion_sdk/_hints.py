@@ -179,6 +179,9 @@ class _Compiler:
             return self.compile(hint.__supertype__)
         if type(origin).__name__ == "TypeAliasType":
             return self._alias(origin, args)
+        for known, convert in self._named.items():
+            if hint == known.__name__:  # Python 3.10 leaves the name in list["Tree"] unresolved.
+                return convert
         if hint is None or isinstance(origin, type):
             return self._class(type(None) if hint is None else origin, args)
         raise DefinitionError(f"the type {hint!r} has no JSON form")
