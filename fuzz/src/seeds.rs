@@ -143,6 +143,9 @@ fn bodies(seeds: &mut Seeds, name: &str, bytes: &[u8]) {
 }
 
 fn recorded(seeds: &mut Seeds) {
+    if !cfg!(feature = "full") {
+        return;
+    }
     for talk in EVM.split("\n\n") {
         let (head, answers) = talk.split_once('\n').unwrap_or((talk, ""));
         let head = hex::decode(head).unwrap_or_default();

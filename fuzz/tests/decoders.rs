@@ -4,10 +4,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use ganglion_fuzz::{TARGETS, target};
+use ganglion_fuzz::{LEFT_OUT, TARGETS, target};
 
-const CRATES: [&str; 8] =
-    ["types", "consensus", "subnet", "storage", "persist", "p2p", "chain", "node"];
+const CRATES: [&str; 11] = [
+    "types",
+    "consensus",
+    "subnet",
+    "storage",
+    "persist",
+    "p2p",
+    "chain",
+    "node",
+    "node/base",
+    "node/packs",
+    "node/worker",
+];
 /// A function of one of these names decodes, and so does one of them with more behind an underscore.
 const NAMES: [&str; 6] = ["decode", "parse", "from_bytes", "from_hex", "from_rows", "from_text"];
 /// A function that calls one of these decodes.
@@ -169,7 +180,7 @@ fn every_place_that_decodes_is_fed_by_a_target() {
 fn every_target_of_the_table_is_one_and_every_target_feeds_something() {
     let fed: BTreeSet<String> = in_the_table().into_values().flatten().collect();
     for name in &fed {
-        let known = target(name).is_some();
+        let known = target(name).is_some() || LEFT_OUT.contains(&name.as_str());
         assert!(known, "decoders.txt names {name}, which is no target");
     }
     for target in TARGETS.iter().filter(|target| !NO_DECODER.contains(&target.name)) {

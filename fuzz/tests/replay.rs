@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use ganglion_fuzz::{TARGETS, run, seeds, target};
+use ganglion_fuzz::{LEFT_OUT, TARGETS, run, seeds, target};
 
 fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus")
@@ -36,6 +36,7 @@ fn walk(folder: &Path, out: &mut BTreeSet<PathBuf>) {
 fn every_kept_input_holds() {
     let mut left = BTreeSet::new();
     walk(&corpus(), &mut left);
+    left.retain(|file| !LEFT_OUT.iter().any(|name| file.starts_with(corpus().join(name))));
     for target in TARGETS {
         let files = files(&corpus().join(target.name));
         assert!(!files.is_empty(), "{} has no input", target.name);
@@ -90,7 +91,7 @@ fn no_folder_is_without_a_target_and_all_is_small() {
     for entry in std::fs::read_dir(corpus()).unwrap() {
         let entry = entry.unwrap();
         let name = entry.file_name().to_string_lossy().into_owned();
-        let known = target(&name).is_some();
+        let known = target(&name).is_some() || LEFT_OUT.contains(&name.as_str());
         assert!(known, "corpus/{name} is of no target");
         bytes += files(&entry.path()).values().map(Vec::len).sum::<usize>();
     }

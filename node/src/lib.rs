@@ -8,10 +8,8 @@ pub mod bridge;
 pub mod cli;
 pub mod config;
 pub mod doctor;
-pub mod document;
 pub mod driver;
 pub mod fault;
-pub mod files;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 pub mod history;
@@ -23,7 +21,6 @@ pub mod keys;
 pub mod library;
 pub mod manifest;
 pub mod metrics;
-pub mod models;
 pub mod node;
 pub mod observer;
 pub mod parameters;
@@ -34,8 +31,10 @@ pub mod tasks;
 pub mod telemetry;
 #[cfg(unix)]
 pub mod testnet;
-pub mod units;
 pub mod view;
-pub mod worker;
 pub mod workers;
 pub mod yuma;
+
+pub use ganglion_base::{document, files, units};
+pub use ganglion_packs as models;
+pub use ganglion_worker as worker;

@@ -4,6 +4,7 @@ mod anchor;
 mod canonical;
 pub(crate) mod chain;
 mod disk;
+#[cfg(feature = "full")]
 mod evm;
 mod http;
 mod ledger;
@@ -31,6 +32,9 @@ macro_rules! target {
         Target { name: $name, source: $source, run: $run, memory: $memory }
     };
 }
+
+/// Targets that this build lacks: they need the feature `full`.
+pub const LEFT_OUT: &[&str] = if cfg!(feature = "full") { &[] } else { &["evm_answers"] };
 
 /// All of them.
 pub const TARGETS: &[Target] = &[
@@ -108,6 +112,7 @@ pub const TARGETS: &[Target] = &[
     target!("anchor_payload", "what stands on a chain", anchor::anchor_payload, MIB),
     target!("anchor_entry", "logs of witnesses", anchor::anchor_entry, MIB),
     target!("anchor_outbox", "the file of anchors under way", anchor::anchor_outbox, 16 * MIB),
+    #[cfg(feature = "full")]
     target!("evm_answers", "the node of an EVM chain", evm::evm_answers, 64 * MIB),
     // HTTP and workers.
     target!("http_request", "paths, queries, headers, bodies", http::http_request, 64 * MIB),

@@ -1,6 +1,5 @@
 //! `ganglion task`.
 
-use std::fmt::Write as _;
 use std::io::Read as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -16,8 +15,7 @@ use crate::api::Client;
 use crate::api::types::{Status, TaskAnswers, TaskCall};
 use crate::fault::Code;
 use crate::files;
-use crate::models::digits::data::{self, Example, Image, PROBE, SIDE};
-use crate::models::digits::{TASK, TaskInput, TaskLabel};
+use crate::models::{self, Pack, Sample};
 use crate::units::parse_ms;
 
 /// Bytes of an input: what a node takes.
@@ -130,28 +128,17 @@ fn submit_sample(
     number: Option<usize>,
 ) -> Result<(), Failure> {
     let status: Status = client.get("/v1/status")?;
-    if status.task != TASK {
-        return Err(Failure::input(
-            Code::TASK_OTHER,
-            format!(
-                "the subnet's task is {:?}, and there are samples of {TASK:?} only",
-                status.task
-            ),
-        ));
-    }
-    let (number, example) = sample(number)?;
-    let input =
-        serde_json::to_value(TaskInput::from(&example.image)).map_err(anyhow::Error::new)?;
+    let Some(pack) = models::pack(&status.task) else {
+        let sentence = format!("there are no samples of the subnet's task {:?}", status.task);
+        return Err(Failure::input(Code::TASK_OTHER, sentence));
+    };
+    let (number, Sample { input, label, picture }) = sample(pack, number)?;
     if !global.json {
-        output::print(&format!(
-            "{}\nsample {number}, a {}\n",
-            picture(&example.image),
-            example.label
-        ))?;
+        output::print(&format!("{picture}\nsample {number}, a {label}\n"))?;
     }
     let answers = call(client, args, &input)?;
     if global.json {
-        let sample = json!({"number": number, "label": example.label, "input": input});
+        let sample = json!({"number": number, "label": label, "input": input});
         return output::print_json(&json!({
             "sample": sample,
             "answers": answers.get("answers"),
@@ -159,54 +146,31 @@ fn submit_sample(
         }));
     }
     output::print("\n")?;
-    show(&client.typed(answers)?, Some(example.label))
+    show(&client.typed(answers)?, Some((pack, &label)))
 }
 
-/// A digit of the probe's rows by its number among them.
-fn sample(number: Option<usize>) -> Result<(usize, Example), Failure> {
-    let rows = &data::examples()[PROBE];
+/// A pack's sample by its number, or a random one.
+fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Failure> {
     let drawn = getrandom::u32().map_err(no_randomness)?;
-    let drawn = usize::try_from(drawn).unwrap_or(0) % rows.len();
-    let number = number.unwrap_or(drawn);
-    let example = rows.get(number).copied().ok_or_else(|| {
-        let last = rows.len() - 1;
+    let number = number.unwrap_or(usize::try_from(drawn).unwrap_or(0) % pack.samples());
+    let sample = pack.sample(number).ok_or_else(|| {
         Failure::input(Code::SAMPLE_UNKNOWN, format!("there is no sample {number}"))
-            .cured(format!("Give 0 to {last}."))
+            .cured(format!("Give 0 to {}.", pack.samples() - 1))
     })?;
-    Ok((number, example))
+    Ok((number, sample))
 }
 
-/// The image with two characters per pixel, which makes it about square.
-fn picture(image: &Image) -> String {
-    let shade = |ink: &u8| match ink {
-        0..=2 => "  ",
-        3..=6 => "\u{2591}\u{2591}",
-        7..=10 => "\u{2592}\u{2592}",
-        11..=13 => "\u{2593}\u{2593}",
-        _ => "\u{2588}\u{2588}",
-    };
-    let mut text = String::new();
-    for row in image.chunks(SIDE) {
-        let line: String = row.iter().map(shade).collect();
-        let _ = writeln!(text, "  {}", line.trim_end());
-    }
-    text
-}
-
-fn show(answers: &TaskAnswers, label: Option<u8>) -> Result<(), Failure> {
+fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
     let mut heads = vec![">UID", "MINER", "ANSWER"];
-    heads.extend(label.map(|_| ""));
+    heads.extend(expected.map(|_| ""));
     heads.extend([">LATENCY", "SIGNATURE"]);
     let mut rows = Rows::new(&heads);
     for answer in &answers.answers {
-        let said: Option<TaskLabel> = serde_json::from_value(answer.output.clone()).ok();
-        let shown = match (label, said) {
-            (Some(_), Some(said)) => said.label.to_string(),
-            _ => answer.output.to_string(),
-        };
+        let said = expected.and_then(|(pack, _)| pack.label(&answer.output));
+        let shown = said.as_ref().unwrap_or(&answer.output).to_string();
         let mut cells =
             vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
-        cells.extend(label.map(|label| match said.is_some_and(|said| said.label == label) {
+        cells.extend(expected.map(|(_, label)| match said.as_ref() == Some(label) {
             true => Cell::new("right").fg(Color::Green),
             false => Cell::new("wrong").fg(Color::Red),
         }));
@@ -221,30 +185,4 @@ fn show(answers: &TaskAnswers, label: Option<u8>) -> Result<(), Failure> {
         return Err(Failure::check(Code::NOBODY_ANSWERED, "nobody answered"));
     }
     output::print(&rows.render())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_digit_is_eight_lines_of_shades() {
-        let mut image = [0; 64];
-        image[0] = 16;
-        image[9] = 7;
-        let lines: Vec<String> = picture(&image).lines().map(str::to_owned).collect();
-        assert_eq!(lines.len(), 8);
-        assert_eq!(lines[0], "  \u{2588}\u{2588}");
-        assert_eq!(lines[1], "    \u{2592}\u{2592}");
-        assert_eq!(lines[2], "  ");
-    }
-
-    #[test]
-    fn samples_are_those_that_no_validator_draws_from() {
-        let (number, example) = sample(Some(3)).unwrap();
-        assert_eq!((number, example), (3, data::examples()[PROBE.start + 3]));
-        assert!(sample(Some(PROBE.len())).is_err());
-        let (random, _) = sample(None).unwrap();
-        assert!(random < PROBE.len());
-    }
 }

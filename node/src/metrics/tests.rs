@@ -22,7 +22,9 @@ fn sources(dir: &Path) -> Vec<PathBuf> {
 fn named() -> BTreeSet<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut names = BTreeSet::new();
-    for path in ["node/src", "p2p/src"].iter().flat_map(|dir| sources(&root.join(dir))) {
+    for path in
+        ["node/src", "node/worker/src", "p2p/src"].iter().flat_map(|dir| sources(&root.join(dir)))
+    {
         if path.components().any(|part| part.as_os_str() == "table") || path.ends_with("tests.rs") {
             continue;
         }

@@ -11,7 +11,7 @@ use tracing_appender::non_blocking::ErrorCounter;
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
 
-use super::bucket::Bucket;
+use ganglion_base::bucket::Bucket;
 
 const WITHHELD: &str = "ganglion_log_lines_withheld_total";
 

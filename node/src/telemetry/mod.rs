@@ -1,6 +1,5 @@
 //! Logging of this process.
 
-mod bucket;
 mod limit;
 
 use std::io::IsTerminal as _;
@@ -11,7 +10,6 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-pub(crate) use self::bucket::Bucket;
 use self::limit::Limit;
 pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;

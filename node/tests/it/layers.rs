@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// Every crate of the workspace, the crates of ours that it imports, and all else that it depends on
 /// directly.
-const LAYERS: [Layer; 11] = [
+const LAYERS: [Layer; 14] = [
     Layer {
         name: "ganglion-types",
         ours: &[],
@@ -86,15 +86,55 @@ const LAYERS: [Layer; 11] = [
         build: &[],
     },
     Layer {
+        name: "ganglion-base",
+        ours: &["ganglion-types"],
+        others: &["anyhow", "hex", "serde_json", "strsim", "thiserror", "toml_edit"],
+        build: &[],
+    },
+    Layer {
+        name: "ganglion-worker",
+        ours: &["ganglion-base"],
+        others: &[
+            "hex",
+            "metrics",
+            "rustix",
+            "serde",
+            "serde_json",
+            "thiserror",
+            "tokio",
+            "tracing",
+        ],
+        build: &[],
+    },
+    Layer {
+        name: "ganglion-packs",
+        ours: &["ganglion-base", "ganglion-types", "ganglion-worker"],
+        others: &[
+            "blake3",
+            "flate2",
+            "futures",
+            "hex",
+            "serde",
+            "serde_json",
+            "smartcore",
+            "thiserror",
+            "tokio",
+        ],
+        build: &[],
+    },
+    Layer {
         name: "ganglion",
         ours: &[
+            "ganglion-base",
             "ganglion-chain",
             "ganglion-consensus",
             "ganglion-p2p",
+            "ganglion-packs",
             "ganglion-persist",
             "ganglion-storage",
             "ganglion-subnet",
             "ganglion-types",
+            "ganglion-worker",
         ],
         others: &[
             "anyhow",
@@ -121,13 +161,10 @@ const LAYERS: [Layer; 11] = [
             "pbkdf2",
             "prost",
             "rpassword",
-            "rustix",
             "serde",
             "serde_json",
             "serde_path_to_error",
             "sha2",
-            "smartcore",
-            "strsim",
             "terminal_size",
             "thiserror",
             "tokio",
@@ -214,14 +251,34 @@ const LAYERS: [Layer; 11] = [
 
 /// What reaches outside, and the only crates that may name it.
 const OUTSIDE: [(&str, &[&str]); 7] = [
-    ("tokio", &["ganglion-p2p", "ganglion-chain", "ganglion", "ganglion-soak", "ganglion-fuzz"]),
+    (
+        "tokio",
+        &[
+            "ganglion-p2p",
+            "ganglion-chain",
+            "ganglion",
+            "ganglion-worker",
+            "ganglion-packs",
+            "ganglion-soak",
+            "ganglion-fuzz",
+        ],
+    ),
     ("subxt", &["ganglion-chain"]),
     ("libp2p", &["ganglion-p2p"]),
     ("sled", &["ganglion-storage"]),
-    ("smartcore", &["ganglion"]),
+    ("smartcore", &["ganglion-packs"]),
     (
         "serde_json",
-        &["ganglion-chain", "ganglion", "ganglion-sim", "ganglion-soak", "ganglion-fuzz"],
+        &[
+            "ganglion-chain",
+            "ganglion-base",
+            "ganglion",
+            "ganglion-worker",
+            "ganglion-packs",
+            "ganglion-sim",
+            "ganglion-soak",
+            "ganglion-fuzz",
+        ],
     ),
     ("getrandom", &["ganglion"]),
 ];
@@ -297,15 +354,19 @@ fn nothing_that_is_built_by_default_has_planted_bugs() {
     assert!(on.contains(planted), "else the two lines above say nothing");
 }
 
-/// Tests that stand behind a feature: `cargo test --workspace` has them.
+/// Both chain stacks and QUIC take long to build, so only `.ci/run full` tests them.
 #[test]
-fn the_workspace_is_tested_with_chains_and_quic() {
+fn chains_and_quic_are_tested_only_on_request() {
     for (of, feature) in
         [("ganglion-p2p", "quic"), ("ganglion-chain", "evm"), ("ganglion-chain", "substrate")]
     {
         let feature = format!("feature \"{feature}\"");
-        assert!(features(of, &["--workspace"]).contains(&feature), "{of} without {feature}");
-        assert!(!features(of, &[]).contains(&feature), "{of} has {feature} by default");
+        let full = features(of, &["--workspace", "--features", "ganglion-fuzz/full"]);
+        assert!(full.contains(&feature), "{of} without {feature}");
+        assert!(
+            !features(of, &["--workspace"]).contains(&feature),
+            "{of} has {feature} by default"
+        );
     }
 }
 

@@ -2,6 +2,7 @@
 //! the environment. `cargo test --workspace --test slow`; `.ci/run` installs what it needs.
 #![allow(dead_code, reason = "helpers are shared with the other binary")]
 
+#[cfg(feature = "chains")]
 mod anchors;
 mod following;
 #[path = "../it/forward.rs"]

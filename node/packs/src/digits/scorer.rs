@@ -4,11 +4,11 @@ use serde_json::value::RawValue;
 
 use super::draw;
 use super::workers::{TASK, TaskInput, TaskLabel, about};
-use crate::worker::WorkerInfo;
-use crate::worker::protocol::{
+use ganglion_worker::WorkerInfo;
+use ganglion_worker::protocol::{
     DrawnTask, Hello, INVALID_PARAMS, MakeTask, Response, RpcError, Score, TASKS_PER_CALL_MAX,
 };
-use crate::worker::serve::{Worker, raw};
+use ganglion_worker::serve::{Worker, raw};
 
 /// Scores 1 for the right digit and 0 for anything else, silence included.
 #[derive(Clone, Copy, Debug, Default)]

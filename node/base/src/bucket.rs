@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 /// Lets `burst` lines through at once and one more per `refill`, and counts the others.
 #[derive(Debug)]
-pub(crate) struct Bucket {
+pub struct Bucket {
     burst: u32,
     refill: Duration,
     tokens: u32,
@@ -13,12 +13,13 @@ pub(crate) struct Bucket {
 }
 
 impl Bucket {
-    pub(crate) fn new(burst: u32, refill: Duration, now: Instant) -> Self {
+    /// A full bucket.
+    pub fn new(burst: u32, refill: Duration, now: Instant) -> Self {
         Self { burst, refill, tokens: burst, filled_at: now, withheld: 0 }
     }
 
     /// Whether one more line may pass.
-    pub(crate) fn admit(&mut self, now: Instant) -> bool {
+    pub fn admit(&mut self, now: Instant) -> bool {
         let earned =
             now.saturating_duration_since(self.filled_at).as_millis() / self.refill.as_millis();
         if let Ok(earned @ 1..) = u32::try_from(earned.min(u128::from(self.burst))) {
@@ -34,7 +35,7 @@ impl Bucket {
     }
 
     /// Lines that did not pass since this was asked last.
-    pub(crate) fn take_withheld(&mut self) -> u64 {
+    pub fn take_withheld(&mut self) -> u64 {
         std::mem::take(&mut self.withheld)
     }
 }

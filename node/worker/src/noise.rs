@@ -8,7 +8,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::lines::{LineError, LineReader, printable};
-use crate::telemetry::Bucket;
+use ganglion_base::bucket::Bucket;
 
 /// Lines a quiet worker may write at once.
 const BURST: u32 = 20;
@@ -43,13 +43,17 @@ impl LogGate {
         };
         let worker = self.worker.as_str();
         if withheld > 0 {
-            tracing::warn!(worker, withheld, "the worker wrote faster than the log takes");
+            tracing::warn!(target: "ganglion::worker::noise", worker, withheld, "the worker wrote faster than the log takes");
         }
         match level {
-            "error" => tracing::error!(worker, "{message}"),
-            "warn" | "warning" => tracing::warn!(worker, "{message}"),
-            "debug" | "trace" => tracing::debug!(worker, "{message}"),
-            _ => tracing::info!(worker, "{message}"),
+            "error" => tracing::error!(target: "ganglion::worker::noise", worker, "{message}"),
+            "warn" | "warning" => {
+                tracing::warn!(target: "ganglion::worker::noise", worker, "{message}")
+            }
+            "debug" | "trace" => {
+                tracing::debug!(target: "ganglion::worker::noise", worker, "{message}")
+            }
+            _ => tracing::info!(target: "ganglion::worker::noise", worker, "{message}"),
         }
     }
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::classify::{Classifier, ModelError, correct};
 use super::data::{self, Example, Image, PIXELS};
 use super::draw;
-use crate::worker::Feedback;
+use ganglion_worker::Feedback;
 
 /// Set to `1`, a learner answers from its saved state and changes nothing.
 pub const FROZEN_ENV: &str = "GANGLION_WORKER_FROZEN";
@@ -219,7 +219,7 @@ fn save(memory: &Memory, file: &Path) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::FieldRow;
+    use ganglion_worker::FieldRow;
 
     fn feedback(own: Option<f64>, best: Option<f64>) -> Feedback {
         let row =

@@ -61,7 +61,7 @@ pub(crate) async fn supervise(
         attempt = if calm { 1 } else { attempt.saturating_add(1) };
         let pause = back_off(&spec.limits, attempt);
         metrics::counter!("ganglion_worker_restarts_total").increment(1);
-        tracing::warn!(worker = spec.label(), attempt, ?pause, %reason, "worker is down");
+        tracing::warn!(target: "ganglion::worker::process", worker = spec.label(), attempt, ?pause, %reason, "worker is down");
         state.send_replace(WorkerState::BackOff { attempt, reason });
         tokio::select! {
             () = sleep(pause) => {}
@@ -192,7 +192,7 @@ impl Session {
             Ok(Err(reason)) => return reason,
             Err(_) => return format!("it did not answer hello within {limit:?}"),
         };
-        tracing::info!(worker = self.spec.label(), model = %info.name, version = %info.version, "worker is ready");
+        tracing::info!(target: "ganglion::worker::process", worker = self.spec.label(), model = %info.name, version = %info.version, "worker is ready");
         self.concurrency = usize::try_from(info.max_concurrency).unwrap_or(1);
         state.send_replace(WorkerState::Ready(Arc::new(info)));
         loop {

@@ -15,7 +15,7 @@ release. `ganglion explain CODE` prints what is said here, and `ganglion explain
 The [API](API.md#refusals) writes codes with `_` in place of `-`, and a rule of the ledger as `rule` without `rule-`.
 A cure here is the general one: where more is known, the program names the file, the node or the number.
 
-Made from the table in `node/src/fault/table` by `GANGLION_REFERENCE=1 cargo test -p ganglion --lib fault::page`; the same test compares both.
+Made from the table in `node/base/src/fault/table` by `GANGLION_REFERENCE=1 cargo test -p ganglion-base fault::page`; the same test compares both.
 ";
 
 /// The whole page.
@@ -37,7 +37,7 @@ mod tests {
 
     #[test]
     fn the_page_is_what_the_table_says() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/ERRORS.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/ERRORS.md");
         let wanted = page();
         if std::env::var_os("GANGLION_REFERENCE").is_some() {
             std::fs::write(path, &wanted).unwrap();
@@ -47,7 +47,7 @@ mod tests {
         assert!(
             found == wanted,
             "docs/ERRORS.md is not what the table says, first at {differs:?}; write it anew with\n\
-             GANGLION_REFERENCE=1 cargo test -p ganglion --lib fault::page"
+             GANGLION_REFERENCE=1 cargo test -p ganglion-base fault::page"
         );
     }
 }

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use super::data::Example;
 use super::draw;
 use super::workers::{TaskInput, TaskLabel};
-use crate::worker::{WorkerError, WorkerHandle};
+use ganglion_worker::{WorkerError, WorkerHandle};
 
 /// Draws per image that keep the error of the measured accuracy near one point.
 pub const DRAWS_PER_IMAGE: u32 = 4;

@@ -6,11 +6,11 @@ use serde_json::value::RawValue;
 use super::classify::{Classifier, ModelError};
 use super::data::{Example, Image};
 use super::learner::{FROZEN_ENV, Learner};
-use crate::worker::protocol::{
+use ganglion_worker::protocol::{
     Forward, Hello, INTERNAL_ERROR, INVALID_PARAMS, INVALID_REQUEST, RpcError,
 };
-use crate::worker::serve::{Worker, raw};
-use crate::worker::{Feedback, WorkerInfo};
+use ganglion_worker::serve::{Worker, raw};
+use ganglion_worker::{Feedback, WorkerInfo};
 
 /// Task type of the digits subnet.
 pub const TASK: &str = "digits";

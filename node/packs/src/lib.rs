@@ -1,6 +1,6 @@
-//! The workers that come with the node.
+//! Task types that ship with the node, each behind the [`Pack`] trait, and their workers.
 //!
-//! They run as child processes like any other (`ganglion worker NAME`), so nothing a model does
+//! The workers run as child processes like any other (`ganglion worker NAME`), so nothing a model does
 //! in its own time or memory can hurt the node.
 
 use std::io::{BufReader, stdin, stdout};
@@ -10,11 +10,16 @@ use self::digits::classify::{Centroid, Knn, LogReg, Majority};
 use self::digits::scorer::Scorer;
 use self::digits::workers::{LearningMiner, Miner};
 use self::digits::{Mlp, TASK};
-use crate::fault::{Code, Curable, Fault};
-use crate::worker::Role;
-use crate::worker::serve::{Worker, serve};
+use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_worker::Role;
+use ganglion_worker::serve::{Worker, serve};
 
 pub mod digits;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
+mod pack;
+
+pub use pack::{PACKS, Pack, Sample, pack};
 
 /// A worker that comes with the node.
 #[derive(Clone, Copy, Debug)]

@@ -320,7 +320,7 @@ impl WorkerHandle {
         }
         if let Some(notes) = reply.notes {
             let notes = printable(notes.as_bytes(), ERROR_CHARS_MAX);
-            tracing::debug!(worker = self.shared.spec.label(), notes, "scored");
+            tracing::debug!(target: "ganglion::worker::handle", worker = self.shared.spec.label(), notes, "scored");
         }
         scores.extend(reply.scores.iter().map(|score| millionths(score.get())));
         Ok(())
@@ -414,7 +414,7 @@ impl WorkerHandle {
 }
 
 /// Shows as 0 what has not happened yet. Call once, after the recorder is installed.
-pub(crate) fn begin_metrics() {
+pub fn begin_metrics() {
     // The first time is an increase only if there was a 0 before it.
     metrics::counter!("ganglion_worker_restarts_total").increment(0);
     for result in ["ok", "timeout"] {

@@ -17,6 +17,8 @@
 //! line, 64 KiB per payload, one line and 16 KiB of unread output, 8 KiB of unread stderr.
 
 mod error;
+#[cfg(feature = "fuzzing")]
+pub mod fuzzing;
 mod group;
 mod handle;
 mod lines;
@@ -27,8 +29,6 @@ mod queue;
 pub mod serve;
 
 pub use error::WorkerError;
-pub(crate) use handle::begin_metrics;
+pub use handle::begin_metrics;
 pub use handle::{Answer, Limits, MadeTask, SCORE_ONE, WorkerHandle, WorkerSpec, WorkerState};
-#[cfg(feature = "fuzzing")]
-pub(crate) use handle::{millionths, payload};
 pub use protocol::{Caller, Feedback, FieldRow, Health, Role, WorkerInfo};

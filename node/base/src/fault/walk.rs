@@ -51,7 +51,10 @@ fn every_code_says_what_it_means_and_what_to_do() {
 #[test]
 fn every_code_is_one_of_some_error() {
     let mut sources = String::new();
-    read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut sources);
+    let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    for folder in ["src", "base/src", "packs/src", "worker/src"] {
+        read(&node.join(folder), &mut sources);
+    }
     for code in Code::all() {
         let constant = format!("Code::{}", code.name().to_uppercase().replace('-', "_"));
         let used = sources.match_indices(&constant).any(|(at, _)| {

@@ -10,10 +10,12 @@ pub mod data;
 pub mod draw;
 pub mod learner;
 mod mlp;
+mod pack;
 mod probe;
 pub mod scorer;
 pub mod workers;
 
 pub use mlp::Mlp;
+pub use pack::Digits;
 pub use probe::{Accuracy, DRAWS_PER_IMAGE, accuracy_probe};
 pub use workers::{TASK, TaskInput, TaskLabel};

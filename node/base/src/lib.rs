@@ -1,0 +1,9 @@
+//! What every part of the node shares: error and exit codes, file helpers, units, the reader of TOML files
+//! that users write, and a rate limiter for logs.
+
+pub mod bucket;
+pub mod document;
+pub mod exit;
+pub mod fault;
+pub mod files;
+pub mod units;

@@ -1,0 +1,60 @@
+//! The interface of a built-in task type. The node has no task-specific code outside of it.
+
+use futures::future::BoxFuture;
+use ganglion_types::TaskSpec;
+use ganglion_worker::{WorkerError, WorkerHandle};
+use serde_json::Value;
+
+use crate::Builtin;
+use crate::digits::{Accuracy, Digits};
+
+/// A task type that ships with the node.
+pub trait Pack: std::fmt::Debug + Sync {
+    /// The task type, as in the manifest.
+    fn task(&self) -> &'static str;
+
+    /// Its built-in miners and scorers.
+    fn workers(&self) -> &'static [Builtin];
+
+    /// The `[task]` table of a new subnet.
+    fn defaults(&self) -> TaskSpec;
+
+    /// Number of sample tasks.
+    fn samples(&self) -> usize;
+
+    /// A sample task; `None` from [`Self::samples`] on.
+    fn sample(&self, number: usize) -> Option<Sample>;
+
+    /// The part of an answer that is shown and compared with [`Sample::label`]; `None` if the answer
+    /// is malformed.
+    fn label(&self, output: &Value) -> Option<Value>;
+
+    /// Measures a miner on `draws` variants of each task that no validator asks. Equal seeds give
+    /// equal tasks.
+    fn probe<'a>(
+        &self,
+        miner: &'a WorkerHandle,
+        draws: u32,
+        seed: [u8; 32],
+    ) -> BoxFuture<'a, Result<Accuracy, WorkerError>>;
+}
+
+/// A task to try a subnet with.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Sample {
+    /// What a miner receives.
+    pub input: Value,
+    /// The right answer, as [`Pack::label`] gives it.
+    pub label: Value,
+    /// The input drawn for a terminal.
+    pub picture: String,
+}
+
+/// Every pack; the first is the default task.
+pub static PACKS: [&dyn Pack; 1] = [&Digits];
+
+/// The pack of a task type, if the node ships one.
+#[must_use]
+pub fn pack(task: &str) -> Option<&'static dyn Pack> {
+    PACKS.iter().copied().find(|pack| pack.task() == task)
+}
