@@ -93,6 +93,9 @@ impl Blobs {
                 self.keep(*digest, bytes.clone().into());
                 Ok(bytes)
             }
+            Payload::Bundle { digest, .. } => {
+                Err(BlobError::NotGiven { digest: *digest, reason: "it is a bundle".into() })
+            }
         }
     }
 

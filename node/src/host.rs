@@ -465,6 +465,7 @@ impl NodeHost {
                 }
                 self.view.update(|view| view.stranded = stranded);
             }
+            Report::Work(event) => tracing::debug!(?event, "round"),
             Report::Odd(what) => tracing::warn!("{what}"),
         }
     }

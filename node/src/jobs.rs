@@ -126,6 +126,7 @@ impl Bench {
                 let scores = self.score(made, &responses, limit).await;
                 Input::Scored { job, scores }
             }
+            Job::Fetch { job, .. } => Input::Fetched { job, outputs: Vec::new() },
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
         };
         hand_over(&self.driver, &self.view, since, done);

@@ -93,6 +93,8 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Snapshots(_) => "snapshots",
         request::Request::Chunk(_) => "chunk",
         request::Request::Cuts(_) => "cuts",
+        request::Request::Bundle(_) => "bundle",
+        request::Request::Sample(_) => "sample",
     })
 }
 
@@ -116,6 +118,8 @@ fn answers(response: &response::Response) -> Option<&'static str> {
         response::Response::Snapshots(_) => "snapshots",
         response::Response::Chunk(_) => "chunk",
         response::Response::Cuts(_) => "cuts",
+        response::Response::Bundle(_) => "bundle",
+        response::Response::Sample(_) => "sample",
         response::Response::Refused(_) => return None,
     })
 }
@@ -173,7 +177,7 @@ pub(crate) struct Asked {
 
 /// Whether a request of `kind` is for the work of miners, and not for what the subnet agrees on.
 fn is_work(kind: &str) -> bool {
-    matches!(kind, "task" | "blob")
+    matches!(kind, "task" | "blob" | "bundle" | "sample")
 }
 
 /// Own requests under way.

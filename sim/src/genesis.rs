@@ -85,6 +85,7 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
             alpha: 100_000,
             score_power: 1,
             equal_answers_expected: true,
+            ..TaskSpec::default()
         },
         hyperparameters: Hyperparameters {
             commit_reveal_weights_enabled: plan.hidden,

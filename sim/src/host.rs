@@ -307,6 +307,7 @@ impl Host for SimHost {
             | Report::Disagreed(_)
             | Report::Executed
             | Report::Scored { .. }
+            | Report::Work(_)
             | Report::Following(_) => {}
         }
     }

@@ -42,7 +42,7 @@ impl World {
                 let scores = scores.collect();
                 (50, Input::Scored { job, scores })
             }
-            Job::Feedback(_) => return,
+            Job::Fetch { .. } | Job::Feedback(_) => return,
         };
         self.push(after, Event::Input { to: at, life, input: Box::new(input) });
     }

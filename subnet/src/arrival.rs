@@ -233,6 +233,9 @@ impl Participant {
             Body::OutputBatch(body) => (body.mechid, body.round),
             _ => return Ok(()),
         };
+        if !intake::fits_round_format(body, &self.config.manifest.task) {
+            return Err(Rejection::Malformed);
+        }
         let task_fits = match body {
             Body::TaskBatch(body) => {
                 let most = usize::try_from(self.config.manifest.task.batch_size).unwrap_or(0);

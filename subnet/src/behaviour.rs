@@ -226,12 +226,14 @@ impl Participant {
 
     /// Lazy: the answers to a batch of tasks.
     pub(crate) fn overheard_answers(&self, batch: &TaskBatch) -> Option<Vec<Payload>> {
-        self.overheard.answers(batch.inputs.len())
+        self.overheard.answers(self.round.count(&batch.inputs))
     }
 
     /// Lazy: keeps the answers of another miner for the next round.
     pub(crate) fn overhear(&mut self, batch: &OutputBatch) {
         let first = batch.batches.first().filter(|_| Some(batch.signer) != self.me);
+        // Only validators are given bundles.
+        let first = first.filter(|answers| Payload::bundle_of(&answers.outputs).is_none());
         if let Some(answers) = first.filter(|_| self.is_lazy()) {
             self.overheard = Overheard(answers.outputs.clone());
         }

@@ -12,6 +12,7 @@ use ganglion_types::{
 
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Job, Ticket};
 use crate::intake::Rejection;
+use crate::round_event::RoundEvent;
 
 /// Things to wait for. One of each runs at a time; setting it again moves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -188,6 +189,8 @@ pub enum Report {
         /// Whether too little of what was earned before answered for silence to count.
         void: bool,
     },
+    /// Progress of the round of tasks.
+    Work(RoundEvent),
     /// Whether this node signs.
     Voting {
         /// It does.

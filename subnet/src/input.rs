@@ -79,14 +79,22 @@ pub enum Input {
     TasksMade {
         /// The job.
         job: JobId,
-        /// Inputs, in order; the worker's side keeps the secrets under the job.
+        /// Inputs, in order, or one bundle of them; the worker's side keeps the secrets under the job.
         inputs: Vec<Payload>,
     },
     /// Answers of the worker to one batch.
     Forwarded {
         /// The job.
         job: JobId,
-        /// One per task, [`Payload::EMPTY`] for none.
+        /// One per task, [`Payload::EMPTY`] for none; or one bundle of them.
+        outputs: Vec<Payload>,
+    },
+    /// A miner's bundle was fetched and verified, or could not be.
+    Fetched {
+        /// The job.
+        job: JobId,
+        /// Digest and size of each answer as a [`Payload::Blob`], [`Payload::EMPTY`] for none. No
+        /// entries if the fetch failed.
         outputs: Vec<Payload>,
     },
     /// Scores of the worker, per response and task.
@@ -134,9 +142,24 @@ pub enum Job {
         job: JobId,
         /// The validator that asks.
         caller: Caller,
-        /// The tasks.
+        /// The tasks, or one bundle of them.
         inputs: Vec<Payload>,
         /// Milliseconds from now until the answers are worthless.
+        deadline_ms: u64,
+    },
+    /// Validator: fetch the bundle with one miner's answers, and keep it for scoring.
+    Fetch {
+        /// Names the job.
+        job: JobId,
+        /// The job that made the tasks.
+        made: JobId,
+        /// The miner.
+        miner: Hotkey,
+        /// Digest of the bundle's index.
+        digest: Digest,
+        /// Bytes of its body.
+        size: u64,
+        /// Milliseconds from now until scoring begins without it.
         deadline_ms: u64,
     },
     /// Validator: score the answers to the tasks of `made`.

@@ -10,7 +10,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::{
-    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Operation, RegistryOp, SubnetId, limits,
+    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Operation, Payload, RegistryOp,
+    SubnetId, TaskSpec, limits,
 };
 
 use crate::effect::Verdict;
@@ -184,6 +185,28 @@ pub fn check_form(
     if fits { Ok(()) } else { Err(Rejection::WrongKind) }
 }
 
+/// Whether the payloads of a task or output batch are of the subnet's round format: blobs in format 1
+/// only; in format 2 a bundle, alone in its list and within the manifest's limits.
+#[must_use]
+pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
+    let fits = |list: &[Payload], limit: u32| {
+        list.iter().all(|payload| match payload {
+            Payload::Inline(_) => true,
+            Payload::Blob { .. } => !task.uses_bundles(),
+            Payload::Bundle { size, .. } => {
+                task.uses_bundles() && list.len() == 1 && *size <= task.batch_bytes(limit)
+            }
+        })
+    };
+    match body {
+        Body::TaskBatch(batch) => fits(&batch.inputs, task.input_limit()),
+        Body::OutputBatch(batch) => {
+            batch.batches.iter().all(|answers| fits(&answers.outputs, task.output_limit()))
+        }
+        _ => true,
+    }
+}
+
 /// Where items of a kind travel by themselves; none for what travels inside something else.
 #[must_use]
 pub const fn channel_of(kind: Kind) -> Option<Channel> {
@@ -273,6 +296,32 @@ impl Default for PeerRates {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_round_format_takes_its_own_payloads_only() {
+        let digest = ganglion_types::Digest::new([1; 32]);
+        let (blob, bundle) =
+            (Payload::Blob { digest, size: 9 }, |size| Payload::Bundle { digest, size });
+        let one = TaskSpec { batch_size: 2, ..TaskSpec::default() };
+        let two = TaskSpec { max_input_bytes: Some(10), ..one.clone() };
+        let fits = |inputs: &[Payload]| {
+            let body = Body::TaskBatch(ganglion_types::TaskBatch {
+                signer: Hotkey::new([1; 32]),
+                mechid: 0,
+                epoch: ganglion_types::Epoch::new(1),
+                seq: 0,
+                round: 0,
+                task: one.task_type.clone(),
+                inputs: inputs.to_vec(),
+            });
+            [&one, &two].map(|task| fits_round_format(&body, task))
+        };
+        assert_eq!(fits(&[Payload::EMPTY]), [true, true]);
+        assert_eq!(fits(&[blob]), [true, false]);
+        assert_eq!(fits(&[bundle(20)]), [false, true]);
+        assert_eq!(fits(&[bundle(21)]), [false, false]);
+        assert_eq!(fits(&[bundle(20), Payload::EMPTY]), [false, false]);
+    }
 
     #[test]
     fn a_peer_is_slowed_to_its_rate() {

@@ -30,6 +30,7 @@ pub mod intake;
 pub mod participant;
 pub mod pool;
 mod requests;
+pub mod round_event;
 pub mod runner;
 pub mod schedule;
 pub mod scores;
@@ -49,5 +50,6 @@ pub use input::{
 };
 pub use intake::Rejection;
 pub use participant::{Config, Participant};
+pub use round_event::{Absence, RoundEvent, VoidReason};
 pub use schedule::{Now, Schedule};
 pub use voting::Recovered;

@@ -200,6 +200,7 @@ impl Participant {
             }
             Input::TasksMade { job, inputs } => self.on_tasks_made(job, inputs),
             Input::Forwarded { job, outputs } => self.on_forwarded(job, outputs),
+            Input::Fetched { job, outputs } => self.on_fetched(job, outputs),
             Input::Scored { job, scores } => self.on_scored(job, &scores),
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.config.oldest = epoch,
@@ -341,7 +342,7 @@ impl Participant {
                 let deadline = self.now.mono.saturating_add(self.schedule.epoch);
                 self.open_window(self.now.mono, deadline);
             }
-            Timer::Commit => self.commit_answers(),
+            Timer::Commit => self.on_commit_timer(),
             Timer::Batches => self.send_answers(),
             Timer::Score => self.score_round(),
             Timer::Weights => self.publish_weights(),
@@ -369,7 +370,7 @@ impl Participant {
         self.take_damage();
         self.window = opened;
         self.deadline = deadline;
-        self.round = Round::new();
+        self.round = Round::with_batch_size(self.config.manifest.task.batch_size);
         self.report_phase(Phase::Window);
         self.set_timer(Timer::Deadline, deadline);
         self.reveal_weights();

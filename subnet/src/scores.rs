@@ -195,6 +195,7 @@ mod tests {
             alpha: 100_000,
             score_power,
             equal_answers_expected: true,
+            ..TaskSpec::default()
         }
     }
 

@@ -5,7 +5,7 @@
 //! miner:      TaskBatch … ► answers ► OutputCommit (before the deadline) ► OutputBatch (after it)
 //! ```
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
@@ -15,6 +15,7 @@ use ganglion_types::{
 
 use crate::input::{JobId, Response};
 use crate::intake::Rejection;
+use crate::round_event::Absence;
 
 /// The only round of an epoch.
 pub const ROUND: u32 = 0;
@@ -22,6 +23,8 @@ pub const ROUND: u32 = 0;
 /// Everything about one round, for either role.
 #[derive(Clone, Debug, Default)]
 pub struct Round {
+    /// Tasks that a bundle stands for.
+    batch_size: usize,
     /// Statements seen by kind and signer: one each.
     seen: BTreeMap<(Kind, Hotkey), ItemId>,
     /// Those statements as they are handed on to peers that lack them.
@@ -33,8 +36,12 @@ pub struct Round {
     commits: BTreeMap<Hotkey, (Digest, u64)>,
     /// Validator: answers to own tasks that open their commit.
     answers: BTreeMap<Hotkey, Vec<Payload>>,
-    /// Validator: whose batch did not open its commit.
-    broken: BTreeSet<Hotkey>,
+    /// Validator: miners whose answers will not come, and why.
+    absent: BTreeMap<Hotkey, Absence>,
+    /// Validator: bundles that open their commit and are not fetched yet: digest and size.
+    bundles: BTreeMap<Hotkey, (Digest, u64)>,
+    /// Validator: whose bundle each running job fetches.
+    fetches: BTreeMap<JobId, Hotkey>,
     /// Validator: the job that scores.
     pub scoring: Option<JobId>,
     /// Validator: every single score of the round, as the leaves of a score root.
@@ -75,18 +82,33 @@ impl Round {
     #[must_use]
     pub const fn new() -> Self {
         Self {
+            batch_size: 0,
             seen: BTreeMap::new(),
             kept: BTreeMap::new(),
             kept_bytes: 0,
             made: None,
             commits: BTreeMap::new(),
             answers: BTreeMap::new(),
-            broken: BTreeSet::new(),
+            absent: BTreeMap::new(),
+            bundles: BTreeMap::new(),
+            fetches: BTreeMap::new(),
             scoring: None,
             scored: Vec::new(),
             asked: BTreeMap::new(),
             committed: None,
         }
+    }
+
+    /// An empty round in which a bundle holds `batch_size` payloads.
+    #[must_use]
+    pub fn with_batch_size(batch_size: u32) -> Self {
+        Self { batch_size: usize::try_from(batch_size).unwrap_or(0), ..Self::new() }
+    }
+
+    /// How many tasks a list of payloads stands for.
+    #[must_use]
+    pub const fn count(&self, payloads: &[Payload]) -> usize {
+        if Payload::bundle_of(payloads).is_some() { self.batch_size } else { payloads.len() }
     }
 
     /// Whether a statement of this kind and signer is new: each says one of a kind in a round.
@@ -128,7 +150,7 @@ impl Round {
         if self.committed.is_some() || self.asked.len() >= Self::ASKED {
             return false;
         }
-        let count = tasks.inputs.len();
+        let count = self.count(&tasks.inputs);
         self.asked.insert(batch, Asked { job, count, outputs: None });
         true
     }
@@ -139,7 +161,7 @@ impl Round {
             return;
         }
         if let Some(asked) = self.asked.values_mut().find(|asked| asked.job == job)
-            && outputs.len() == asked.count
+            && (outputs.len() == asked.count || Payload::bundle_of(&outputs).is_some())
         {
             asked.outputs = Some(outputs);
         }
@@ -149,7 +171,13 @@ impl Round {
     /// brings nothing.
     #[must_use]
     pub fn is_complete(&self, validators: usize) -> bool {
-        self.asked.len() >= validators && self.asked.values().all(|asked| asked.outputs.is_some())
+        self.asked.len() >= validators && self.unanswered() == 0
+    }
+
+    /// Miner: batches that the worker has not finished.
+    #[must_use]
+    pub fn unanswered(&self) -> usize {
+        self.asked.values().filter(|asked| asked.outputs.is_none()).count()
     }
 
     /// Miner: freezes the answers; the root that `signer` commits to, or `None` if there is nothing to
@@ -186,6 +214,8 @@ impl Round {
         if now <= deadline {
             let delay = now.saturating_sub(made.at);
             self.commits.insert(commit.signer, (commit.root, delay));
+        } else {
+            self.absent.insert(commit.signer, Absence::LateCommit);
         }
     }
 
@@ -194,12 +224,40 @@ impl Round {
         let Some(made) = &self.made else { return };
         let Some((root, _)) = self.commits.get(&batch.signer) else { return };
         if task::output_root(&batch.signer, &batch.batches) != *root {
-            self.broken.insert(batch.signer);
+            self.absent.insert(batch.signer, Absence::Mismatch);
             return;
         }
         let ours = batch.batches.iter().find(|answers| answers.batch == made.batch);
-        if let Some(ours) = ours.filter(|answers| answers.outputs.len() == made.count) {
-            self.answers.insert(batch.signer, ours.outputs.clone());
+        let outputs = ours.map(|answers| answers.outputs.as_slice()).unwrap_or_default();
+        if let Some(bundle) = Payload::bundle_of(outputs) {
+            self.bundles.insert(batch.signer, bundle);
+        } else if outputs.len() == made.count {
+            self.answers.insert(batch.signer, outputs.to_vec());
+        } else {
+            self.absent.insert(batch.signer, Absence::NotAnswered);
+        }
+    }
+
+    /// Validator: digest and size of a miner's bundle, if that is still to be fetched.
+    #[must_use]
+    pub fn bundle(&self, miner: &Hotkey) -> Option<(Digest, u64)> {
+        self.bundles.get(miner).copied()
+    }
+
+    /// Validator: `job` fetches the bundle of `miner`.
+    pub fn fetching(&mut self, job: JobId, miner: Hotkey) {
+        self.fetches.insert(job, miner);
+    }
+
+    /// Validator: the end of a fetch. It counts if it answers every task and scoring has not begun.
+    pub fn fetched(&mut self, job: JobId, outputs: Vec<Payload>) {
+        let Some(miner) = self.fetches.remove(&job) else { return };
+        self.bundles.remove(&miner);
+        let complete = self.made.as_ref().is_some_and(|made| made.count == outputs.len());
+        if complete && self.scoring.is_none() {
+            self.answers.insert(miner, outputs);
+        } else {
+            self.absent.insert(miner, Absence::NotFetched);
         }
     }
 
@@ -208,7 +266,21 @@ impl Round {
     pub fn all_opened(&self) -> bool {
         self.commits
             .keys()
-            .all(|miner| self.answers.contains_key(miner) || self.broken.contains(miner))
+            .all(|miner| self.answers.contains_key(miner) || self.absent.contains_key(miner))
+    }
+
+    /// Validator: why there are no answers from `miner`; `None` if there are.
+    #[must_use]
+    pub fn absence(&self, miner: &Hotkey) -> Option<Absence> {
+        if self.answers.contains_key(miner) {
+            return None;
+        }
+        Some(match self.absent.get(miner) {
+            Some(absence) => *absence,
+            None if self.bundles.contains_key(miner) => Absence::NotFetched,
+            None if self.commits.contains_key(miner) => Absence::NotOpened,
+            None => Absence::NoCommit,
+        })
     }
 
     /// Validator: what each answer got; one without a score is left out.
@@ -383,6 +455,36 @@ mod tests {
         let counted = round.responses(&asked(3));
         assert_eq!(counted.len(), 1);
         assert_eq!((counted[0].hotkey, counted[0].latency_ms), (hotkey(1), 200));
+    }
+
+    #[test]
+    fn a_bundle_counts_once_it_is_fetched_and_each_absence_has_its_reason() {
+        let mut round = Round::with_batch_size(2);
+        let (batch, epoch) = (ItemId::new([7; 32]), Epoch::new(1));
+        round.made = Some(Made { job: JobId(1), batch, count: 2, at: 100 });
+        let bundle = Payload::Bundle { digest: Digest::new([9; 32]), size: 9_000 };
+        let batches = vec![BatchOutputs { batch, outputs: vec![bundle] }];
+        for (miner, at) in [(1, 300), (2, 300), (3, 300), (4, 401)] {
+            let signer = hotkey(miner);
+            let root = task::output_root(&signer, &batches);
+            let commit = OutputCommit { signer, mechid: 0, epoch, seq: 1, round: 0, root };
+            round.committed_by(&commit, at, 400);
+        }
+        for miner in [1, 2] {
+            let (signer, batches) = (hotkey(miner), batches.clone());
+            round.batch_from(&OutputBatch { signer, mechid: 0, epoch, seq: 2, round: 0, batches });
+            assert_eq!(round.bundle(&signer), Some((Digest::new([9; 32]), 9_000)));
+            round.fetching(JobId(miner.into()), signer);
+        }
+        assert!(round.responses(&asked(5)).is_empty());
+        round.fetched(JobId(1), vec![Payload::EMPTY; 2]);
+        round.fetched(JobId(2), Vec::new());
+        assert_eq!(round.responses(&asked(5)).len(), 1);
+        assert!(!round.all_opened());
+        let reasons = [1, 2, 3, 4, 5].map(|miner| round.absence(&hotkey(miner)));
+        let absent =
+            [Absence::NotFetched, Absence::NotOpened, Absence::LateCommit, Absence::NoCommit];
+        assert_eq!((reasons[0], &reasons[1..]), (None, absent.map(Some).as_slice()));
     }
 
     #[test]

@@ -10,11 +10,13 @@ use ganglion_types::{
 use crate::effect::{Effect, MinerScore, Report, Timer};
 use crate::input::{Caller, Channel, Feedback, Job, JobId, Standing};
 use crate::participant::{LOCAL_SCORES, Participant};
+use crate::round_event::{RoundEvent, VoidReason};
 use crate::tasks::{Made, ROUND, mean_scores};
 
 impl Participant {
     /// Sets the window's timers for our role and, as a validator, has tasks made.
     pub(crate) fn start_round(&mut self) {
+        self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
         let Some((_, seat)) = self.seat() else { return };
         let (role, permit) = (seat.role, seat.permit);
         let at = |part: u64| self.window.saturating_add(part);
@@ -30,16 +32,31 @@ impl Participant {
                 self.set_timer(Timer::Weights, weights);
                 if self.now.mono < commit {
                     self.make_tasks();
+                } else {
+                    self.report_round(RoundEvent::NoTasks(
+                        "the node started too late in this epoch",
+                    ));
                 }
             }
-            Role::Validator => {}
+            Role::Validator if permit => {
+                self.report_round(RoundEvent::NoTasks("the node was not allowed to sign yet"));
+            }
+            Role::Validator => {
+                self.report_round(RoundEvent::NoTasks("it holds no validator permit; add stake"));
+            }
         }
+    }
+
+    fn report_round(&mut self, event: RoundEvent) {
+        self.report(Report::Work(event));
     }
 
     fn make_tasks(&mut self) {
         let Some(element) = self.seed_element() else {
             let note = "no task-seed chain of this hotkey goes on from the element shown last: no \
                         tasks and no weights until it begins another with `ganglion serve`";
+            let reason = "its task-seed chain is used up; begin another with `ganglion serve`";
+            self.report_round(RoundEvent::NoTasks(reason));
             return self.report(Report::Odd(note.into()));
         };
         let seed = seed::task_seed(&self.state.head(), &element);
@@ -61,10 +78,9 @@ impl Participant {
         let Some(signer) = self.me else { return };
         let late = self.now.mono >= self.window.saturating_add(self.schedule.commit);
         if inputs.is_empty() || late || self.round.made.is_some() {
-            self.report(Report::Odd("the worker made no tasks in time: no round".into()));
-            return;
+            return self.report_round(RoundEvent::NoTasks("the worker made no tasks in time"));
         }
-        let count = inputs.len();
+        let count = self.round.count(&inputs);
         let body = Body::TaskBatch(TaskBatch {
             signer,
             mechid: 0,
@@ -83,8 +99,11 @@ impl Participant {
     pub(crate) fn on_task_batch(&mut self, id: ItemId, batch: &TaskBatch) {
         let miner = self.seat().is_some_and(|(_, seat)| seat.role == Role::Miner);
         let due = self.window.saturating_add(self.schedule.commit);
-        if !miner || self.now.mono >= due {
+        if !miner {
             return;
+        }
+        if self.now.mono >= due {
+            return self.report_round(RoundEvent::TasksLate { validator: batch.signer });
         }
         let Some(uid) = self.state.uid_of(&batch.signer) else { return };
         let Some(seat) = self.state.participant(uid) else { return };
@@ -108,13 +127,27 @@ impl Participant {
         let validators = self.state.participants();
         let validators =
             validators.filter(|(_, seat)| seat.permit && seat.role == Role::Validator).count();
-        if self.round.is_complete(validators) {
+        let due = self.now.mono >= self.window.saturating_add(self.schedule.commit);
+        if self.round.is_complete(if due { 0 } else { validators }) {
             self.commit_answers();
         }
     }
 
-    pub(crate) fn commit_answers(&mut self) {
-        let Some(signer) = self.me else { return };
+    /// A job that is cut off at the deadline hands over its finished answers a moment later. They
+    /// are waited for during half of the margin, or one late answer would cost the whole batch.
+    pub(crate) fn on_commit_timer(&mut self) {
+        let last = self.schedule.commit.midpoint(self.schedule.commit_deadline);
+        let last = self.window.saturating_add(last);
+        if self.round.unanswered() > 0 && self.now.mono < last {
+            self.set_timer(Timer::Commit, last);
+        } else {
+            self.commit_answers();
+        }
+    }
+
+    fn commit_answers(&mut self) {
+        let Some(signer) = self.me.filter(|_| self.round.committed().is_none()) else { return };
+        self.report_round(RoundEvent::Committed { dropped: self.round.unanswered() });
         let Some(root) = self.round.commit(&signer) else { return };
         let body = Body::OutputCommit(OutputCommit {
             signer,
@@ -139,14 +172,39 @@ impl Participant {
             batches,
         });
         self.publish(Channel::Outputs, body);
+        self.report_round(RoundEvent::AnswersSent);
     }
 
     pub(crate) fn on_output_batch(&mut self, batch: &OutputBatch) {
         self.overhear(batch);
         // Before the deadline it exposes only its sender; it counts all the same.
         self.round.batch_from(batch);
-        let opened = self.now.mono > self.window.saturating_add(self.schedule.batches);
-        if opened && self.round.all_opened() {
+        self.fetch_bundle(batch.signer);
+        self.score_if_complete();
+    }
+
+    fn fetch_bundle(&mut self, miner: Hotkey) {
+        let made = self.round.made.as_ref().filter(|_| self.round.scoring.is_none());
+        let Some((made, (digest, size))) = made.map(|made| made.job).zip(self.round.bundle(&miner))
+        else {
+            return;
+        };
+        let job = self.new_job();
+        self.round.fetching(job, miner);
+        let due = self.window.saturating_add(self.schedule.score);
+        let deadline_ms = due.saturating_sub(self.now.mono);
+        self.send(Effect::Work(Job::Fetch { job, made, miner, digest, size, deadline_ms }));
+    }
+
+    pub(crate) fn on_fetched(&mut self, job: JobId, outputs: Vec<Payload>) {
+        self.round.fetched(job, outputs);
+        self.score_if_complete();
+    }
+
+    /// Scores early once no commit can count any more and all that do are opened.
+    fn score_if_complete(&mut self) {
+        let closed = self.now.mono > self.window.saturating_add(self.schedule.commit_deadline);
+        if closed && self.round.all_opened() {
             self.score_round();
         }
     }
@@ -156,7 +214,11 @@ impl Participant {
         if self.round.scoring.is_some() {
             return;
         }
-        let responses = self.round.responses(&self.miners());
+        let miners = self.miners();
+        let absent =
+            miners.iter().filter_map(|(_, miner)| Some((*miner, self.round.absence(miner)?)));
+        self.report_round(RoundEvent::Absent(absent.collect()));
+        let responses = self.round.responses(&miners);
         let job = self.new_job();
         self.round.scoring = Some(job);
         let due = self.window.saturating_add(self.schedule.weights);
@@ -174,7 +236,14 @@ impl Participant {
         let (alpha, equal) = (task.alpha, task.equal_answers_expected);
         let means = mean_scores(&asked, &responses, scores, equal);
         let answered = responses.iter().map(|response| response.hotkey);
+        let reason = match &means {
+            Some(_) => VoidReason::FewAnswers,
+            None if asked.is_empty() => VoidReason::NoMiners,
+            None if responses.is_empty() => VoidReason::NoAnswers,
+            None => VoidReason::NoScores,
+        };
         let Some(means) = means.filter(|_| self.scores.counts(answered)) else {
+            self.report_round(RoundEvent::Void(reason));
             self.report(Report::Scored { miners: Vec::new(), void: true });
             return;
         };

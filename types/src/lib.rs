@@ -22,6 +22,7 @@
 
 pub mod agreement;
 pub mod amount;
+pub mod bundle;
 pub mod codec;
 pub mod cut;
 pub mod evidence;
@@ -45,6 +46,7 @@ pub mod sign;
 pub mod snapshot;
 pub mod ss58;
 pub mod task;
+pub mod task_params;
 pub mod weights;
 
 /// The generated protobuf messages of `docs/spec/proto`: the wire itself, unchecked.
@@ -76,6 +78,7 @@ pub use registry::{
 };
 pub use snapshot::Snapshot;
 pub use task::{BatchOutputs, OutputBatch, OutputCommit, Payload, Receipt, TaskBatch};
+pub use task_params::{ParamValue, TaskParams};
 pub use weights::{WeightCommit, WeightReveal, Weights};
 
 /// Version of the protocol in every preimage, manifest and topic.

@@ -14,6 +14,21 @@ pub const BLOB_BYTES: usize = 4 * 1024 * 1024;
 /// Bytes of one blob part.
 pub const BLOB_PART_BYTES: usize = 256 * 1024;
 
+/// Largest `max_input_bytes` and `max_output_bytes` of a manifest.
+pub const PAYLOAD_BYTES: u32 = 16 * 1024 * 1024;
+/// Bytes of one task input or answer where the manifest sets no limit.
+pub const DEFAULT_PAYLOAD_BYTES: u32 = 64 * 1024;
+/// Bytes of the body of one bundle.
+pub const BUNDLE_BYTES: u32 = 1024 * 1024 * 1024;
+/// Bytes of one bundle part, the unit of transfer and verification.
+pub const BUNDLE_PART_BYTES: usize = 512 * 1024;
+/// Bytes of payloads that one item carries in line in round format 2.
+pub const BUNDLES_INLINE_BYTES: usize = 8 * 1024;
+/// Bytes of the canonical encoding of a task's parameters.
+pub const TASK_PARAMS_BYTES: usize = 16 * 1024;
+/// Levels of tables and arrays in a task's parameters, the outermost table included.
+pub const TASK_PARAMS_DEPTH: usize = 16;
+
 /// Participants of one subnet, Bittensor's own bound.
 pub const UIDS: usize = 4096;
 /// Committee members, the largest `max_validators`.

@@ -16,6 +16,13 @@ pub enum Payload {
         /// Size in bytes, at most [`limits::BLOB_BYTES`].
         size: u64,
     },
+    /// All payloads of a list at once, in round format 2; see [`crate::bundle`].
+    Bundle {
+        /// Digest of the bundle's index.
+        digest: Digest,
+        /// Bytes of its body, at most [`limits::BUNDLE_BYTES`].
+        size: u64,
+    },
 }
 
 impl Payload {
@@ -28,12 +35,21 @@ impl Payload {
         matches!(self, Self::Inline(bytes) if bytes.is_empty())
     }
 
-    /// blake3 of the bytes themselves, in line or not.
+    /// Digest and size of the bundle that a list of payloads consists of, if it does.
+    #[must_use]
+    pub const fn bundle_of(list: &[Self]) -> Option<(Digest, u64)> {
+        match list {
+            [Self::Bundle { digest, size }] => Some((*digest, *size)),
+            _ => None,
+        }
+    }
+
+    /// blake3 of the bytes themselves, in line or not; for a bundle, the digest of its index.
     #[must_use]
     pub fn digest(&self) -> Digest {
         match self {
             Self::Inline(bytes) => Digest::new(*blake3::hash(bytes).as_bytes()),
-            Self::Blob { digest, .. } => *digest,
+            Self::Blob { digest, .. } | Self::Bundle { digest, .. } => *digest,
         }
     }
 
@@ -43,6 +59,9 @@ impl Payload {
             Self::Inline(bytes) => Source::Inline(bytes.clone()),
             Self::Blob { digest, size } => {
                 Source::Blob(proto::Blob { digest: digest.as_bytes().to_vec(), size: *size })
+            }
+            Self::Bundle { digest, size } => {
+                Source::Bundle(proto::Blob { digest: digest.as_bytes().to_vec(), size: *size })
             }
         };
         proto::Payload { source: Some(source) }
@@ -63,6 +82,13 @@ impl Payload {
                 }
                 let digest = codec::hash32("digest", &blob.digest, Digest::new)?;
                 Ok(Self::Blob { digest, size: blob.size })
+            }
+            Source::Bundle(bundle) => {
+                if !(1..=limits::BUNDLE_BYTES.into()).contains(&bundle.size) {
+                    return Err(DecodeError::field("size", "must be 1 byte to 1 GiB"));
+                }
+                let digest = codec::hash32("digest", &bundle.digest, Digest::new)?;
+                Ok(Self::Bundle { digest, size: bundle.size })
             }
         }
     }

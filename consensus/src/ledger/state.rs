@@ -312,6 +312,12 @@ impl State {
         &self.revisions
     }
 
+    /// The task's parameters in the next epoch; `None` if the manifest has none.
+    #[must_use]
+    pub fn task_params(&self) -> Option<&ganglion_types::TaskParams> {
+        self.manifest.task.params.as_ref()
+    }
+
     /// Hotkeys that lost their uid to a successor or by slashing.
     #[must_use]
     pub const fn former(&self) -> &BTreeMap<Hotkey, Former> {

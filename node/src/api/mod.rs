@@ -11,6 +11,7 @@ mod explanation;
 mod ledger;
 mod registry;
 mod revisions;
+pub mod rounds;
 mod stages;
 pub mod types;
 

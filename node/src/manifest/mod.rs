@@ -185,6 +185,7 @@ mod tests {
                     alpha: 1,
                     score_power: 8,
                     equal_answers_expected: !owned,
+                    ..TaskSpec::default()
                 },
                 hyperparameters,
                 owner: owned.then(|| participants[0].coldkey),

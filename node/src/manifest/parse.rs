@@ -126,6 +126,7 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
         alpha,
         score_power,
         equal_answers_expected: equal.unwrap_or(d.equal_answers_expected),
+        ..TaskSpec::default()
     }
 }
 

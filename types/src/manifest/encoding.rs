@@ -4,7 +4,7 @@ use super::{GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpe
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey};
 use crate::registry::RegistrySource;
-use crate::{PROTOCOL_VERSION, Rao, proto};
+use crate::{PROTOCOL_VERSION, Rao, TaskParams, proto};
 
 impl Canonical for Manifest {
     type Proto = proto::Manifest;
@@ -65,7 +65,7 @@ impl Canonical for Manifest {
             genesis_time: proto.genesis_time,
             epoch_ms: proto.epoch_ms,
             phases: Phases::from_proto(proto.phases.ok_or(missing("phases"))?)?,
-            task: TaskSpec::from_proto(proto.task.ok_or(missing("task"))?),
+            task: TaskSpec::from_proto(proto.task.ok_or(missing("task"))?)?,
             hyperparameters: Hyperparameters::from_proto(
                 proto.hyperparameters.ok_or(missing("hyperparameters"))?,
             )?,
@@ -147,18 +147,24 @@ impl TaskSpec {
             alpha: self.alpha,
             score_power: self.score_power,
             equal_answers_expected: self.equal_answers_expected,
+            max_input_bytes: self.max_input_bytes,
+            max_output_bytes: self.max_output_bytes,
+            params: self.params.as_ref().map(TaskParams::to_proto),
         }
     }
 
-    fn from_proto(proto: proto::Task) -> Self {
-        Self {
+    fn from_proto(proto: proto::Task) -> Result<Self, DecodeError> {
+        Ok(Self {
             task_type: proto.r#type,
             scorer: proto.scorer,
             batch_size: proto.batch_size,
             alpha: proto.alpha,
             score_power: proto.score_power,
             equal_answers_expected: proto.equal_answers_expected,
-        }
+            max_input_bytes: proto.max_input_bytes,
+            max_output_bytes: proto.max_output_bytes,
+            params: proto.params.map(TaskParams::from_proto).transpose()?,
+        })
     }
 }
 
@@ -261,7 +267,12 @@ mod tests {
         let same = Manifest::from_bytes(&followed.to_bytes(), 1 << 20).unwrap();
         assert_eq!(same, followed);
         let other = Manifest { salt: [4; 16], ..manifest.clone() };
-        for other in [other, followed] {
+        let with = |task| Manifest { task, ..manifest.clone() };
+        let input = with(TaskSpec { max_input_bytes: Some(65_536), ..TaskSpec::default() });
+        let output = with(TaskSpec { max_output_bytes: Some(65_536), ..TaskSpec::default() });
+        let params = with(TaskSpec { params: Some(TaskParams::default()), ..TaskSpec::default() });
+        for other in [other, followed, input, output, params] {
+            assert_eq!(Manifest::from_bytes(&other.to_bytes(), 1 << 20).as_ref(), Ok(&other));
             assert_ne!(other.subnet_id(), manifest.subnet_id());
         }
     }

@@ -8,11 +8,11 @@ mod rules;
 
 pub use rules::Violation;
 
-use crate::Rao;
 use crate::codec::{Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey, SubnetId};
 use crate::registry::RegistrySource;
 use crate::sign::tagged_hash;
+use crate::{Rao, TaskParams, limits};
 
 /// What a participant does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -116,6 +116,38 @@ pub struct TaskSpec {
     pub score_power: u32,
     /// Whether honest miners give equal answers; else equal answers share one score.
     pub equal_answers_expected: bool,
+    /// Bytes of one task's input. Either limit selects round format 2.
+    pub max_input_bytes: Option<u32>,
+    /// Bytes of one answer.
+    pub max_output_bytes: Option<u32>,
+    /// What workers are configured with at genesis. Only a subnet that has them can revise them.
+    pub params: Option<TaskParams>,
+}
+
+impl TaskSpec {
+    /// Whether rounds use format 2, in which large inputs and answers travel as bundles.
+    #[must_use]
+    pub const fn uses_bundles(&self) -> bool {
+        self.max_input_bytes.is_some() || self.max_output_bytes.is_some()
+    }
+
+    /// Bytes that one task's input may have.
+    #[must_use]
+    pub fn input_limit(&self) -> u32 {
+        self.max_input_bytes.unwrap_or(limits::DEFAULT_PAYLOAD_BYTES)
+    }
+
+    /// Bytes that one answer may have.
+    #[must_use]
+    pub fn output_limit(&self) -> u32 {
+        self.max_output_bytes.unwrap_or(limits::DEFAULT_PAYLOAD_BYTES)
+    }
+
+    /// Bytes that a whole batch of payloads of at most `limit` bytes each may have.
+    #[must_use]
+    pub fn batch_bytes(&self, limit: u32) -> u64 {
+        u64::from(limit).saturating_mul(self.batch_size.into())
+    }
 }
 
 impl Default for TaskSpec {
@@ -128,6 +160,9 @@ impl Default for TaskSpec {
             alpha: 100_000,
             score_power: 2,
             equal_answers_expected: true,
+            max_input_bytes: None,
+            max_output_bytes: None,
+            params: None,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{Manifest, Role};
 use crate::registry::RegistrySource;
 use crate::sign::is_sound_key;
-use crate::{Rao, limits};
+use crate::{Rao, TaskParams, limits};
 
 /// A manifest rule that does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,6 +117,22 @@ impl Manifest {
         }
         if !(1..=8).contains(&task.score_power) {
             reject(found, "task.score_power", "must be 1 to 8", "use 2");
+        }
+        for (field, limit) in [
+            ("task.max_input_bytes", task.max_input_bytes),
+            ("task.max_output_bytes", task.max_output_bytes),
+        ] {
+            let Some(limit) = limit else { continue };
+            if !(1..=limits::PAYLOAD_BYTES).contains(&limit) {
+                let cure = "use the size of the largest payload as JSON";
+                reject(found, field, "must be 1 to 16777216 bytes (16 MiB)", cure);
+            } else if task.batch_bytes(limit) > limits::BUNDLE_BYTES.into() {
+                let rule = "times task.batch_size must be at most 1 GiB";
+                reject(found, field, rule, "lower it, or task.batch_size");
+            }
+        }
+        if let Some(rule) = task.params.as_ref().and_then(TaskParams::violation) {
+            reject(found, "task.params", rule, "keep large data in the workers, and name it here");
         }
     }
     fn check_hyperparameters(&self, found: &mut Vec<Violation>) {
@@ -335,6 +351,18 @@ fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, cure: &str) {
 mod tests {
     use super::super::tests::manifest;
     use crate::{Coldkey, Rao};
+
+    #[test]
+    fn payload_limits_are_bounded_per_task_and_per_batch() {
+        let refused = |batch_size, limit| {
+            let mut manifest = manifest();
+            manifest.task.batch_size = batch_size;
+            manifest.task.max_output_bytes = Some(limit);
+            manifest.violations().iter().any(|one| one.field == "task.max_output_bytes")
+        };
+        assert!(!refused(64, 16 << 20) && !refused(1_024, 1));
+        assert!(refused(65, 16 << 20) && refused(1, (16 << 20) + 1) && refused(1, 0));
+    }
 
     #[test]
     fn broken_rules_are_named_with_their_field() {

@@ -647,7 +647,7 @@ impl Cluster {
                     .collect();
                 self.push(50, Event::Input(at, life, Input::Scored { job, scores }));
             }
-            Job::Feedback(_) => {}
+            Job::Fetch { .. } | Job::Feedback(_) => {}
         }
     }
 
