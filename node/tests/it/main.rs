@@ -29,6 +29,7 @@ mod places;
 mod process;
 mod proof;
 mod reference;
+mod release;
 mod resuming;
 mod run;
 mod snapshots;

@@ -1,0 +1,105 @@
+//! Commands, flags, settings, metrics and workers of the release are still offered.
+
+use std::collections::BTreeSet;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{Command, Stdio};
+
+use ganglion::config::SETTINGS;
+use ganglion::metrics::table::{self, Label, Metric, Values};
+use serde_json::{Value, json};
+
+use super::compare::differences;
+use super::{Files, assert_none, recorded, replay, steps};
+use crate::run::Ganglion;
+
+/// The flags that a help text defines, and all its other words.
+fn offered(help: &str) -> BTreeSet<&str> {
+    let split = |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c);
+    let words = help.split(split).filter(|word| !word.starts_with('-'));
+    let flags = help.lines().flat_map(|line| {
+        let words = line.split_whitespace().take_while(|word| word.starts_with('-'));
+        words.filter_map(|word| word.split(split).next())
+    });
+    words.chain(flags).collect()
+}
+
+#[test]
+fn commands_keep_their_flags_variables_and_values() {
+    let home = Ganglion::new();
+    let commands = recorded("flags.json");
+    let commands = commands.as_object().unwrap();
+    assert!(commands.len() > 70);
+    let mut missing = Vec::new();
+    for (command, words) in commands {
+        let help = home.ok(&command.split_whitespace().chain(["-h"]).collect::<Vec<_>>());
+        let offered = offered(&help);
+        let lost = words.as_str().unwrap().split(' ').filter(|word| !offered.contains(word));
+        missing.extend(lost.map(|word| format!("ganglion {command} lacks {word}")));
+    }
+    assert_none(&missing);
+}
+
+#[test]
+fn settings_keep_their_names_and_variables() {
+    let today: Value = SETTINGS.iter().map(|setting| (setting.field.key, setting.env)).collect();
+    assert_none(&differences("settings", &recorded("settings.json"), &today));
+}
+
+#[test]
+fn defaults_error_codes_and_worker_checks_are_unchanged() {
+    replay("tools");
+}
+
+#[test]
+fn the_testnet_report_keeps_its_fields() {
+    // On a busy machine a run with epochs this short may fail, and then reports less.
+    let mut found = Vec::new();
+    for _ in 0..3 {
+        found = Files::unpack().differences(&steps("testnet")[0]);
+        if found.is_empty() {
+            break;
+        }
+    }
+    assert_none(&found);
+}
+
+#[test]
+fn metrics_keep_their_kinds_and_labels() {
+    let label = |label: &Label| match label.values {
+        Values::Of(values) => (label.name, json!(values)),
+        _ => (label.name, json!([])),
+    };
+    let describe = |metric: &Metric| {
+        let labels: Value = metric.labels.iter().map(label).collect();
+        let kind = metric.kind.name();
+        (metric.name, json!({"kind": kind, "labels": labels, "since": metric.since.name()}))
+    };
+    let today: Value = table::all().map(describe).collect();
+    assert_none(&differences("metrics", &recorded("metrics.json"), &today));
+}
+
+#[test]
+fn built_in_workers_give_the_recorded_replies_to_a_released_node() {
+    let home = Ganglion::new();
+    for (name, exchanges) in recorded("workers.json").as_object().unwrap() {
+        let mut worker = Command::new(env!("CARGO_BIN_EXE_ganglion"))
+            .args(["worker", name])
+            .current_dir(home.path(""))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut calls = worker.stdin.take().unwrap();
+        let mut replies = BufReader::new(worker.stdout.take().unwrap())
+            .lines()
+            .map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap())
+            .filter(|message| message.get("id").is_some());
+        for exchange in exchanges.as_array().unwrap() {
+            writeln!(calls, "{}", exchange["call"]).unwrap();
+            let at = format!("{name} {}", exchange["call"]["method"]);
+            assert_none(&differences(&at, &exchange["reply"], &replies.next().expect("a reply")));
+        }
+        drop(calls);
+        assert!(worker.wait().unwrap().success());
+    }
+}

@@ -1,0 +1,104 @@
+//! A validator and a miner continue from the release's data directories.
+
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::compare::differences;
+use super::{Files, assert_none, recorded, steps};
+use crate::process::{Node, free_port, peer_of};
+
+/// The last epoch that the recorded commands show.
+const RECORDED_EPOCH: u64 = 12;
+/// Each node, and the worker that it ran in the recording.
+const WORKERS: [(&str, &str); 2] = [("v", "digits-scorer"), ("m", "digits-centroid")];
+
+/// Starts a node whose calls to its worker are copied into the file `NAME.calls`.
+fn start(files: &Files, (name, worker): (&str, &str), api: &str, more: [&str; 2]) -> Node {
+    let binary = env!("CARGO_BIN_EXE_ganglion");
+    let command = format!("sh -c 'tee -a {name}.calls | \"{binary}\" worker {worker}'");
+    let args = ["--api", api, "--worker-command", &command, more[0], more[1]];
+    Node::run(&files.home, name, api, &args)
+}
+
+/// Repeats a check that depends on what the subnet has done so far, until it finds no difference.
+#[track_caller]
+fn eventually(check: impl Fn() -> Vec<String>) {
+    let end = Instant::now() + Duration::from_secs(120);
+    let mut found = check();
+    while !found.is_empty() && Instant::now() < end {
+        std::thread::park_timeout(Duration::from_millis(250));
+        found = check();
+    }
+    assert_none(&found);
+}
+
+/// Metrics that the release showed by its first epoch and that the node does not show.
+fn missing_metrics(node: &Node) -> Vec<String> {
+    let page = node.text("/metrics").unwrap_or_default();
+    let metrics = recorded("metrics.json");
+    let early = |metric: &Value| metric["since"] == "start" || metric["since"] == "first epoch";
+    let names = metrics.as_object().unwrap().iter().filter(|(_, metric)| early(metric));
+    names
+        .filter(|(name, _)| !page.contains(&format!("# TYPE {name} ")))
+        .map(|(name, _)| format!("/metrics lacks {name}"))
+        .collect()
+}
+
+/// Fields that the release sent to a worker and that the node has not sent.
+fn missing_calls(files: &Files, (name, worker): (&str, &str)) -> Vec<String> {
+    let calls = std::fs::read_to_string(files.home.path(&format!("{name}.calls")));
+    let calls = calls.unwrap_or_default();
+    let today: Value = calls.lines().filter_map(|line| line.parse::<Value>().ok()).collect();
+    let workers = recorded("workers.json");
+    let expected = |exchange: &Value| {
+        let mut call = exchange["call_fields"].clone();
+        call["method"] = exchange["call"]["method"].clone();
+        call
+    };
+    differences(worker, &workers[worker].as_array().unwrap().iter().map(expected).collect(), &today)
+}
+
+/// Clients of the release cannot send fields that did not exist.
+fn newly_required(release: &Value, today: &Value) -> Vec<String> {
+    let bodies = release["paths"].as_object().unwrap().values().filter_map(|path| {
+        let body = &path["post"]["requestBody"]["content"]["application/json"];
+        body["schema"]["$ref"].as_str()?.strip_prefix('#')
+    });
+    let required = |document: &Value, schema: &str| {
+        document.pointer(&format!("{schema}/required")).cloned().unwrap_or(Value::Array(Vec::new()))
+    };
+    bodies
+        .flat_map(|schema| {
+            let at = format!("newly required in {schema}");
+            differences(&at, &required(today, schema), &required(release, schema))
+        })
+        .collect()
+}
+
+#[test]
+fn nodes_continue_and_keep_their_api_metrics_and_worker_calls() {
+    let files = Files::unpack();
+    let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
+    let bootnode = format!("{listen}/p2p/{}", peer_of(&files.home, "v"));
+    let validator = start(&files, WORKERS[0], &files.api, ["--listen", &listen]);
+    validator.until("the API", |node| node.epoch().is_some());
+    let miner_api = format!("127.0.0.1:{}", free_port());
+    let miner = start(&files, WORKERS[1], &miner_api, ["--bootnode", &bootnode]);
+
+    let next = validator.epoch().unwrap().max(RECORDED_EPOCH) + 2;
+    validator.until_epoch(next);
+    miner.until_epoch(next);
+    assert_eq!(validator.cut(next).expect("a cut"), miner.cut(next).expect("a cut"));
+
+    let (release, today) = (recorded("openapi.json"), validator.get("/v1/openapi.json").unwrap());
+    assert_none(&differences("openapi", &release, &today));
+    assert_none(&newly_required(&release, &today));
+    for step in steps("running") {
+        eventually(|| files.differences(&step));
+    }
+    eventually(|| missing_metrics(&validator));
+    for worker in WORKERS {
+        eventually(|| missing_calls(&files, worker));
+    }
+}

@@ -1,0 +1,107 @@
+"""The commands whose `--json` output is recorded, and how much of it is kept.
+
+Each group runs in order in a fresh copy of the recorded files. `values` keeps the output, except
+for sentences and paths. `fields` keeps only names and types. `$CHECKPOINT` and
+`$COLDKEY` stand for values of the recorded subnet.
+"""
+
+import re
+from typing import Any
+
+EPOCHS = 12
+SNAPSHOT_EPOCH = 8
+PASSWORD = "--password-file password"
+NEW_NODE = "init --manifest subnet.toml --hotkey v --node"
+SIGN = f"--node v --coldkey c {PASSWORD}"
+# Sentences, paths, titles, socket addresses and versions.
+UNSTABLE = re.compile(r"[ /]|^[A-Z][a-z]+$|127\.0\.0\.1|^\d+\.\d+\.\d+$")
+
+GROUPS: dict[str, list[tuple[str, str]]] = {
+    "keys": [
+        ("values", "keys list"),
+        ("values", "keys show v"),
+        ("values", "keys export v"),
+        ("values", f"keys export c --role coldkey {PASSWORD}"),
+        ("values", "keys seed-tail v --index 1"),
+        ("values", "keys import --name alice --uri //Alice --dev --no-password"),
+        ("fields", "keys new --name new --no-password"),
+        ("values", "subnet id subnet.toml"),
+        ("values", "subnet show subnet.toml"),
+        ("values", "subnet entry --role validator --hotkey v --coldkey c --stake 5"),
+        ("values", "subnet id absent.toml"),
+    ],
+    "data": [
+        ("fields", "db info --node v"),
+        ("values", "db verify --node v"),
+        ("values", "db verify --node m"),
+        ("fields", "recover --node v --dry-run"),
+        ("values", "snapshot list --node v"),
+        *[("values", f"epoch replay {n} --dir home/nodes/v") for n in range(1, EPOCHS + 1)],
+        ("values", f"epoch export {EPOCHS} --dir home/nodes/v"),
+        ("values", f"epoch diff {EPOCHS} --dir home/nodes/v --with epoch.json"),
+        ("values", f"epoch prove {EPOCHS} m --dir home/nodes/v"),
+        ("values", "db export --node v --out again.archive"),
+        ("values", f"snapshot export --node v --epoch {SNAPSHOT_EPOCH} --out again.snapshot"),
+        ("fields", "keys history export --node v"),
+        ("fields", "keys history reinstate --node v --yes"),
+    ],
+    "exports": [
+        ("values", "verify proof.json --genesis subnet.toml"),
+        ("fields", f"{NEW_NODE} archive"),
+        ("values", "db import --node archive v.archive"),
+        ("values", f"epoch replay {EPOCHS} --dir home/nodes/archive"),
+        ("values", "keys history import --node archive v.history"),
+        ("fields", f"{NEW_NODE} snapshot"),
+        ("values", "snapshot import --node snapshot state.snapshot --checkpoint $CHECKPOINT"),
+        ("values", "db verify --node snapshot"),
+    ],
+    "tools": [
+        ("values", "config show --node v"),
+        ("values", "explain"),
+        ("values", "worker list"),
+        ("fields", "worker check digits-majority --draws 1"),
+        ("fields", "worker check digits-scorer --scorer"),
+        ("fields", "testnet keys --out net --validators 1 --miners 1"),
+    ],
+    "testnet": [
+        ("fields", "testnet up --validators 1 --miners 1 --epoch-length 2s --epochs 2"),
+    ],
+    # With the validator and the miner running again. A command may be repeated until it matches.
+    "running": [
+        ("values", f"epoch show {EPOCHS} --node v"),
+        ("values", f"epoch show {EPOCHS} --explain --node v"),
+        ("values", f"epoch list --from 1 --limit {EPOCHS} --node v"),
+        ("values", f"weights --epoch {EPOCHS} --node v"),
+        ("fields", "subnet parameters --node v"),
+        ("fields", "subnet revisions --node v"),
+        ("fields", "status --node v"),
+        ("fields", "anchor status --node v"),
+        ("fields", "metagraph --node v"),
+        ("fields", "peers --node v"),
+        ("fields", "wallet c --node v"),
+        ("fields", "task submit --sample 1 --node v"),
+        ("fields", f"stake 1 --hotkey v {SIGN} --dry-run"),
+        ("fields", f"transfer 1 --to $COLDKEY {SIGN}"),
+    ],
+}
+
+
+def values(value: Any) -> Any:
+    """The value without the strings that may change between releases."""
+    if isinstance(value, dict):
+        return {key: inner if key == "schema" else values(inner) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [values(inner) for inner in value]
+    if isinstance(value, str) and UNSTABLE.search(value):
+        return "<string>"
+    return value
+
+
+def fields(value: Any) -> Any:
+    """The names and types in a value. The first element stands for a list."""
+    if isinstance(value, dict):
+        return {key: inner if key == "schema" else fields(inner) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [fields(inner) for inner in value[:1]]
+    names = {str: "<string>", bool: "<boolean>", int: "<number>", float: "<number>"}
+    return names.get(type(value), "<any>")
