@@ -1,0 +1,137 @@
+# shellcheck shell=bash
+# Settings and helpers for the steps of .ci/run.
+
+# One target directory for all steps, so that a dependency is built once per profile.
+CARGO_TARGET_DIR=$(realpath --canonicalize-missing "${CARGO_TARGET_DIR:-target}")
+export CARGO_TARGET_DIR
+export CARGO_TERM_COLOR=never
+# A cold build gains nothing from incremental compilation, which doubles the directory's size.
+export CARGO_INCREMENTAL=0
+export RUST_BACKTRACE=1
+export PIP_DISABLE_PIP_VERSION_CHECK=1
+export CLIPPY_ARGS=-Dwarnings
+
+readonly OUT="$CARGO_TARGET_DIR/ci"
+# Debug builds compile our crates with clippy, so the tests run what was linted. `cargo clippy`
+# would check all dependencies a second time.
+# shellcheck disable=SC2034  # used by the steps
+readonly CLIPPY=(--config 'build.rustc-workspace-wrapper="clippy-driver"')
+
+timings=()
+current=""
+began=0
+background=""
+scratch=""
+binary=""
+apt_updated=""
+
+# Prints a command and runs it.
+run() {
+    printf '+ %s\n' "$*"
+    "$@"
+}
+
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}
+
+timing() {
+    printf '%4d:%02d  %s' $(($1 / 60)) $(($1 % 60)) "$2"
+}
+
+step() {
+    current=$1
+    began=$SECONDS
+    printf '\n== %s\n' "$current"
+    "step_$current"
+    timings+=("$(timing $((SECONDS - began)) "$current")")
+    current=""
+}
+
+# Runs at exit: cleans up and prints the time of each step.
+finish() {
+    local code=$?
+    [[ -z $background ]] || kill -- "-$background" 2>/dev/null || true
+    [[ -z $scratch ]] || rm -rf "$scratch"
+    [[ -z $current ]] || timings+=("$(timing $((SECONDS - began)) "$current (failed)")")
+    printf '%s\n' '' 'minutes  step' "${timings[@]}" "$(timing "$SECONDS" total)"
+    printf '%7s  in the target directory\n' "$(du -sh "$CARGO_TARGET_DIR" 2>/dev/null | cut -f1)"
+    ((code == 0)) || printf 'FAILED%s\n' "${current:+ in step \"$current\"}"
+    exit "$code"
+}
+
+apt_install() {
+    [[ -n $apt_updated ]] || run apt-get -o Acquire::Retries=3 update
+    apt_updated=yes
+    run env DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=3 install --yes --no-install-recommends "$@"
+}
+
+# need PROGRAM PACKAGE: installs a Debian package if the program is missing.
+need() {
+    command -v "$1" >/dev/null || [[ -x /usr/sbin/$1 ]] || apt_install "$2"
+}
+
+# Creates a virtual environment, unless it exists.
+venv() {
+    [[ ! -x $1/bin/pip ]] || return 0
+    python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    run python3 -m venv "$1"
+}
+
+# Sets `binary` to the one release build that all steps share.
+need_binary() {
+    [[ -z $binary ]] || return 0
+    if [[ -n ${GANGLION_BINARY:-} ]]; then
+        binary=$(realpath "$GANGLION_BINARY")
+        [[ -x $binary ]] || fail "GANGLION_BINARY is not an executable: $GANGLION_BINARY"
+    else
+        run cargo build --release --locked --bin ganglion
+        binary=$CARGO_TARGET_DIR/release/ganglion
+    fi
+}
+
+# Sets `scratch` to an empty directory outside the checkout.
+new_scratch() {
+    [[ -z $scratch ]] || rm -rf "$scratch"
+    scratch=$(mktemp -d)
+}
+
+# Runs a command with a time limit in seconds, so that a hang fails its step.
+limited() {
+    local seconds=$1
+    shift
+    printf '+ %s\n' "$*" >&2
+    timeout --kill-after=30 "$seconds" "$@" </dev/null
+}
+
+# Prints the end of each node's log in a testnet directory, and fails.
+testnet_failed() {
+    local log
+    for log in "$1"/nodes/*/log; do
+        [[ -e $log ]] || continue
+        printf -- '-- %s\n' "$log" >&2
+        tail -n 40 "$log" >&2
+    done
+    fail "the testnet in $1 failed"
+}
+
+# testnet NAME ARGUMENT...: runs a testnet to its end and checks its verdict.
+testnet() {
+    local dir="$OUT/$1" report="$OUT/$1.json" code=0
+    shift
+    rm -rf "$dir" "$report"
+    limited 900 "$binary" testnet up "$@" --json --dir "$dir" >"$report" || code=$?
+    if ((code != 0)) || ! python3 -c 'import json, sys; sys.exit(not json.load(sys.stdin)["held"])' <"$report"; then
+        cat "$report"
+        testnet_failed "$dir"
+    fi
+    echo "passed; the report is $report"
+}
+
+# ranking EXAMPLE ENVIRONMENT: runs an example subnet with the Python of an environment and checks
+# that incentive ranks its miners by quality. The HF_HUB_* variables are inherited.
+ranking() {
+    need_binary
+    limited 1800 env PATH="$2/bin:$PATH" GANGLION="$binary" python examples/check_ranking.py "examples/$1"
+}

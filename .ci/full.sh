@@ -1,0 +1,172 @@
+# shellcheck shell=bash disable=SC2154  # variables of common.sh
+# Steps that only the full tier runs.
+
+readonly RELEASE=64a8e2b
+# Both chain stacks and QUIC, for the whole workspace.
+readonly FEATURES=(--features ganglion-fuzz/full)
+# Modules of slow tests that need a node of a chain.
+readonly CHAIN_TESTS=(anchors:: anvil:: chopsticks:: substrate)
+# The injected bugs are compiled in but off by default, so one build serves `sim` and `planted`.
+# The choice of packages gives the dependencies the same features as the release build.
+readonly SIM=(--release --bin ganglion-sim --features ganglion-sim/planted-bugs)
+readonly SIM_TEST=(--release --package ganglion-sim --package ganglion-soak --features ganglion-sim/planted-bugs)
+
+build_full_ahead() {
+    nice -n 19 cargo build "${SIM[@]}"
+    nice -n 19 cargo test "${SIM_TEST[@]}" --test it --test slow --no-run
+    nice -n 19 cargo build --release --bin ganglion --bin ganglion-soak
+}
+
+# Clippy, rustdoc and the tests again, with the code behind features.
+step_chains() {
+    lint "${FEATURES[@]}"
+    document "${FEATURES[@]}"
+    need_test_tools
+    run cargo test --workspace "${FEATURES[@]}" "${CLIPPY[@]}"
+}
+
+# Runs the slow tests that match the arguments. Fails if a filter has stopped matching.
+slow() {
+    local command=(cargo test --workspace --test slow "${FEATURES[@]}" "${CLIPPY[@]}") listed count
+    listed=$("${command[@]}" -- --list "$@")
+    count=$(grep -c ': test$' <<<"$listed" || true)
+    ((count >= 20)) || fail "only $count slow tests match: $*"
+    run "${command[@]}" -- "$@"
+}
+
+# Anchors on a real EVM node and a real Substrate runtime, and the contract against its compiler.
+step_anchors() {
+    need node nodejs
+    need npm npm
+    run npm install --prefix "$OUT/chains" --no-save --ignore-scripts --no-audit --no-fund \
+        @foundry-rs/anvil-linux-amd64@1.7.1 solc@0.8.37
+    run scripts/chopsticks.sh install "$OUT/chopsticks"
+    export GANGLION_CHOPSTICKS="$OUT/chopsticks"
+    export NODE_PATH="$OUT/chains/node_modules"
+    export GANGLION_ANVIL="$NODE_PATH/@foundry-rs/anvil-linux-amd64/bin/anvil"
+    run node chain/contract/compile.cjs --check
+    slow "${CHAIN_TESTS[@]}"
+}
+
+step_slow() {
+    # Step `sim` runs the `seeds::` tests, optimised.
+    local skip=(--skip seeds::) module
+    for module in "${CHAIN_TESTS[@]}"; do
+        skip+=(--skip "$module")
+    done
+    GANGLION_TEST_MOUNT=required slow "${skip[@]}"
+    GANGLION_TEST_SEEDS=400 run cargo test --workspace --lib "${FEATURES[@]}" "${CLIPPY[@]}" -- outbox::tests::every_epoch
+}
+
+# 50 random operations in each of 9 epochs, and 3 more epochs to decide the last ones.
+step_load() {
+    need_binary
+    testnet load examples/load.toml --epochs 12
+}
+
+# Simulated subnets with faults and Byzantine nodes. A failing seed prints how to replay it.
+step_sim() {
+    run cargo run "${SIM[@]}" -- --seeds "0..${GANGLION_CI_SEEDS:-120}"
+    run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
+    run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
+    run cargo test "${SIM_TEST[@]}" --test slow
+    # A seed gives the same trace with and without optimisation and the injected bugs' code.
+    local optimised plain
+    optimised=$(cargo run --quiet "${SIM[@]}" -- --seed 3 --trace)
+    # Built as the tests build it: alone, it would rebuild dependencies with other features.
+    run cargo test --workspace --no-run --quiet "${CLIPPY[@]}"
+    plain=$("$CARGO_TARGET_DIR/debug/ganglion-sim" --seed 3 --trace)
+    if [[ $optimised != "$plain" ]]; then
+        diff <(echo "$optimised") <(echo "$plain") | head -n 20 >&2 || true
+        fail "seed 3 gives different traces in the debug and the optimised build"
+    fi
+    echo "with and without optimisation: ${plain##*$'\n'}"
+}
+
+# A checker must find each injected bug: docs/PLANTED.md.
+step_planted() {
+    run cargo test "${SIM_TEST[@]}" --test it planted::
+    run cargo run "${SIM[@]}" -- --planted all --known --seeds 0..200
+}
+
+# Short fault trials with real processes: docs/SOAK.md.
+step_faults() {
+    need nft nftables
+    need ip iproute2
+    need faketime faketime
+    run cargo build --release --bin ganglion --bin ganglion-soak
+    run "$CARGO_TARGET_DIR/release/ganglion-soak" all --jobs 2
+}
+
+step_drill() {
+    need_binary
+    run scripts/drill.sh "$binary"
+}
+
+# Checks deploy/ and runs it in containers.
+step_operators() {
+    need promtool prometheus
+    need kubectl kubernetes-client
+    need systemd-analyze systemd
+    need dockerd docker.io
+    need docker-compose docker-compose
+    need yamllint yamllint
+    need shellcheck shellcheck
+    run shellcheck .ci/run .ci/rustdoc .ci/*.sh
+    need_binary
+    run scripts/operators.sh "$binary" "$OUT/deploy-tools"
+}
+
+# `cargo install` of the committed tree gives a binary that runs outside the checkout.
+step_install() {
+    local from=(--git "file://$PWD" --rev "$(git rev-parse HEAD)")
+    new_scratch
+    run env --chdir "$scratch" CARGO_TARGET_DIR="$OUT/other-target" \
+        cargo install --locked "${from[@]}" --root "$scratch" ganglion
+    limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
+}
+
+step_images() {
+    local dir="$OUT/python-images"
+    if ! command -v micromamba >/dev/null; then
+        venv "$dir"
+    elif [[ ! -x $dir/bin/pip ]]; then
+        # PyPI's PyTorch comes with gigabytes of CUDA libraries.
+        run micromamba create --yes --quiet --prefix "$dir" --channel conda-forge \
+            python=3.12 pip pytorch-cpu timm pillow
+    fi
+    run "$dir/bin/pip" install --quiet -r examples/images/requirements.txt
+    ranking images "$dir"
+}
+
+# Runs a group of the scenarios in scripts/workloads.
+workloads() {
+    need_binary
+    limited 3600 env GANGLION="$binary" python3 scripts/workloads/run.py "$1"
+}
+
+step_sizes() { workloads sizes; }
+step_traffic() { workloads traffic; }
+step_causes() { workloads causes; }
+step_flood() { workloads flood; }
+step_params() { workloads params; }
+
+# A testnet in which nodes of the release and of this build run together.
+step_mixed() {
+    local source="$OUT/source-$RELEASE" built="$OUT/ganglion-$RELEASE"
+    if [[ -z ${GANGLION_RELEASE:-} && ! -x $built ]]; then
+        git cat-file -e "$RELEASE^{commit}" ||
+            fail "commit $RELEASE is missing: run 'git fetch --unshallow' or set GANGLION_RELEASE"
+        mkdir -p "$source"
+        git archive "$RELEASE" | tar -xC "$source"
+        run env --chdir "$source" CARGO_TARGET_DIR="$OUT/other-target" GANGLION_COMMIT="$RELEASE" \
+            cargo build --release --locked --bin ganglion
+        cp "$OUT/other-target/release/ganglion" "$built"
+    fi
+    GANGLION_RELEASE=${GANGLION_RELEASE:-$built} workloads mixed
+}
+
+# The smallest size only: enough to compare both implementations and read a time.
+step_bench() {
+    run cargo test --release --package ganglion-consensus --bench yuma
+}

@@ -1,0 +1,131 @@
+# shellcheck shell=bash disable=SC2154,SC2119,SC2120  # shares variables and functions with the other files
+# Steps of the quick tier: static checks, and one smoke test for each feature that users see.
+
+readonly TOOLS="$OUT/python-tools"
+
+# Fails if Cargo.lock does not match the manifests, and keeps download time out of the build steps.
+step_fetch() {
+    run cargo fetch --locked
+}
+
+step_format() {
+    run cargo fmt --all --check -- --color never
+}
+
+step_ruff() {
+    venv "$TOOLS"
+    run sdk/python/check.sh "$TOOLS" lint
+}
+
+# All Python source that ruff checks, except tests. Each directory is a program of its own.
+step_mypy() {
+    venv "$TOOLS"
+    run sdk/python/check.sh "$TOOLS" types
+    run "$TOOLS/bin/pip" install --quiet -r examples/text/requirements.txt pillow
+    local sources dir files
+    sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
+        grep '\.py$' | grep -Ev '^(sdk/python|node/template)/|(^|/)tests/')
+    for dir in $(xargs dirname <<<"$sources" | sort -u); do
+        mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
+        run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"
+    done
+}
+
+# Arguments go to cargo.
+lint() {
+    run cargo build --workspace --all-targets "${CLIPPY[@]}" "$@"
+    # `--all-targets` leaves out targets with `test = false`.
+    run cargo build --workspace --test slow "${CLIPPY[@]}" "$@"
+}
+
+# Includes private items. `cargo doc` would check all dependencies a second time.
+document() {
+    run env RUSTDOC="$PWD/.ci/rustdoc" cargo test --workspace --doc "${CLIPPY[@]}" "$@"
+}
+
+step_lints() {
+    lint
+}
+
+step_docs() {
+    document
+}
+
+# Starts the optimised builds in the background: the tests spend half their time waiting. The step
+# that needs a build repeats its command, and so reports any error.
+step_ahead() {
+    # In its own process group, so that `finish` can end it.
+    set -m
+    {
+        [[ -n ${GANGLION_BINARY:-} ]] || nice -n 19 cargo build --release --locked --bin ganglion
+        [[ $tier == quick ]] || build_full_ahead
+    } >"$OUT/ahead.log" 2>&1 </dev/null &
+    # shellcheck disable=SC2034  # read by `finish`
+    background=$!
+    set +m
+}
+
+# Makes tests that depend on an outside tool fail instead of being skipped.
+need_test_tools() {
+    if ! python3 -c 'import cryptography' 2>/dev/null; then
+        venv "$OUT/python"
+        run "$OUT/python/bin/pip" install --quiet cryptography
+        export PATH="$OUT/python/bin:$PATH"
+    fi
+    export GANGLION_TEST_PYTHON=required
+    if command -v promtool >/dev/null; then
+        export GANGLION_TEST_PROMTOOL=required
+    fi
+}
+
+step_release() {
+    need_binary
+    run "$binary" --version
+}
+
+wheels_built=""
+
+step_wheels() {
+    need_binary
+    venv "$TOOLS"
+    run env GANGLION_BINARY="$binary" PYTHON="$TOOLS/bin/python" scripts/wheels.sh "$OUT/wheels"
+    wheels_built=yes
+}
+
+# Prints PATH without the directories that contain Rust or another ganglion.
+path_without_rust() {
+    local dirs dir kept=""
+    IFS=: read -ra dirs <<<"$PATH"
+    for dir in "${dirs[@]}"; do
+        [[ -e $dir/cargo || -e $dir/rustc || -e $dir/ganglion ]] || kept+=":$dir"
+    done
+    echo "${kept#:}"
+}
+
+# A new user's first commands: in an empty directory and a new environment, without Rust.
+step_quickstart() {
+    [[ -n $wheels_built ]] || step_wheels
+    new_scratch
+    venv "$scratch/venv"
+    mkdir "$scratch/empty"
+    local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
+        PATH="$scratch/venv/bin:$(path_without_rust)")
+    limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
+    limited 60 "${user[@]}" ganglion new demo
+    limited 600 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 ||
+        testnet_failed "$scratch/empty/testnet"
+    limited 300 "${user[@]}" ganglion worker check --validator 'python3 demo/validator.py' -- python3 demo/miner.py
+}
+
+step_sdk() {
+    need_binary
+    venv "$TOOLS"
+    limited 1200 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
+}
+
+# In its own environment, which shows that the example's requirements are complete.
+step_text() {
+    venv "$OUT/python-text"
+    run "$OUT/python-text/bin/pip" install --quiet -r examples/text/requirements.txt
+    ranking text "$OUT/python-text"
+}
