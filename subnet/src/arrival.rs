@@ -1,7 +1,7 @@
 //! What arrives: the checks that an item passes, cheapest first, and where it goes from there.
 
 use ganglion_consensus::ledger::admissible;
-use ganglion_types::{Body, Hotkey, Item, ItemId, Role};
+use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, ItemId, Role, proto};
 
 use crate::effect::{Effect, Report, Verdict};
 use crate::input::{Channel, GossipToken, Ticket};
@@ -87,6 +87,9 @@ impl Participant {
     }
 
     pub(crate) fn check_item(&mut self, from: Option<Hotkey>, item: Item) -> Result<(), Rejection> {
+        if !intake::is_defined(&item, &self.config.manifest.task) {
+            return Err(Rejection::Malformed);
+        }
         self.check_epoch(&item)?;
         self.check_signer(&item)?;
         self.check_room(&item)?;
@@ -106,6 +109,18 @@ impl Participant {
             self.check_meaning(&item)?;
         }
         self.admit(item)
+    }
+
+    /// Decodes an item of a peer's response; `None` if it is malformed in this subnet.
+    pub(crate) fn decode_item(&self, item: proto::Item) -> Option<Item> {
+        let item = Item::from_proto(item).ok()?;
+        intake::is_defined(&item, &self.config.manifest.task).then_some(item)
+    }
+
+    /// Decodes an epoch of a peer's response; `None` if it, or one of its items, is malformed.
+    pub(crate) fn decode_epoch(&self, epoch: proto::EpochBundle) -> Option<EpochBundle> {
+        let (epoch, task) = (EpochBundle::from_proto(epoch).ok()?, &self.config.manifest.task);
+        epoch.items.iter().all(|item| intake::is_defined(item, task)).then_some(epoch)
     }
 
     fn check_meaning(&mut self, item: &Item) -> Result<(), Rejection> {
@@ -233,9 +248,6 @@ impl Participant {
             Body::OutputBatch(body) => (body.mechid, body.round),
             _ => return Ok(()),
         };
-        if !intake::fits_round_format(body, &self.config.manifest.task) {
-            return Err(Rejection::Malformed);
-        }
         let task_fits = match body {
             Body::TaskBatch(body) => {
                 let most = usize::try_from(self.config.manifest.task.batch_size).unwrap_or(0);

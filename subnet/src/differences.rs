@@ -471,7 +471,7 @@ impl Participant {
         came: Came,
     ) {
         for item in items.into_iter().take(limits::REQUEST_IDS) {
-            let Ok(item) = Item::from_proto(item) else {
+            let Some(item) = self.decode_item(item) else {
                 return self.send(Effect::Penalize(from, Rejection::Malformed));
             };
             let (id, kind) = (*item.id().as_bytes(), item.kind());

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::planted::{self, Bug};
-use ganglion_types::{Canonical, Digest, Hotkey, Item, ItemId, ListBody, limits, proto};
+use ganglion_types::{Canonical, Digest, Hotkey, ItemId, ListBody, limits, proto};
 
 use crate::effect::{Effect, Timer};
 use crate::intake::Rejection;
@@ -197,7 +197,7 @@ impl Participant {
 
     pub(crate) fn on_items(&mut self, from: Hotkey, items: proto::Items) {
         for item in items.items.into_iter().take(limits::REQUEST_IDS) {
-            let Ok(item) = Item::from_proto(item) else {
+            let Some(item) = self.decode_item(item) else {
                 self.send(Effect::Penalize(from, Rejection::Malformed));
                 return;
             };

@@ -146,6 +146,29 @@ pub const fn size_max(kind: Kind) -> usize {
     }
 }
 
+/// Most bytes this item may have: [`size_max`] of its kind, except for the two large operations.
+#[must_use]
+pub const fn size_limit(item: &Item) -> usize {
+    let usual = size_max(item.kind());
+    let Body::RegistryOp(op) = item.body() else { return usual };
+    match op.operation {
+        Operation::ProvideRegistry { .. } => limits::ITEM_BYTES,
+        Operation::ReviseTaskParams { .. } => usual.saturating_add(limits::TASK_PARAMS_BYTES),
+        _ => usual,
+    }
+}
+
+/// Whether the subnet's protocol has this item. A bundle, or a revision of task params, is malformed
+/// unless the manifest enables it: older nodes cannot decode it, and all nodes must treat it alike.
+#[must_use]
+pub fn is_defined(item: &Item, task: &TaskSpec) -> bool {
+    let revises_params = matches!(
+        item.body(),
+        Body::RegistryOp(RegistryOp { operation: Operation::ReviseTaskParams { .. }, .. })
+    );
+    (!revises_params || task.params.is_some()) && fits_round_format(item.body(), task)
+}
+
 /// Form, subnet and kind: everything that needs no state.
 ///
 /// # Errors
@@ -166,13 +189,7 @@ pub fn check_form(
     subnet: &SubnetId,
     channel: Channel,
 ) -> Result<(), Rejection> {
-    let snapshot = matches!(
-        item.body(),
-        Body::RegistryOp(RegistryOp { operation: Operation::ProvideRegistry { .. }, .. })
-    );
-    // A snapshot of another chain's registry is the one operation that is large.
-    let most = if snapshot { limits::ITEM_BYTES } else { size_max(item.kind()) };
-    if bytes > most {
+    if bytes > size_limit(item) {
         return Err(Rejection::Oversize);
     }
     if item.subnet() != subnet {
@@ -186,12 +203,12 @@ pub fn check_form(
 }
 
 /// Whether the payloads of a task or output batch are of the subnet's round format: blobs in format 1
-/// only; in format 2 a bundle, alone in its list and within the manifest's limits.
+/// only; in format 2 a bundle alone in its list, and everything within the manifest's limits.
 #[must_use]
 pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
     let fits = |list: &[Payload], limit: u32| {
         list.iter().all(|payload| match payload {
-            Payload::Inline(_) => true,
+            Payload::Inline(bytes) => u32::try_from(bytes.len()).is_ok_and(|size| size <= limit),
             Payload::Blob { .. } => !task.uses_bundles(),
             Payload::Bundle { size, .. } => {
                 task.uses_bundles() && list.len() == 1 && *size <= task.batch_bytes(limit)
@@ -317,6 +334,8 @@ mod tests {
             [&one, &two].map(|task| fits_round_format(&body, task))
         };
         assert_eq!(fits(&[Payload::EMPTY]), [true, true]);
+        assert_eq!(fits(&[Payload::Inline(vec![1; 10])]), [true, true]);
+        assert_eq!(fits(&[Payload::Inline(vec![1; 11])]), [true, false]);
         assert_eq!(fits(&[blob]), [true, false]);
         assert_eq!(fits(&[bundle(20)]), [false, true]);
         assert_eq!(fits(&[bundle(21)]), [false, false]);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_consensus::ledger::{admissible, execute};
 use ganglion_types::planted::{self, Bug};
-use ganglion_types::{Canonical, CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
+use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
 
 use crate::divergence::differing_root;
 use crate::effect::{Disagreement, Effect, Following, Phase, Report, Stranded, Timer};
@@ -478,7 +478,7 @@ impl Participant {
         let first = self.state.epoch().get();
         let mut taken: usize = 0;
         for bundle in epochs.epochs.into_iter().take(limits::RESPONSE_EPOCHS) {
-            let Ok(bundle) = EpochBundle::from_proto(bundle) else {
+            let Some(bundle) = self.decode_epoch(bundle) else {
                 self.send(Effect::Penalize(from, Rejection::Malformed));
                 break;
             };
@@ -506,9 +506,9 @@ impl Participant {
     /// Another cut of an epoch that we hold, if it is certified too.
     fn on_certificate(&mut self, from: Hotkey, epochs: proto::Epochs) {
         let Some(bundle) = epochs.epochs.into_iter().next() else { return };
-        match EpochBundle::from_proto(bundle) {
-            Ok(bundle) => self.check_fork(&bundle.cut, &bundle.certificate),
-            Err(_) => self.send(Effect::Penalize(from, Rejection::Malformed)),
+        match self.decode_epoch(bundle) {
+            Some(bundle) => self.check_fork(&bundle.cut, &bundle.certificate),
+            None => self.send(Effect::Penalize(from, Rejection::Malformed)),
         }
     }
 

@@ -6,7 +6,7 @@ use crate::manifest::Role;
 use crate::parameters::Change;
 use crate::registry::{ExternalPoint, ExternalRegistry};
 use crate::sign::{self, tagged_hash};
-use crate::{Rao, limits, proto};
+use crate::{Rao, TaskParams, limits, proto};
 
 /// A signed operation. Who must sign is fixed by the operation, see `docs/spec/operations.md`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,6 +134,13 @@ pub enum Operation {
         /// The snapshot.
         registry: ExternalRegistry,
     },
+    /// Proposes to replace the task params. Exists only in a subnet whose manifest has them.
+    ReviseTaskParams {
+        /// The first epoch in which they should apply.
+        effective: Epoch,
+        /// The complete new table.
+        params: TaskParams,
+    },
 }
 
 /// What a hotkey signs, before it has a uid, to say that it belongs to a coldkey:
@@ -191,6 +198,7 @@ impl Operation {
             Self::Approve { .. } => "approve",
             Self::ObserveRegistry { .. } => "observe_registry",
             Self::ProvideRegistry { .. } => "provide_registry",
+            Self::ReviseTaskParams { .. } => "revise_task_params",
         }
     }
 }
@@ -311,6 +319,10 @@ impl Operation {
                 effective: effective.get(),
                 changes: changes.iter().map(Change::to_proto).collect(),
             }),
+            Self::ReviseTaskParams { effective, params } => {
+                let (effective, params) = (effective.get(), Some(params.to_proto()));
+                Op::ReviseTaskParams(proto::ReviseTaskParams { effective, params })
+            }
             Self::Approve { revision } => Op::Approve(proto::Approve { revision: *revision }),
             Self::ObserveRegistry { point } => Op::ObserveRegistry(proto::ObserveRegistry {
                 height: point.height,
@@ -390,6 +402,10 @@ impl Operation {
             Op::Revise(op) => {
                 Self::Revise { effective: Epoch::new(op.effective), changes: changes(&op.changes)? }
             }
+            Op::ReviseTaskParams(op) => Self::ReviseTaskParams {
+                effective: Epoch::new(op.effective),
+                params: task_params(op.params)?,
+            },
             Op::Approve(op) => Self::Approve { revision: op.revision },
             Op::ObserveRegistry(op) => {
                 let height = op.height;
@@ -432,6 +448,10 @@ fn changes(changes: &[proto::Change]) -> Result<Vec<Change>, DecodeError> {
     Ok(changes)
 }
 
+fn task_params(params: Option<proto::TaskParams>) -> Result<TaskParams, DecodeError> {
+    TaskParams::from_proto(params.ok_or(DecodeError::field("params", "is missing"))?)
+}
+
 fn amount(rao: u64) -> Result<Rao, DecodeError> {
     if rao == 0 { Err(DecodeError::field("amount", "must be above 0")) } else { Ok(Rao::new(rao)) }
 }
@@ -439,6 +459,7 @@ fn amount(rao: u64) -> Result<Rao, DecodeError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ParamValue;
     use crate::ids::Uid;
     use crate::registry::ExternalMember;
 
@@ -507,7 +528,28 @@ mod tests {
             Operation::Approve { revision: 1 },
             Operation::ObserveRegistry { point: snapshot().point() },
             Operation::ProvideRegistry { registry: snapshot() },
+            task_params_of(3),
         ]
+    }
+
+    /// A revision to one string of this length.
+    fn task_params_of(length: usize) -> Operation {
+        let params = TaskParams([("k".into(), ParamValue::Text("x".repeat(length)))].into());
+        Operation::ReviseTaskParams { effective: Epoch::new(8), params }
+    }
+
+    #[test]
+    fn task_params_may_be_empty_but_not_missing_or_too_large() {
+        let decodes = |operation| {
+            RegistryOp::from_bytes(&op(operation).to_bytes(), limits::ITEM_BYTES).is_ok()
+        };
+        let (effective, params) = (Epoch::GENESIS, TaskParams::default());
+        assert!(decodes(Operation::ReviseTaskParams { effective, params }));
+        // Key, tags and lengths take 12 bytes.
+        assert!(decodes(task_params_of(limits::TASK_PARAMS_BYTES - 12)));
+        assert!(!decodes(task_params_of(limits::TASK_PARAMS_BYTES - 11)));
+        let missing = proto::registry_op::Op::ReviseTaskParams(proto::ReviseTaskParams::default());
+        assert_eq!(Operation::from_proto(missing), Err(DecodeError::field("params", "is missing")));
     }
 
     fn snapshot() -> ExternalRegistry {
@@ -531,7 +573,7 @@ mod tests {
             assert!(names.insert(op.operation.name()));
             assert_eq!(RegistryOp::from_bytes(&op.to_bytes(), 4_096), Ok(op));
         }
-        assert_eq!(names.len(), 15);
+        assert_eq!(names.len(), 16);
     }
 
     #[test]

@@ -130,7 +130,9 @@ fn place_from(
     proposer: &Coldkey,
     failure: &Failure,
 ) -> Option<Epoch> {
-    let Operation::Revise { .. } = operation else { return None };
+    let (Operation::Revise { .. } | Operation::ReviseTaskParams { .. }) = operation else {
+        return None;
+    };
     let own = matches!(failure, Failure::OwnRevisions { .. });
     let waiting = state.revisions().values().filter(|one| !own || one.proposer == *proposer);
     waiting.map(super::Revision::gone_from).min()

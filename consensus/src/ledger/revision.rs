@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::{Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao};
+use ganglion_types::{
+    Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao, TaskParams,
+};
 
 use super::stake::sum;
 use super::state::State;
@@ -33,12 +35,17 @@ pub struct Revision {
     pub approvals: BTreeSet<Coldkey>,
     /// Epoch at whose end it was approved.
     pub approved_at: Option<Epoch>,
+    /// The new task params, if it replaces those. `changes` is then empty.
+    pub task_params: Option<TaskParams>,
 }
 
 impl Revision {
     /// Who may decide it: the committee, if that is asked for any of the changes.
     #[must_use]
     pub fn class(&self) -> ParameterClass {
+        if self.task_params.is_some() {
+            return ParameterClass::Owner;
+        }
         let classes = self.changes.iter().filter_map(|one| Parameter::of(one.parameter));
         classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
     }
@@ -93,14 +100,18 @@ impl State {
 
     /// The earliest epoch that a revision can hold in, if it is decided as things stand in `epoch`.
     pub(super) fn decided(&self, revision: &Revision, epoch: Epoch) -> Option<Epoch> {
-        let delay = if self.is_of_owner(revision) {
-            OWNER_DELAY
-        } else {
+        let alone = self.is_of_owner(revision);
+        if !alone {
             let held = u128::from(self.support(revision).get()).saturating_mul(3);
             let all = u128::from(self.committee_stake().get()).saturating_mul(2);
             if held <= all {
                 return None;
             }
+        }
+        // New task params may name a new model, so operators get the full delay from the owner too.
+        let delay = if alone && revision.task_params.is_none() {
+            OWNER_DELAY
+        } else {
             self.hyperparameters().revision_delay
         };
         Some(Epoch::new(epoch.get().saturating_add(delay)))

@@ -7,7 +7,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::{Body, Canonical, Epoch, Hotkey, Item, ItemId, Kind, limits};
+use ganglion_types::{
+    Body, Canonical, Epoch, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
+};
 
 /// Rows of weights, or commits, that one cut may hold of one signer and mechanism, and reveals of one
 /// commit.
@@ -204,7 +206,8 @@ pub(super) fn given_room<'a>(
 }
 
 /// The order in which items are given room. What is small and bounded by number comes first, then rows
-/// of weights, those of the oldest commits before the others because they expire first.
+/// of weights, those of the oldest commits before the others because they expire first. Revisions of task params
+/// are large and can wait, so they come last and never displace a reveal.
 fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
     let mut versions: BTreeMap<Saying, BTreeSet<(Reverse<u64>, ItemId)>> = BTreeMap::new();
     let items: Vec<&Item> = items.into_iter().collect();
@@ -221,6 +224,9 @@ fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
         let (rank, epoch) = match item.body() {
             Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
             Body::WeightCommit(_) => (1, Epoch::GENESIS),
+            Body::RegistryOp(RegistryOp {
+                operation: Operation::ReviseTaskParams { .. }, ..
+            }) => (5, Epoch::GENESIS),
             Body::RegistryOp(_) => (2, Epoch::GENESIS),
             Body::WeightReveal(reveal) => (3, reveal.epoch),
             Body::Weights(row) => (3, row.epoch),

@@ -7,7 +7,7 @@ use ganglion_types::manifest::Violation;
 use ganglion_types::planted::{self, Bug};
 use ganglion_types::{
     Coldkey, Cut, CutId, Digest, Epoch, Hotkey, Hyperparameters, Manifest, Parameters, Rao, Role,
-    SubnetId, Timing, Uid,
+    SubnetId, TaskParams, Timing, Uid,
 };
 
 use super::commits::{Commit, CommitKey};
@@ -185,6 +185,8 @@ pub struct State {
     pub(super) unbonding: BTreeMap<(Epoch, Hotkey, Coldkey), Rao>,
     pub(super) former: BTreeMap<Hotkey, Former>,
     pub(super) parameters: Parameters,
+    /// Present exactly if the manifest has task params.
+    pub(super) task_params: Option<TaskParams>,
     pub(super) revisions: BTreeMap<u64, Revision>,
     pub(super) external: Option<External>,
     /// Derived from `slots`.
@@ -251,6 +253,7 @@ impl State {
             unbonding: BTreeMap::new(),
             former: BTreeMap::new(),
             parameters: Parameters::of(&manifest),
+            task_params: manifest.task.params.clone(),
             revisions: BTreeMap::new(),
             external: None,
             uids: index(&slots),
@@ -314,8 +317,8 @@ impl State {
 
     /// The task's parameters in the next epoch; `None` if the manifest has none.
     #[must_use]
-    pub fn task_params(&self) -> Option<&ganglion_types::TaskParams> {
-        self.manifest.task.params.as_ref()
+    pub const fn task_params(&self) -> Option<&TaskParams> {
+        self.task_params.as_ref()
     }
 
     /// Hotkeys that lost their uid to a successor or by slashing.

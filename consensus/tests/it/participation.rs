@@ -12,7 +12,7 @@ use ganglion_types::{
 };
 use proptest::prelude::*;
 
-use crate::fixture::{Subnet, coldkey, hotkey};
+use crate::fixture::{Subnet, coldkey, hotkey, model};
 use crate::ledger::{Random, check, decide};
 
 /// Hotkeys and coldkeys that a run is about.
@@ -22,6 +22,7 @@ const UNIT: u64 = Rao::PER_UNIT;
 /// Three validators and three miners in a subnet of eight, where everything happens soon.
 fn lively(manifest: &mut Manifest) {
     manifest.owner = Some(coldkey(0));
+    manifest.task.params = Some(model("first"));
     let rules = &mut manifest.hyperparameters;
     rules.max_allowed_uids = 8;
     rules.max_validators = 4;
@@ -88,7 +89,8 @@ impl Clients<'_> {
             8 => subnet.burn(by, nonce, other, amount * 4),
             9 => subnet.rotate(by, nonce, by, other),
             10 => subnet.set_take(by, nonce, (amount % 11_797) as u16),
-            _ => match self.random.below(3) {
+            _ => match self.random.below(4) {
+                3 => subnet.revise_model(by, nonce, epoch + amount % 7, &amount.to_string()),
                 0 => {
                     let changes = [(2, amount % 65_536), (28, amount % 9)];
                     let many = 1 + self.random.below(2) as usize;
@@ -198,6 +200,16 @@ fn check_churn(before: &State, after: &State) {
     assert!(left <= capacity + slashed, "{left} of {capacity} and {slashed}");
 }
 
+/// The task params change only to those of the last approved revision that is due.
+fn check_task_params(before: &State, after: &State) {
+    let due = before
+        .revisions()
+        .values()
+        .filter(|one| one.approved_at.is_some() && one.effective == after.next_epoch());
+    let expected = due.rev().find_map(|one| one.task_params.as_ref()).or(before.task_params());
+    assert_eq!(after.task_params(), expected);
+}
+
 /// One operation in each epoch does alone what it was told to do.
 fn check_preflight(state: &State, item: &Item) {
     let Body::RegistryOp(op) = item.body() else { return };
@@ -242,6 +254,7 @@ fn run(subnet: &Subnet, seed: u64, epochs: u64, many: u64) -> BTreeMap<&'static 
         let next = decide(executed);
         check_bounds(&next);
         check_churn(&state, &next);
+        check_task_params(&state, &next);
         let manifest = next.manifest().clone();
         assert_eq!(State::from_rows(manifest, next.head(), &next.rows()).as_ref(), Ok(&next));
         state = next;
@@ -273,6 +286,6 @@ fn every_operation_takes_effect_in_some_run() {
             *applied.entry(name).or_default() += count;
         }
     }
-    // All thirteen, and slashing.
-    assert_eq!(applied.len(), 14, "{applied:?}");
+    // All fourteen, and slashing.
+    assert_eq!(applied.len(), 15, "{applied:?}");
 }

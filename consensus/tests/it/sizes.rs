@@ -153,3 +153,16 @@ fn what_expires_first_has_room_first() {
     assert_eq!((left(0), left(1)), (256, 0), "of epoch 12 none, of epoch 10 all");
     assert!((1..256).contains(&left(2)));
 }
+
+#[test]
+fn the_largest_task_params_never_displace_a_reveal() {
+    let subnet = subnet();
+    let (row, name) = (widest_row(), "x".repeat(limits::TASK_PARAMS_BYTES - 16));
+    let reveals: Vec<Item> =
+        (0..VALIDATORS).map(|number| reveal(&subnet, number, 10, 1, &row)).collect();
+    let revisions = (0..VALIDATORS).map(|number| subnet.revise_model(number, 0, 30, &name));
+    let demanded: Vec<Item> = revisions.chain(reveals.iter().cloned()).collect();
+    let fitting = required(&demanded);
+    assert!(reveals.iter().all(|item| fitting.contains(&item.id())));
+    assert!((reveals.len() + 1..demanded.len()).contains(&fitting.len()), "some fit, not all");
+}

@@ -5,12 +5,13 @@ use std::fmt::Debug;
 
 use ganglion_consensus::ledger::{ResultHeader, ResultRow};
 use ganglion_consensus::proof::{Checkpoint, committee_of, members_of, verify};
+use ganglion_types::bundle::BundleIndex;
 use ganglion_types::snapshot::{ChunkInfo, chunk_digest};
 use ganglion_types::{
     AgreementMessage, Body, Canonical, Certificate, CommitteeMembers, Cut, CutId, Digest, Epoch,
     EpochBundle, EpochLink, EpochProof, Evidence, ExternalRegistry, Fork, Item, Kind, ListBody,
     Manifest, MerkleProof, PolkaCertificate, Proposal, RegistryOp, RoundCertificate, Snapshot,
-    SubnetId, Vote, merkle, proto, ss58,
+    SubnetId, TaskParams, Vote, limits, merkle, proto, ss58,
 };
 use prost::Message as _;
 
@@ -37,6 +38,29 @@ pub(super) fn item(bytes: &[u8]) {
     if let Some(item) = round_trip::<Item>(bytes) {
         look_at(&item);
     }
+}
+
+pub(super) fn task_params(bytes: &[u8]) {
+    if let Some(params) = round_trip::<TaskParams>(bytes) {
+        assert_eq!(params.violation(), None);
+    }
+}
+
+/// A decoded index has one encoding, and its entries and parts stay inside the body.
+pub(super) fn bundle_index(bytes: &[u8]) {
+    let Ok(index) = BundleIndex::from_bytes(bytes) else { return };
+    assert_eq!(index.to_bytes(), bytes, "two encodings of one value");
+    assert!(index.count() <= limits::BATCH_TASKS && index.entry(index.count()).is_none());
+    for task in 0..index.count() {
+        let entry = index.entry(task).expect("an entry for each task");
+        assert!(entry.end <= index.size() && entry.len() <= index.largest());
+    }
+    let mut covered = 0;
+    while let Some(part) = index.part(covered) {
+        assert!(!index.verifies(covered, &[]), "no part is empty");
+        covered = part.end;
+    }
+    assert_eq!(covered, index.size());
 }
 
 /// Rarely does a fuzzer keep envelope and body in step: here the envelope always holds.

@@ -5,14 +5,14 @@ use std::sync::{Arc, LazyLock};
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use ganglion_consensus::ledger::{State, admissible, execute as run};
 use ganglion_types::{
-    Body, Change, CutId, Digest, Epoch, Item, Operation, Rao, RegistryOp, Role, WeightReveal,
-    Weights,
+    Body, Change, CutId, Digest, Epoch, Item, Operation, Rao, RegistryOp, Role, TaskParams,
+    WeightReveal, Weights,
 };
 
 #[path = "../../../consensus/tests/fixture/mod.rs"]
 pub(crate) mod fixture;
 
-use fixture::{Subnet, cold, coldkey, element, hot, hotkey};
+use fixture::{Subnet, cold, coldkey, element, hot, hotkey, model};
 
 /// A subnet of three validators and two miners, and its state after three epochs that had something
 /// of everything.
@@ -21,39 +21,49 @@ pub(crate) struct World {
     pub(crate) state: State,
 }
 
-pub(crate) static WORLD: LazyLock<World> =
-    LazyLock::new(|| {
-        let unit = Rao::PER_UNIT;
-        let subnet = Subnet::with(&[50 * unit, 40 * unit, 10 * unit], 2, |manifest| {
-            manifest.hyperparameters.commit_reveal_weights_enabled = true;
-            manifest.hyperparameters.max_allowed_uids = 8;
-            manifest.hyperparameters.max_validators = 4;
-            manifest.hyperparameters.unbonding_epochs = 3;
-            manifest.hyperparameters.activity_cutoff = 2;
-        });
-        let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
-        for epoch in 1..=3 {
-            let mut items: Vec<Item> = (0..3)
-                .map(|number| subnet.commit(number, epoch, epoch, &[(3, 60_000), (4, 9)]))
-                .collect();
-            if epoch > 1 {
-                items.extend((0..3).map(|number| {
-                    subnet.reveal(number, epoch - 1, epoch - 1, &[(3, 60_000), (4, 9)])
-                }));
-            }
-            items.extend([
-                subnet.stake(0, epoch, unit),
-                subnet.delegate(3, epoch, 1, unit / 2),
-                subnet.unstake(2, epoch, unit),
-                subnet.burn(4, epoch, 10 + u16::try_from(epoch).unwrap_or(0), 100 * unit),
-            ]);
-            items.retain(|item| admissible(&state, item).is_ok());
-            let executed = run(&state, epoch * 10_000, &items).expect("admissible items");
-            let cut = CutId::new([u8::try_from(epoch).unwrap_or(0); 32]);
-            state = executed.into_state(cut);
+pub(crate) static WORLD: LazyLock<World> = LazyLock::new(|| world(None));
+/// The same with task params, which its owner can revise within a run.
+static REVISABLE: LazyLock<World> = LazyLock::new(|| world(Some(model("first"))));
+
+fn world(params: Option<TaskParams>) -> World {
+    let unit = Rao::PER_UNIT;
+    let subnet = Subnet::with(&[50 * unit, 40 * unit, 10 * unit], 2, |manifest| {
+        manifest.hyperparameters.commit_reveal_weights_enabled = true;
+        manifest.hyperparameters.max_allowed_uids = 8;
+        manifest.hyperparameters.max_validators = 4;
+        manifest.hyperparameters.unbonding_epochs = 3;
+        manifest.hyperparameters.activity_cutoff = 2;
+        if params.is_some() {
+            manifest.owner = Some(coldkey(0));
+            manifest.hyperparameters.revision_delay = 2;
         }
-        World { subnet, state }
+        manifest.task.params = params;
     });
+    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
+    for epoch in 1..=3 {
+        let mut items: Vec<Item> = (0..3)
+            .map(|number| subnet.commit(number, epoch, epoch, &[(3, 60_000), (4, 9)]))
+            .collect();
+        if epoch > 1 {
+            items.extend(
+                (0..3).map(|number| {
+                    subnet.reveal(number, epoch - 1, epoch - 1, &[(3, 60_000), (4, 9)])
+                }),
+            );
+        }
+        items.extend([
+            subnet.stake(0, epoch, unit),
+            subnet.delegate(3, epoch, 1, unit / 2),
+            subnet.unstake(2, epoch, unit),
+            subnet.burn(4, epoch, 10 + u16::try_from(epoch).unwrap_or(0), 100 * unit),
+        ]);
+        items.retain(|item| admissible(&state, item).is_ok());
+        let executed = run(&state, epoch * 10_000, &items).expect("admissible items");
+        let cut = CutId::new([u8::try_from(epoch).unwrap_or(0); 32]);
+        state = executed.into_state(cut);
+    }
+    World { subnet, state }
+}
 
 fn amount(u: &mut Unstructured<'_>) -> Result<Rao> {
     Ok(Rao::new(match u8::arbitrary(u)? {
@@ -107,13 +117,20 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
             let (to, consent) = subnet.consent(signer, other);
             Operation::RotateHotkey { from: hotkey(signer), to, consent }
         }
-        11 => Operation::Revise {
-            effective: Epoch::new(u.int_in_range(0..=40)?),
-            changes: (0..u.int_in_range(0..=3)?)
-                .map(|_| Ok(Change { parameter: u.int_in_range(0..=36)?, value: amount(u)?.get() }))
-                .collect::<Result<_>>()?,
-        },
+        11 => revision(u)?,
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
+    })
+}
+
+fn revision(u: &mut Unstructured<'_>) -> Result<Operation> {
+    let effective = Epoch::new(u.int_in_range(0..=40)?);
+    let changes: Vec<Change> = (0..u.int_in_range(0..=3)?)
+        .map(|_| Ok(Change { parameter: u.int_in_range(0..=36)?, value: amount(u)?.get() }))
+        .collect::<Result<_>>()?;
+    Ok(if changes.is_empty() {
+        Operation::ReviseTaskParams { effective, params: model(&effective.to_string()) }
+    } else {
+        Operation::Revise { effective, changes }
     })
 }
 
@@ -167,8 +184,7 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
     })
 }
 
-fn epochs(u: &mut Unstructured<'_>) -> Result<()> {
-    let World { subnet, state } = &*WORLD;
+fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<()> {
     let mut state = state.clone();
     for _ in 0..u.int_in_range(1..=3)? {
         let closing = state.next_epoch().get();
@@ -202,5 +218,7 @@ fn epochs(u: &mut Unstructured<'_>) -> Result<()> {
 
 pub(super) fn execute(bytes: &[u8]) {
     // An input that ends early has been used up: nothing is wrong with it.
-    let _ = epochs(&mut Unstructured::new(bytes));
+    for world in [&*WORLD, &*REVISABLE] {
+        let _ = epochs(&mut Unstructured::new(bytes), world);
+    }
 }

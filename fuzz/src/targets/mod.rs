@@ -50,6 +50,8 @@ pub const TARGETS: &[Target] = &[
     target!("agreement_message", "gossip, agreement log", canonical::agreement_message, DECODER),
     target!("agreement_part", "gossip, agreement log", canonical::agreement_part, DECODER),
     target!("manifest", "the store", canonical::manifest, DECODER),
+    target!("task_params", "manifests, operations, state rows", canonical::task_params, DECODER),
+    target!("bundle_index", "transfers of bundles", canonical::bundle_index, DECODER),
     target!("merkle_proof", "proof files", canonical::merkle_proof, DECODER),
     target!("external_registry", "a chain's registry", canonical::external_registry, DECODER),
     target!("committee_members", "requests, store", canonical::committee_members, DECODER),

@@ -124,7 +124,7 @@ pub(super) fn gossip(bytes: &[u8]) {
     let channel = CHANNELS[usize::from(*at) % CHANNELS.len()];
     if let Ok(item) = intake::decode(bytes, &SUBNET, channel) {
         assert_eq!(item.subnet(), &SUBNET);
-        assert!(bytes.len() <= intake::size_max(item.kind()));
+        assert!(bytes.len() <= intake::size_limit(&item));
         let travels = intake::channel_of(item.kind());
         let list = matches!(item.body(), Body::InclusionList(_));
         assert!(travels == Some(channel) || (list && channel == Channel::Agreement));

@@ -1,6 +1,6 @@
 //! Operations in words.
 
-use ganglion_types::{Change, Epoch, Operation, Parameter};
+use ganglion_types::{Canonical as _, Change, Epoch, Operation, Parameter};
 
 use crate::parameters;
 
@@ -25,6 +25,12 @@ pub(super) fn sentence(operation: &Operation) -> String {
         }
         Operation::RotateHotkey { from, to, .. } => format!("replace hotkey {from} by {to}"),
         Operation::Revise { effective, changes } => revision(*effective, changes),
+        Operation::ReviseTaskParams { effective, params } => {
+            format!(
+                "propose new task params ({} bytes) from epoch {effective} on",
+                params.encoded_len()
+            )
+        }
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {
             format!("observe the registry of block {} of another chain", point.height)

@@ -47,6 +47,7 @@ pub const fn inadmissible(rule: &Inadmissible) -> Code {
         Inadmissible::NoVoice { .. } => Code::RULE_NO_VOICE,
         Inadmissible::RegistrationNonce => Code::RULE_REGISTRATION_NONCE,
         Inadmissible::RegisteredElsewhere => Code::RULE_REGISTERED_ELSEWHERE,
+        Inadmissible::NoTaskParams => Code::RULE_NO_TASK_PARAMS,
         Inadmissible::NoRegistry => Code::RULE_NO_REGISTRY,
         Inadmissible::OtherRegistry { .. } => Code::RULE_OTHER_REGISTRY,
         Inadmissible::OldRegistry { .. } => Code::RULE_OLD_REGISTRY,

@@ -15,4 +15,5 @@ mod locks;
 mod pool;
 mod registry;
 mod revision;
+mod rounds;
 mod silence;

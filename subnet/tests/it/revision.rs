@@ -1,7 +1,9 @@
 //! Parameters that change while a subnet runs.
 
+use ganglion_subnet::{Channel, Rejection};
 use ganglion_types::{
-    Body, Canonical as _, Change, Epoch, Item, Manifest, Operation, RegistryOp, Role, Uid,
+    Body, Canonical as _, Change, Epoch, Item, Manifest, Operation, ParamValue, RegistryOp, Role,
+    TaskParams, Uid, limits,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, coldkey, key, manifest};
@@ -16,6 +18,11 @@ const CHANGE: u64 = 6;
 
 /// Coldkey `101 + at` says something about parameters.
 fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
+    let item = signed(cluster, at, operation);
+    cluster.submit(usize::from(at), item.to_bytes());
+}
+
+fn signed(cluster: &Cluster, at: u8, operation: Operation) -> Item {
     let state = cluster.state(0);
     let owner = 101 + at;
     let op = RegistryOp {
@@ -24,8 +31,7 @@ fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
         valid_until: Epoch::new(state.epoch().get() + 5),
         operation,
     };
-    let item = Item::sign(*state.subnet(), Body::RegistryOp(op), &key(owner));
-    cluster.submit(usize::from(at), item.to_bytes());
+    Item::sign(*state.subnet(), Body::RegistryOp(op), &key(owner))
 }
 
 /// Runs a cluster to the end of the last epoch of the old length, with another length agreed upon.
@@ -125,4 +131,53 @@ fn who_was_away_or_joins_later_keeps_the_new_length_too() {
     let paid = cluster.host(0).results[&last].row(Uid::new(6)).unwrap().paid;
     assert!(!paid.is_zero(), "who joined after the change earns");
     cluster.assert_one_cut_per_epoch();
+}
+
+/// Task params of the largest size.
+fn largest_params() -> TaskParams {
+    let text = ParamValue::Text("x".repeat(limits::TASK_PARAMS_BYTES - 12));
+    let params = TaskParams([("k".into(), text)].into());
+    assert_eq!(params.encoded_len(), limits::TASK_PARAMS_BYTES);
+    params
+}
+
+fn revise_params() -> Operation {
+    Operation::ReviseTaskParams { effective: Epoch::new(CHANGE), params: largest_params() }
+}
+
+#[test]
+fn the_largest_task_params_reach_every_node_in_their_epoch() {
+    let mut manifest = revisable(1);
+    (manifest.owner, manifest.task.params) = (Some(coldkey(101)), Some(TaskParams::default()));
+    let mut cluster = Cluster::new(75, manifest, &[90], 0);
+    assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
+    // Node 3 is away meanwhile, and node 4 gets the operation by request instead of by gossip.
+    cluster.kill(3);
+    cluster.deaf.insert(4);
+    say(&mut cluster, 0, revise_params());
+    assert!(cluster.run_to_epoch(&[0], CHANGE - 2, 8 * EPOCH_MS));
+    assert_eq!(cluster.state(0).task_params(), Some(&TaskParams::default()));
+    assert!(cluster.run_to_epoch(&[0], CHANGE - 1, 3 * EPOCH_MS));
+    assert_eq!(cluster.state(0).task_params(), Some(&largest_params()));
+    cluster.start(3);
+    let everybody = [0, 1, 2, 3, 4];
+    assert!(cluster.run_to_epoch(&everybody, CHANGE, 4 * EPOCH_MS));
+    assert!(everybody.iter().all(|at| cluster.state(*at).task_params() == Some(&largest_params())));
+    cluster.assert_one_cut_per_epoch();
+}
+
+#[test]
+fn without_task_params_their_revision_is_malformed_as_it_is_for_older_nodes() {
+    let mut cluster = Cluster::new(76, revisable(1), &[90], 0);
+    assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
+    let item = signed(&cluster, 0, revise_params());
+    cluster.submit(0, item.to_bytes());
+    cluster.inject(1, cluster.nodes[4].hotkey, Channel::Ops, item.to_bytes());
+    assert!(cluster.run_to_epoch(&VALIDATORS, 3, 4 * EPOCH_MS));
+    let refusal = cluster.host(0).submitted[0].as_ref().unwrap_err();
+    assert!(refusal.contains("has no [task.params]"), "{refusal}");
+    // Nobody else saw it, so it was not forwarded.
+    let malformed = VALIDATORS.map(|at| cluster.host(at).rejected.get(&Rejection::Malformed));
+    assert_eq!(malformed, [None, Some(&1), None, None]);
+    assert!(cluster.host(0).bundles.values().all(|epoch| !epoch.cut.items.contains(&item.id())));
 }

@@ -376,6 +376,9 @@ pub enum Inadmissible {
         /// The difficulty now.
         difficulty: u64,
     },
+    /// A revision of task params in a subnet that was created without any.
+    #[error("the subnet's manifest has no [task.params], so they cannot be revised")]
+    NoTaskParams,
 }
 
 impl Inadmissible {
@@ -430,6 +433,7 @@ impl Inadmissible {
             Self::SeedTail { .. } => "seed_tail",
             Self::StaleWork { .. } => "stale_work",
             Self::LittleWork { .. } => "little_work",
+            Self::NoTaskParams => "no_task_params",
         }
     }
 
@@ -447,6 +451,7 @@ impl Inadmissible {
                 | Self::RegistrationNonce
                 | Self::RegisteredElsewhere
                 | Self::NoRegistry
+                | Self::NoTaskParams
                 | Self::OtherRegistry { .. }
                 | Self::Take { .. }
                 | Self::Change { .. }

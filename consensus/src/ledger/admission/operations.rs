@@ -14,6 +14,9 @@ pub(in crate::ledger) fn admit_operation(
     state: &State,
     op: &RegistryOp,
 ) -> Result<(), Inadmissible> {
+    if matches!(op.operation, Operation::ReviseTaskParams { .. }) && state.task_params().is_none() {
+        return Err(Inadmissible::NoTaskParams);
+    }
     let (valid_until, epoch) = (op.valid_until, state.next_epoch());
     if valid_until < epoch {
         return Err(Inadmissible::Expired { valid_until, epoch });
@@ -57,6 +60,7 @@ const fn changes_registry(operation: &Operation) -> bool {
         Operation::Transfer { .. }
         | Operation::Serve { .. }
         | Operation::Revise { .. }
+        | Operation::ReviseTaskParams { .. }
         | Operation::Approve { .. }
         | Operation::ObserveRegistry { .. }
         | Operation::ProvideRegistry { .. } => false,
@@ -110,10 +114,13 @@ fn admit_terms(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
             Err(Inadmissible::Take { take: *take })
         }
         Operation::RotateHotkey { to, .. } => sound("hotkey", to.as_bytes()),
-        Operation::Revise { .. } if !state.may_propose(&coldkey) => {
+        Operation::Revise { .. } | Operation::ReviseTaskParams { .. }
+            if !state.may_propose(&coldkey) =>
+        {
             Err(Inadmissible::NoVoice { coldkey })
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
+        Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
         Operation::Approve { .. } if !state.may_approve(&coldkey) => {
             Err(Inadmissible::NoVoice { coldkey })
         }
@@ -126,6 +133,10 @@ fn admit_changes(state: &State, effective: Epoch, changes: &[Change]) -> Result<
     if let Some(change) = changes.iter().find(|change| !parameters.set(change)) {
         return Err(Inadmissible::Change { change: *change });
     }
+    admit_effective(state, effective)
+}
+
+fn admit_effective(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
     let latest = Epoch::new(state.next_epoch().get().saturating_add(REVISION_AHEAD_MAX));
     if effective > latest {
         return Err(Inadmissible::Effective { effective, latest });

@@ -73,7 +73,10 @@ impl Execution {
                     Newcomer { hotkey: *hotkey, coldkey: *by, role: *role, seed_tail: *seed_tail };
                 self.burn_register(&newcomer, *max_price)
             }
-            Operation::Revise { effective, changes } => self.propose(by, *effective, changes),
+            Operation::Revise { effective, changes } => self.propose(by, *effective, changes, None),
+            Operation::ReviseTaskParams { effective, params } => {
+                self.propose(by, *effective, &[], Some(params))
+            }
             Operation::Approve { revision } => self.approve(by, *revision),
             // Signed by hotkeys; registrations by work and what is said of another chain have an order of their own.
             Operation::Register { .. }

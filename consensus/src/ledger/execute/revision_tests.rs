@@ -9,6 +9,8 @@ use super::super::{Preflight, admissible, preflight};
 use super::tests::{failure, genesis, outcome, run};
 use super::*;
 
+mod task_params;
+
 const KAPPA: u32 = 2;
 const EMISSION: u32 = 1;
 const MAX_UIDS: u32 = 13;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::{Change, Coldkey, Epoch};
+use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
 use super::super::receipt::Failure;
 use super::super::revision::{OWNER_REVISIONS_MAX, REVISION_EPOCHS, REVISIONS_MAX, Revision};
@@ -15,8 +15,9 @@ impl Execution {
         by: &Coldkey,
         effective: Epoch,
         changes: &[Change],
+        task_params: Option<&TaskParams>,
     ) -> Result<(), Failure> {
-        if self.state.revised(changes).is_none() {
+        if task_params.is_none() && self.state.revised(changes).is_none() {
             return Err(Failure::Rules);
         }
         let owner = self.state.manifest.owner == Some(*by);
@@ -32,6 +33,7 @@ impl Execution {
             proposed_at: self.epoch,
             approvals: BTreeSet::from([*by]),
             approved_at: None,
+            task_params: task_params.cloned(),
         };
         self.make_room(&revision)?;
         let number = self.state.chain.next_revision;
@@ -81,6 +83,9 @@ impl Execution {
             let lapses = revision.proposed_at.get().saturating_add(REVISION_EPOCHS);
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
+                (Some(_), _) if due && revision.task_params.is_some() => {
+                    self.state.task_params = revision.task_params;
+                }
                 // One that would break a rule by now does nothing.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}

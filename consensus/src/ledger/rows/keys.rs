@@ -32,6 +32,9 @@ impl Key for () {
     }
 }
 
+/// The key of the task params in the table of parameters.
+pub(super) const TASK_PARAMS: &[u8] = &[1];
+
 /// A public key is its own row key, and is shown as an address.
 macro_rules! public_key {
     ($key:ident, $rule:literal) => {

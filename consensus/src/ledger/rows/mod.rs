@@ -10,7 +10,9 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Parameters, Rao, Uid, ids, merkle};
+use ganglion_types::{
+    Coldkey, Digest, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids, merkle,
+};
 
 use super::commits::{Commit, CommitKey};
 use super::external::External;
@@ -23,7 +25,7 @@ mod keys;
 mod read;
 mod values;
 
-use keys::Key;
+use keys::{Key, TASK_PARAMS};
 use values::Value;
 
 /// A table of state rows.
@@ -51,7 +53,8 @@ pub enum Table {
     Unbonding,
     /// By hotkey: [`Former`].
     Former,
-    /// One row with an empty key: [`Parameters`].
+    /// One row with an empty key: [`Parameters`]. If the manifest has [`TaskParams`], those in
+    /// force are a second row, with the key `0x01`.
     Parameters,
     /// By number, u64 BE: [`Revision`].
     Revisions,
@@ -136,6 +139,7 @@ impl Table {
             K::from_key(key).map(|key| key.show())
         }
         let shown = match self {
+            Self::Parameters if key == TASK_PARAMS => Some("task params".into()),
             Self::Chain | Self::Parameters | Self::External => show::<()>(key),
             Self::Accounts => show::<Coldkey>(key),
             Self::Participants | Self::Weights | Self::Bonds => show::<Uid>(key),
@@ -215,6 +219,7 @@ enum Cell<'a> {
     Amount(&'a Rao),
     Former(&'a Former),
     Parameters(&'a Parameters),
+    TaskParams(&'a TaskParams),
     Revision(&'a Revision),
     External(&'a External),
 }
@@ -230,6 +235,7 @@ impl Cell<'_> {
             Self::Amount(value) => value.to_bytes(),
             Self::Former(value) => value.to_bytes(),
             Self::Parameters(value) => value.to_bytes(),
+            Self::TaskParams(value) => value.to_bytes(),
             Self::Revision(value) => value.to_bytes(),
             Self::External(value) => value.to_bytes(),
         }
@@ -299,7 +305,11 @@ impl State {
             Table::Leaving => rows_of(&self.leaving, Cell::Amount),
             Table::Unbonding => rows_of(&self.unbonding, Cell::Amount),
             Table::Former => rows_of(&self.former, Cell::Former),
-            Table::Parameters => only_row(Cell::Parameters(&self.parameters)),
+            Table::Parameters => {
+                let task = self.task_params.iter();
+                let task = task.map(|params| (TASK_PARAMS.to_vec(), Cell::TaskParams(params)));
+                Box::new(only_row(Cell::Parameters(&self.parameters)).chain(task))
+            }
             Table::Revisions => rows_of(&self.revisions, Cell::Revision),
             Table::External => {
                 let row = self.external.iter();

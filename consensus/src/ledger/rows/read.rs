@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ganglion_types::{Coldkey, CutId, Epoch, Hotkey, Manifest, Parameters, Rao, Uid, limits};
+use ganglion_types::{
+    Coldkey, CutId, Epoch, Hotkey, Manifest, Parameters, Rao, TaskParams, Uid, limits,
+};
 
 use super::super::commits::{Commit, CommitKey};
 use super::super::external::External;
 use super::super::former::Former;
 use super::super::revision::Revision;
 use super::super::state::{Account, Chain, Participant, State, index};
-use super::keys::Key;
+use super::keys::{Key, TASK_PARAMS};
 use super::values::Value;
 use super::{RowKey, StateError, Table};
 use crate::yuma::SparseRow;
@@ -32,6 +34,7 @@ struct Reader {
     unbonding: BTreeMap<(Epoch, Hotkey, Coldkey), Rao>,
     former: BTreeMap<Hotkey, Former>,
     parameters: BTreeMap<(), Parameters>,
+    task_params: Option<TaskParams>,
     revisions: BTreeMap<u64, Revision>,
     external: BTreeMap<(), External>,
 }
@@ -59,6 +62,10 @@ impl Reader {
             Table::Leaving => put(&mut self.leaving, key, bytes),
             Table::Unbonding => put(&mut self.unbonding, key, bytes),
             Table::Former => put(&mut self.former, key, bytes),
+            Table::Parameters if key == TASK_PARAMS => {
+                self.task_params = Some(TaskParams::from_bytes(bytes)?);
+                Ok(())
+            }
             Table::Parameters => put(&mut self.parameters, key, bytes),
             Table::Revisions => put(&mut self.revisions, key, bytes),
             Table::External => put(&mut self.external, key, bytes),
@@ -84,6 +91,7 @@ impl Reader {
                 .parameters
                 .remove(&())
                 .ok_or(StateError::Missing(Table::Parameters))?,
+            task_params: self.task_params,
             revisions: self.revisions,
             external: self.external.remove(&()),
             uids: index(&slots),
@@ -121,6 +129,7 @@ impl State {
         self.check_participants()?;
         self.check_commits()?;
         self.check_stake()?;
+        self.check_task_params()?;
         if self.external.is_some() && !self.follows() {
             return Err(bad(Table::External, &(), "is in a subnet that keeps its own registry"));
         }
@@ -136,6 +145,20 @@ impl State {
             return Err(StateError::NoCommittee);
         }
         Ok(())
+    }
+
+    /// Task params are in the state exactly if the manifest has them.
+    fn check_task_params(&self) -> Result<(), StateError> {
+        const UNEXPECTED: &str = "has task params, but the manifest has none";
+        let row =
+            |rule| StateError::Row { table: Table::Parameters, key: TASK_PARAMS.to_vec(), rule };
+        let proposed = self.revisions.iter().find(|(_, one)| one.task_params.is_some());
+        match (&self.manifest.task.params, &self.task_params, proposed) {
+            (Some(_), None, _) => Err(row("is missing")),
+            (None, Some(_), _) => Err(row(UNEXPECTED)),
+            (None, None, Some((id, _))) => Err(bad(Table::Revisions, id, UNEXPECTED)),
+            _ => Ok(()),
+        }
     }
 
     fn check_participants(&self) -> Result<(), StateError> {

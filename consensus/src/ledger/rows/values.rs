@@ -2,7 +2,7 @@
 
 use ganglion_types::{
     Change, Coldkey, CutId, Digest, Epoch, ExternalPoint, Hotkey, Hyperparameters, Parameters,
-    Phases, Rao, Role, Timing, Uid, proto,
+    Phases, Rao, Role, TaskParams, Timing, Uid, proto,
 };
 use prost::Message;
 
@@ -218,6 +218,18 @@ impl Value for Parameters {
     }
 }
 
+impl Value for TaskParams {
+    type Proto = proto::TaskParams;
+
+    fn to_proto(&self) -> proto::TaskParams {
+        ganglion_types::Canonical::to_proto(self)
+    }
+
+    fn from_proto(proto: proto::TaskParams) -> Option<Self> {
+        ganglion_types::Canonical::from_proto(proto).ok()
+    }
+}
+
 impl Value for Revision {
     type Proto = proto::RevisionRow;
 
@@ -229,12 +241,18 @@ impl Value for Revision {
             proposed_at: self.proposed_at.get(),
             approvals: self.approvals.iter().map(|key| key.as_bytes().to_vec()).collect(),
             approved_at: self.approved_at.map_or(0, Epoch::get),
+            task_params: self.task_params.as_ref().map(TaskParams::to_proto),
         }
     }
 
     fn from_proto(proto: proto::RevisionRow) -> Option<Self> {
         let approvals = proto.approvals.iter().map(|key| Coldkey::from_slice(key));
         let approved_at = Epoch::new(proto.approved_at);
+        let task_params = match proto.task_params {
+            Some(_) if !proto.changes.is_empty() => return None,
+            Some(params) => Some(TaskParams::from_proto(params)?),
+            None => None,
+        };
         Some(Self {
             proposer: Coldkey::from_slice(&proto.proposer)?,
             changes: proto.changes.iter().map(Change::from_proto).collect(),
@@ -243,6 +261,7 @@ impl Value for Revision {
             // A repeated or unordered coldkey does not come back in the same bytes.
             approvals: approvals.collect::<Option<_>>()?,
             approved_at: (approved_at != Epoch::GENESIS).then_some(approved_at),
+            task_params,
         })
     }
 }

@@ -1,10 +1,12 @@
 //! Frozen bytes of what the ledger stores, hashes and proves, and of one whole run of it: a change of
 //! the state machine's rules changes a stage of that run, and the first epoch and table are named.
 
-use ganglion_consensus::ledger::{ResultRow, Table, stages};
+use ganglion_consensus::ledger::{ResultRow, State, Table, execute, stages};
 use ganglion_consensus::proof::{self, Checkpoint};
 use ganglion_types::{Canonical, CommitteeMembers, Cut, EpochLink, EpochProof, merkle};
 
+use crate::fixture::{Subnet, coldkey, model};
+use crate::ledger::decide;
 use crate::vectors::{self, Line};
 
 mod scenario;
@@ -91,6 +93,29 @@ fn epochs(steps: &[Step]) -> Vec<Line> {
     steps.iter().flat_map(epoch).collect()
 }
 
+/// The rows of a subnet with task params, and its state root in each epoch of their revision.
+fn task_params() -> Vec<Line> {
+    let subnet = Subnet::with(&[30], 1, |manifest| {
+        manifest.owner = Some(coldkey(1));
+        manifest.hyperparameters.revision_delay = 2;
+        manifest.task.params = Some(model("first"));
+    });
+    let genesis = State::genesis(subnet.manifest.clone()).unwrap();
+    let items = [subnet.revise_model(1, 0, 3, "second")];
+    let proposed = decide(execute(&genesis, genesis.chain().time + 1, &items).unwrap());
+    let applied = decide(execute(&proposed, proposed.chain().time + 1, &[]).unwrap());
+    assert_eq!(applied.task_params(), Some(&model("second")));
+    let line = |name: &str, state: &State, table: Table, key: &[u8]| {
+        let value = state.rows()[&(table.number(), key.to_vec())].clone();
+        Line::new(format!("task_params/{name}"), value, state.root().as_bytes())
+    };
+    vec![
+        line("genesis", &genesis, Table::Parameters, &[1]),
+        line("proposed", &proposed, Table::Revisions, &1_u64.to_be_bytes()),
+        line("applied", &applied, Table::Parameters, &[1]),
+    ]
+}
+
 fn lines() -> Vec<Line> {
     let (genesis, steps) = scenario::run();
     let mut lines = rows(&steps);
@@ -99,6 +124,7 @@ fn lines() -> Vec<Line> {
     lines.push(Line::new("proof/epoch", proof.to_bytes(), steps[2].cut.id().as_bytes()));
     lines.push(Line::new("genesis/cut", genesis.to_bytes(), genesis.id().as_bytes()));
     lines.extend(epochs(&steps));
+    lines.extend(task_params());
     lines
 }
 

@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use ganglion_consensus::agreement::{TimerKind, Watermark};
 use ganglion_consensus::ledger::EpochResult;
 use ganglion_subnet::hidden::{LOCAL_SEALED, SealedRows};
+use ganglion_subnet::round_event::RoundEvent;
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Channel, Commit, Disagreement, GossipToken, Job, Now, Rejection, Report,
@@ -74,6 +75,9 @@ pub(crate) struct TestHost {
     pub(crate) behind: usize,
     /// Who showed it another result than its own.
     pub(crate) disagreed: Vec<Disagreement>,
+    /// Mean score of each miner in each scored round; empty for a void round.
+    pub(crate) scored: Vec<BTreeMap<Hotkey, i64>>,
+    pub(crate) round_events: Vec<RoundEvent>,
 }
 
 impl TestHost {
@@ -232,6 +236,10 @@ impl Host for TestHost {
                 self.certified_at.insert(epoch, now.wall.saturating_sub(GENESIS));
             }
             Report::Odd(note) => self.odd.push(note),
+            Report::Scored { miners, .. } => {
+                self.scored.push(miners.iter().map(|one| (one.hotkey, one.score)).collect());
+            }
+            Report::Work(event) => self.round_events.push(event),
             Report::Frozen(_) => self.frozen = true,
             Report::Item { rejected, .. } => {
                 self.items_seen += 1;

@@ -2,6 +2,7 @@
 
 mod exchanged;
 mod host;
+mod workers;
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 use std::convert::Infallible;
@@ -14,16 +15,17 @@ use ganglion_subnet::hidden::LOCAL_SEALED;
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::{
-    AnswerToken, AskId, Behaviour, Channel, Config, GossipToken, Input, Job, JobId, Now,
-    Participant, Recovered, Ticket,
+    AnswerToken, AskId, Behaviour, Channel, Config, GossipToken, Input, JobId, Now, Participant,
+    Recovered, Ticket,
 };
 use ganglion_types::{
     Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle, GenesisParticipant, Hotkey,
-    Hyperparameters, Manifest, Payload, Phases, Rao, Role, TaskSpec, proto, seed, sign,
+    Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec, proto, seed, sign,
 };
 
 use exchanged::Exchanged;
 use host::{Out, TestHost, lose_proposals};
+use workers::Workers;
 
 pub(crate) const EPOCH_MS: u64 = 10_000;
 const GENESIS: u64 = 1_800_000_000_000;
@@ -122,6 +124,7 @@ pub(crate) struct Cluster {
     pub(crate) deaf_to_stages: bool,
     /// No proposal arrives anywhere.
     pub(crate) unproposed: bool,
+    pub(crate) workers: Workers,
     /// A node that answers its next request for epochs with these.
     feign: Option<(usize, proto::Epochs)>,
 }
@@ -242,6 +245,7 @@ impl Cluster {
             forgetful: false,
             deaf_to_stages: false,
             unproposed: false,
+            workers: Workers::default(),
             feign: None,
         };
         for at in 0..many {
@@ -605,49 +609,6 @@ impl Cluster {
                 self.push(after, Event::Answer { from: at, to, id, response: Some(response) });
             }
             Out::Work(job) => self.work(at, job),
-        }
-    }
-
-    fn work(&mut self, at: usize, job: Job) {
-        let life = self.nodes[at].life;
-        match job {
-            Job::MakeTasks { job, seed, count, .. } => {
-                let rights: Vec<u8> =
-                    (0..count).map(|n| seed.as_bytes()[n as usize % 32] % 10).collect();
-                let inputs = rights.iter().map(|right| Payload::Inline(vec![*right])).collect();
-                self.nodes[at].made.insert(job, rights);
-                self.push(30, Event::Input(at, life, Input::TasksMade { job, inputs }));
-            }
-            Job::Forward { job, inputs, .. } => {
-                let skill = self.nodes[at].skill;
-                let outputs = inputs
-                    .iter()
-                    .map(|input| {
-                        let Payload::Inline(bytes) = input else { unreachable!() };
-                        let right = self.random.below(100) < skill;
-                        Payload::Inline(vec![if right { bytes[0] } else { 99 }])
-                    })
-                    .collect();
-                self.push(100, Event::Input(at, life, Input::Forwarded { job, outputs }));
-            }
-            Job::Score { job, made, responses, .. } => {
-                let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
-                let scores = responses
-                    .iter()
-                    .map(|response| {
-                        let each = response.outputs.iter().zip(&rights).map(|(output, right)| {
-                            Some(if *output == Payload::Inline(vec![*right]) {
-                                1_000_000
-                            } else {
-                                0
-                            })
-                        });
-                        (response.hotkey, each.collect())
-                    })
-                    .collect();
-                self.push(50, Event::Input(at, life, Input::Scored { job, scores }));
-            }
-            Job::Fetch { .. } | Job::Feedback(_) => {}
         }
     }
 

@@ -26,6 +26,7 @@ use crate::vectors::{self, Line};
 
 mod proofs;
 mod rpc;
+mod workloads;
 
 fn key(byte: u8) -> SigningKey {
     SigningKey::from_bytes(&[byte; 32])
@@ -315,6 +316,7 @@ fn lines() -> Vec<Line> {
     lines.extend(hashes());
     lines.extend(proofs::lines());
     lines.extend(rpc::lines());
+    lines.extend(workloads::lines());
     lines
 }
 

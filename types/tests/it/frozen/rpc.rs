@@ -72,6 +72,8 @@ fn requests() -> Vec<(&'static str, Request)> {
         ),
         ("forks", Request::Forks(proto::ForksRequest {})),
         ("witness", Request::Witness(proto::WitnessRequest { from: 9 })),
+        ("bundle", Request::Bundle(proto::BundleRequest { digest: bytes(8), offset: 524_288 })),
+        ("sample", Request::Sample(proto::SampleRequest { number: 5 })),
     ]
 }
 
@@ -127,6 +129,11 @@ fn responses() -> Vec<(&'static str, Response)> {
         ("stage_rows", Response::StageRows(proto::StageRows { rows: vec![row] })),
         ("forks", Response::Forks(proto::Forks { forks })),
         ("witness", Response::Witness(proto::Witness { count: 10, entries: vec![bytes(9)] })),
+        (
+            "bundle",
+            Response::Bundle(proto::BundlePart { index: bytes(7), bytes: b"part".to_vec() }),
+        ),
+        ("sample", Response::Sample(proto::Sample { input: b"[1,2,3]".to_vec(), count: 64 })),
     ]
 }
 

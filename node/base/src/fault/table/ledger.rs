@@ -120,6 +120,8 @@ area! { RULES "Rules of the ledger"
         "Run the command again: it works anew.";
     RULE_LITTLE_WORK "rule-little-work" "The proof of work does not reach the difficulty."
         "Run the command again: it works anew.";
+    RULE_NO_TASK_PARAMS "rule-no-task-params" "The subnet was created without task params, so they cannot be revised."
+        "Create a subnet with `ganglion subnet new --param KEY=VALUE`, or with [task.params] in its manifest.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Name its owner with --coldkey, or stand behind it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."

@@ -1,0 +1,89 @@
+//! Workers and bundle transfers: a task is a digit, and the right answer is that digit.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_subnet::{Input, Job, Response};
+use ganglion_types::bundle::BundleIndexer;
+use ganglion_types::{Digest, Payload};
+
+use super::{Cluster, Event};
+
+/// The bundles of all nodes, and the ways in which miners fail.
+#[derive(Debug, Default)]
+pub(crate) struct Workers {
+    bundles: BTreeMap<Digest, Vec<u8>>,
+    /// Miners whose bundles can never be fetched.
+    pub(crate) withholding: BTreeSet<usize>,
+    /// By miner and validator: milliseconds after its deadline at which a `Forward` job returns.
+    pub(crate) overruns: BTreeMap<(usize, usize), u64>,
+}
+
+impl Workers {
+    fn pack(&mut self, digits: Vec<u8>, bundled: bool) -> Vec<Payload> {
+        if !bundled {
+            return digits.into_iter().map(|digit| Payload::Inline(vec![digit])).collect();
+        }
+        let mut indexer = BundleIndexer::new(digits.len());
+        assert!(digits.iter().enumerate().all(|(task, digit)| indexer.append(task, &[*digit])));
+        let payload = indexer.finish().payload();
+        self.bundles.insert(payload.digest(), digits);
+        vec![payload]
+    }
+
+    fn unpack(&self, payloads: &[Payload]) -> Vec<u8> {
+        let digits = |payload: &Payload| match payload {
+            Payload::Inline(bytes) => bytes.clone(),
+            bundle => self.bundles[&bundle.digest()].clone(),
+        };
+        payloads.iter().flat_map(digits).collect()
+    }
+}
+
+fn digest(digit: u8) -> Digest {
+    Payload::Inline(vec![digit]).digest()
+}
+
+fn score(response: &Response, rights: &[u8]) -> Vec<Option<i64>> {
+    let each = response.outputs.iter().zip(rights);
+    each.map(|(output, right)| Some(i64::from(output.digest() == digest(*right)) * 1_000_000))
+        .collect()
+}
+
+impl Cluster {
+    pub(super) fn work(&mut self, at: usize, job: Job) {
+        let bundled = self.manifest.task.uses_bundles();
+        let (after, input) = match job {
+            Job::MakeTasks { job, seed, count, .. } => {
+                let rights: Vec<u8> =
+                    (0..count).map(|n| seed.as_bytes()[n as usize % 32] % 10).collect();
+                self.nodes[at].made.insert(job, rights.clone());
+                (30, Input::TasksMade { job, inputs: self.workers.pack(rights, bundled) })
+            }
+            Job::Forward { job, caller, inputs, deadline_ms } => {
+                let skill = self.nodes[at].skill;
+                let answer = |right| if self.random.below(100) < skill { right } else { 99 };
+                let answers = self.workers.unpack(&inputs).into_iter().map(answer).collect();
+                let outputs = self.workers.pack(answers, bundled);
+                let overrun = self.workers.overruns.get(&(at, caller.uid.index()));
+                (overrun.map_or(100, |late| deadline_ms + late), Input::Forwarded { job, outputs })
+            }
+            Job::Fetch { job, miner, digest: bundle, deadline_ms, .. } => {
+                let from = self.nodes.iter().position(|node| node.hotkey == miner).unwrap();
+                if self.workers.withholding.contains(&from) {
+                    (deadline_ms, Input::Fetched { job, outputs: Vec::new() })
+                } else {
+                    let blob = |digit: &u8| Payload::Blob { digest: digest(*digit), size: 1 };
+                    let outputs = self.workers.bundles[&bundle].iter().map(blob).collect();
+                    (80, Input::Fetched { job, outputs })
+                }
+            }
+            Job::Score { job, made, responses, .. } => {
+                let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
+                let scores = responses.iter().map(|one| (one.hotkey, score(one, &rights)));
+                (50, Input::Scored { job, scores: scores.collect() })
+            }
+            Job::Feedback(_) => return,
+        };
+        self.push(after, Event::Input(at, self.nodes[at].life, input));
+    }
+}

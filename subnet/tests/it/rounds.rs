@@ -1,0 +1,70 @@
+//! Rounds of tasks in both formats, with miners that are late or withhold their answers.
+
+use ganglion_subnet::round_event::{Absence, RoundEvent};
+use ganglion_types::Uid;
+
+use crate::cluster::{Cluster, EPOCH_MS, manifest};
+
+const VALIDATORS: [usize; 4] = [0, 1, 2, 3];
+const FULL: i64 = 1_000_000;
+
+/// Four validators, and miners with these skills from node 4 on.
+fn cluster(bundles: bool, skills: &[u64]) -> Cluster {
+    let mut manifest = manifest(&[28, 26, 24, 22], skills.len());
+    manifest.task.max_output_bytes = bundles.then_some(1_000);
+    Cluster::new(81, manifest, skills, 0)
+}
+
+fn run(cluster: &mut Cluster, epoch: u64) {
+    assert!(cluster.run_to_epoch(&VALIDATORS, epoch, (epoch + 2) * EPOCH_MS));
+    cluster.assert_one_cut_per_epoch();
+}
+
+/// The score that a validator gave a miner in its last round.
+fn score(cluster: &Cluster, validator: usize, miner: usize) -> i64 {
+    cluster.host(validator).scored.last().unwrap()[&cluster.nodes[miner].hotkey]
+}
+
+#[test]
+fn bundled_answers_are_fetched_scored_and_paid_by_quality() {
+    let mut cluster = cluster(true, &[100, 50, 0]);
+    run(&mut cluster, 4);
+    for validator in VALIDATORS {
+        let [best, middle, worst] = [4, 5, 6].map(|miner| score(&cluster, validator, miner));
+        assert!(best == FULL && (1..FULL).contains(&middle) && worst == 0, "{middle}");
+        assert_eq!(cluster.host(validator).odd, Vec::<String>::new());
+    }
+    let result = &cluster.host(0).results[&4];
+    let [best, middle, worst] = [4, 5, 6].map(|uid| result.row(Uid::new(uid)).unwrap().paid);
+    assert!(best > middle && middle > worst && worst.is_zero());
+}
+
+#[test]
+fn a_withheld_bundle_scores_zero_is_reported_and_costs_the_others_nothing() {
+    let mut cluster = cluster(true, &[100, 100, 100]);
+    run(&mut cluster, 2);
+    assert_eq!(score(&cluster, 0, 5), FULL);
+    cluster.workers.withholding.insert(5);
+    run(&mut cluster, 4);
+    let absent = RoundEvent::Absent(vec![(cluster.nodes[5].hotkey, Absence::NotFetched)]);
+    for validator in VALIDATORS {
+        assert_eq!([4, 5, 6].map(|miner| score(&cluster, validator, miner)), [FULL, 0, FULL]);
+        assert!(cluster.host(validator).round_events.contains(&absent));
+    }
+}
+
+/// Only one job of each miner is late: with no other answers there would be no commit to miss.
+#[test]
+fn a_job_that_returns_just_after_the_commit_timer_is_still_committed() {
+    for bundles in [false, true] {
+        let mut cluster = cluster(bundles, &[100, 100]);
+        cluster.workers.overruns = [((4, 0), 5), ((5, 0), EPOCH_MS / 5)].into();
+        run(&mut cluster, 3);
+        let scores = |miner| VALIDATORS.map(|validator| score(&cluster, validator, miner));
+        assert_eq!(scores(4), [FULL; 4], "5 ms late");
+        assert_eq!(scores(5), [0, FULL, FULL, FULL], "far too late: only that batch is lost");
+        let dropped = RoundEvent::Committed { dropped: 1 };
+        let reported = [4, 5].map(|miner| cluster.host(miner).round_events.contains(&dropped));
+        assert_eq!(reported, [false, true]);
+    }
+}
