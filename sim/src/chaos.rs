@@ -86,6 +86,9 @@ impl World {
         if self.plan.faults.contains(&Fault::Operations) && self.random.permille(350) {
             self.operate();
         }
+        if self.plan.bundles.is_some() && self.random.permille(120) {
+            self.revise_params();
+        }
         if self.random.permille(100) {
             self.newcomer();
         }

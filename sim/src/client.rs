@@ -4,8 +4,8 @@ use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};
 use ganglion_types::op::{PowChallenge, consent_hash};
 use ganglion_types::{
-    Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, Rao, RegistryOp, Role, Signature,
-    sign,
+    Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, ParamValue, Rao, RegistryOp,
+    Role, Signature, TaskParams, limits, sign,
 };
 
 use crate::byzantine::ALL;
@@ -52,13 +52,22 @@ const NOBODY: usize = 40;
 impl World {
     /// One operation, or one of each who agrees to a revision, through an honest node.
     pub(crate) fn operate(&mut self) {
+        self.submit(Self::draw_operations);
+    }
+
+    /// A revision of the task params, or the approvals of a revision that waits.
+    pub(crate) fn revise_params(&mut self) {
+        self.submit(Self::of_params);
+    }
+
+    fn submit(&mut self, draw: fn(&mut Self, &State) -> Vec<(usize, Operation)>) {
         let running: Vec<usize> =
             self.honest().filter(|(_, node)| node.runner.is_some()).map(|(at, _)| at).collect();
         let Some(gate) = self.random.pick(&running).copied() else { return };
         let Some(runner) = &self.nodes[gate].runner else { return };
         let state = runner.participant().state().clone();
         let life = self.nodes[gate].life;
-        for (signer, operation) in self.draw_operations(&state) {
+        for (signer, operation) in draw(self, &state) {
             self.counts.fault(crate::plan::Fault::Operations);
             *self.counts.operations.entry(operation.name()).or_default() += 1;
             self.line(gate, || format!("operation {} by {signer}", operation.name()));
@@ -131,16 +140,45 @@ impl World {
         })
     }
 
+    /// Positions of the coldkeys that may propose and approve revisions.
+    fn voters(&self, state: &State) -> Vec<usize> {
+        (0..self.client.validators).filter(|at| state.may_approve(&owner(*at))).collect()
+    }
+
+    /// The missing approvals of the first revision that is not approved yet, if there is one.
+    fn approvals(&self, state: &State) -> Option<Vec<(usize, Operation)>> {
+        let (number, revision) =
+            state.revisions().iter().find(|(_, one)| one.approved_at.is_none())?;
+        let mut owners = self.voters(state);
+        owners.retain(|at| !revision.approvals.contains(&owner(*at)));
+        Some(owners.into_iter().map(|at| (at, Operation::Approve { revision: *number })).collect())
+    }
+
+    /// New task params, one in three of nearly the largest size.
+    fn of_params(&mut self, state: &State) -> Vec<(usize, Operation)> {
+        if let Some(approvals) = self.approvals(state) {
+            return approvals;
+        }
+        let length = if self.random.permille(333) { limits::TASK_PARAMS_BYTES - 64 } else { 8 };
+        let params = TaskParams(
+            [
+                ("prompt".into(), ParamValue::Text("x".repeat(length))),
+                ("version".into(), ParamValue::Integer(self.random.next().cast_signed())),
+            ]
+            .into(),
+        );
+        let effective = Epoch::new(state.next_epoch().get() + self.random.below(8));
+        let revise = Operation::ReviseTaskParams { effective, params };
+        let owners = self.voters(state);
+        self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
+    }
+
     /// A revision, or the word of everybody who has not agreed yet to the one that waits.
     fn of_rules(&mut self, state: &State) -> Vec<(usize, Operation)> {
-        let mut owners: Vec<usize> = (0..self.client.validators).collect();
-        owners.retain(|at| state.may_approve(&owner(*at)));
-        let waiting = state.revisions().iter().find(|(_, one)| one.approved_at.is_none());
-        if let Some((number, revision)) = waiting {
-            owners.retain(|at| !revision.approvals.contains(&owner(*at)));
-            let approve = Operation::Approve { revision: *number };
-            return owners.into_iter().map(|at| (at, approve.clone())).collect();
+        if let Some(approvals) = self.approvals(state) {
+            return approvals;
         }
+        let owners = self.voters(state);
         let (parameter, low, high) = match self.random.pick(&CHANGES) {
             Some(change) if self.random.permille(800) || !self.may_leave(state) => *change,
             // Whoever has least stake loses its seat.

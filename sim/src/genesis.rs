@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ed25519_dalek::SigningKey;
 use ganglion_types::{
     Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, SubnetId,
-    TaskSpec, seed, sign,
+    TaskParams, TaskSpec, seed, sign,
 };
 
 use crate::byzantine::Liar;
@@ -85,7 +85,9 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
             alpha: 100_000,
             score_power: 1,
             equal_answers_expected: true,
-            ..TaskSpec::default()
+            max_input_bytes: None,
+            max_output_bytes: plan.bundles.as_ref().map(|_| 16),
+            params: plan.bundles.as_ref().map(|_| TaskParams::default()),
         },
         hyperparameters: Hyperparameters {
             commit_reveal_weights_enabled: plan.hidden,

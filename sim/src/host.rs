@@ -7,6 +7,8 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, Keeper, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
+use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::round_event::RoundEvent;
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Certified, Channel, Commit, GossipToken, Job, Now, Rejection, Report,
@@ -15,6 +17,7 @@ use ganglion_subnet::{
 use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, proto};
 
 use crate::checkers::medium::Medium;
+use crate::checkers::rounds::Step;
 
 /// Where a node keeps its files on its disk.
 pub(crate) const HOME: &str = "/node";
@@ -56,6 +59,8 @@ pub(crate) enum Note {
     Oldest(u64),
     /// Whether it signs.
     Signing(bool, &'static str),
+    /// A step of a round of tasks.
+    Round(Step),
     /// For people.
     Line(String),
     /// Something left the process.
@@ -212,7 +217,11 @@ impl Host for SimHost {
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
-        self.keeper.save_local(key, value)
+        self.keeper.save_local(key, value)?;
+        if key == LOCAL_SCORES {
+            self.notes.push(Note::Round(Step::Saved(value.to_vec())));
+        }
+        Ok(())
     }
 
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
@@ -300,13 +309,20 @@ impl Host for SimHost {
                 self.line(|| format!("frozen, {} forks known", forks.len()));
             }
             Report::Stranded(why) => self.line(|| format!("stranded: {why:?}")),
+            Report::Work(RoundEvent::Opened { at, .. }) => {
+                self.notes.push(Note::Round(Step::Opened { at }));
+            }
+            Report::Scored { void: true, .. } => self.notes.push(Note::Round(Step::Void)),
+            Report::Scored { miners, .. } => {
+                let scores = miners.iter().map(|one| (*one.hotkey.as_bytes(), one.score));
+                self.notes.push(Note::Round(Step::Scored(scores.collect())));
+            }
             Report::Item { .. }
             | Report::Heard { .. }
             | Report::Said(_)
             | Report::TimedOut(_)
             | Report::Disagreed(_)
             | Report::Executed
-            | Report::Scored { .. }
             | Report::Work(_)
             | Report::Following(_) => {}
         }

@@ -10,6 +10,7 @@
 
 mod agenda;
 mod amnesia;
+mod bundles;
 mod byzantine;
 mod calm;
 mod chaos;
@@ -217,8 +218,13 @@ pub fn remember() {
 /// Runs a seed twice; the first outcome, and whether both left one trace.
 #[must_use]
 pub fn run_twice(seed: u64, mode: Mode, epochs: u64) -> (Plan, Outcome, bool) {
+    run_plan_twice(Plan::draw(seed, mode, epochs))
+}
+
+/// Runs a plan twice; the first outcome, and whether both left one trace.
+#[must_use]
+pub fn run_plan_twice(plan: Plan) -> (Plan, Outcome, bool) {
     ganglion_types::memo::forget();
-    let plan = Plan::draw(seed, mode, epochs);
     let first = run(plan.clone(), false);
     let second = run(plan.clone(), false);
     let same = first.hash == second.hash;

@@ -6,6 +6,7 @@ use ganglion_subnet::{AskId, Channel, GossipToken, Input};
 use ganglion_types::{Hotkey, proto};
 
 use crate::byzantine::Send;
+use crate::checkers::rounds::Step;
 use crate::host::{Heard, Out};
 use crate::node::Node;
 use crate::plan::Trick;
@@ -105,6 +106,7 @@ impl World {
         } else {
             if honest {
                 self.checkers.item(&bytes);
+                self.check_round(at, || Step::Sent(bytes.clone()));
             }
             self.line(at, || crate::show::item(&bytes));
         }

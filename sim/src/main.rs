@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::process::ExitCode;
 
 use clap::Parser;
-use ganglion_sim::plan::{EPOCHS, Mode, Plan};
+use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
 use ganglion_sim::{remember, run};
 
 #[cfg(feature = "planted-bugs")]
@@ -42,6 +42,9 @@ struct Arguments {
     /// What is asked of the worlds
     #[arg(long, value_enum, default_value_t = Mode::Bounded)]
     mode: Mode,
+    /// Round format of every world [default: 2 for a fifth of the seeds, else 1]
+    #[arg(long, value_enum, conflicts_with = "planted")]
+    format: Option<Format>,
     /// Goes on after a violation
     #[arg(long)]
     keep_going: bool,
@@ -61,6 +64,10 @@ impl Arguments {
     fn seeds(&self) -> Range<u64> {
         let one = self.seed.map(|seed| seed..seed.saturating_add(1));
         one.or_else(|| self.seeds.clone()).unwrap_or(HUNT)
+    }
+
+    fn plan(&self, seed: u64) -> Plan {
+        Plan::draw_with_format(seed, self.mode, self.epochs, self.format)
     }
 
     fn jobs(&self) -> usize {
@@ -102,7 +109,7 @@ fn planted(_: &Arguments, name: &str) -> ExitCode {
 
 fn trace(arguments: &Arguments, seed: u64) -> ExitCode {
     remember();
-    let plan = Plan::draw(seed, arguments.mode, arguments.epochs);
+    let plan = arguments.plan(seed);
     println!("{plan}");
     let outcome = run(plan, true);
     for line in &outcome.lines {
@@ -136,11 +143,13 @@ mod tests {
             "sim --seeds 0..9 --epochs 19",
             "sim --seeds 0..9 --jobs 0",
             "sim --seeds 0..9 --known",
+            "sim --seeds 0..9 --format 3",
         ] {
             assert!(parse(wrong).is_err(), "{wrong}");
         }
         assert_eq!(parse("sim --seeds 3..9").unwrap().seeds(), 3..9);
         assert_eq!(parse("sim --seed 3 --trace --mode amnesia").unwrap().seeds(), 3..4);
+        assert!(parse("sim --seed 3 --format 2").unwrap().plan(3).bundles.is_some());
         assert_eq!(parse("sim --planted all").unwrap().seeds(), HUNT);
     }
 }

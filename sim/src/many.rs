@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use clap::ValueEnum as _;
 use ganglion_sim::plan::Mode;
 use ganglion_sim::report::Summary;
-use ganglion_sim::{remember, run_twice};
+use ganglion_sim::{remember, run_plan_twice};
 use serde::Serialize;
 
 use crate::Arguments;
@@ -97,7 +97,7 @@ impl Run<'_> {
             if seed >= self.seeds.end {
                 return;
             }
-            let (plan, outcome, same) = run_twice(seed, self.arguments.mode, self.arguments.epochs);
+            let (plan, outcome, same) = run_plan_twice(self.arguments.plan(seed));
             let mut violations: Vec<String> =
                 outcome.violations.iter().map(ToString::to_string).collect();
             if !same {
@@ -141,8 +141,10 @@ impl Run<'_> {
         let mode = self.arguments.mode.to_possible_value();
         let mode = mode.as_ref().map_or("bounded", |mode| mode.get_name());
         let epochs = self.arguments.epochs;
+        let format = self.arguments.format.and_then(|format| format.to_possible_value());
+        let format = format.map(|one| format!(" --format {}", one.get_name())).unwrap_or_default();
         format!(
-            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}"
+            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}{format}"
         )
     }
 }

@@ -14,6 +14,7 @@ use ganglion_subnet::runner::Runner;
 use ganglion_subnet::{AnswerToken, AskId, Behaviour, JobId, Now};
 use ganglion_types::{CutId, Digest, Epoch, Hotkey, Manifest, SubnetId, sign};
 
+use crate::bundles::Bundle;
 use crate::byzantine::Liar;
 use crate::clock::Clock;
 use crate::host::{SimHost, home};
@@ -70,6 +71,8 @@ pub(crate) struct Node {
     pub(crate) pending: BTreeSet<AskId>,
     pub(crate) next_token: u64,
     pub(crate) made: BTreeMap<JobId, Vec<u8>>,
+    /// The bundles that this process has made, by digest.
+    pub(crate) bundles: BTreeMap<Digest, Bundle>,
 }
 
 /// Why a process did not begin.
@@ -109,6 +112,7 @@ impl Node {
             pending: BTreeSet::new(),
             next_token: 0,
             made: BTreeMap::new(),
+            bundles: BTreeMap::new(),
         }
     }
 
@@ -258,5 +262,6 @@ impl Node {
         self.asked.clear();
         self.pending.clear();
         self.made.clear();
+        self.bundles.clear();
     }
 }

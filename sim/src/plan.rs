@@ -5,6 +5,10 @@ use std::fmt;
 
 use crate::random::Random;
 
+mod bundles;
+
+pub use bundles::{Bundles, Format, Serving};
+
 /// Epoch length of every simulated subnet, in milliseconds of virtual time.
 pub const EPOCH_MS: u64 = 10_000;
 /// Epochs that every world closes at least.
@@ -321,12 +325,19 @@ pub struct Plan {
     pub relays: bool,
     /// Epochs to be closed.
     pub epochs: u64,
+    /// How miners serve bundles in round format 2; `None` in format 1.
+    pub bundles: Option<Bundles>,
 }
 
 impl Plan {
     /// The plan of a seed.
     #[must_use]
     pub fn draw(seed: u64, mode: Mode, epochs: u64) -> Self {
+        Self::draw_with_format(seed, mode, epochs, None)
+    }
+
+    /// The plan of a seed in round format 1.
+    fn draw_format_1(seed: u64, mode: Mode, epochs: u64) -> Self {
         let mut random = Random::new(seed);
         // A world costs the square of its validators, and most faults need few.
         let count = match random.below(40) {
@@ -373,6 +384,7 @@ impl Plan {
             },
             relays: random.permille(500) && mode == Mode::Bounded,
             epochs: epochs.max(EPOCHS),
+            bundles: None,
         };
         let tricks = plan.tricks();
         if Trick::ON_ITEMS.iter().any(|trick| tricks.contains(trick)) {
@@ -425,7 +437,8 @@ impl fmt::Display for Plan {
             delay.0,
             delay.1,
             self.unrest,
-        )
+        )?;
+        self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))
     }
 }
 

@@ -34,6 +34,12 @@ pub struct Counts {
     pub acted: BTreeSet<Trick>,
     /// Dishonest validators that lied, and those of them that still did once the faults had stopped.
     pub liars: (u64, u64),
+    /// Transfers of bundles, by how they ended.
+    pub bundles: BTreeMap<&'static str, u64>,
+    /// Rounds in format 2 that honest validators scored, and those that were void.
+    pub rounds: (u64, u64),
+    /// Revisions of task params that took effect.
+    pub params_revised: u64,
 }
 
 impl Counts {
@@ -95,6 +101,16 @@ pub struct Summary {
     pub validators: BTreeMap<usize, u64>,
     /// Virtual time, in milliseconds.
     pub time: u64,
+    /// Worlds in round format 2.
+    pub format_2: u64,
+    /// Transfers of bundles, by how they ended.
+    pub bundles: BTreeMap<&'static str, u64>,
+    /// Rounds in format 2 that honest validators scored.
+    pub scored_rounds: u64,
+    /// Rounds in format 2 that were void.
+    pub void_rounds: u64,
+    /// Revisions of task params that took effect.
+    pub params_revised: u64,
 }
 
 impl Summary {
@@ -132,6 +148,13 @@ impl Summary {
         for (operation, many) in &outcome.counts.operations {
             *self.operations.entry(operation).or_default() += many;
         }
+        self.format_2 += u64::from(plan.bundles.is_some());
+        for (ending, many) in &outcome.counts.bundles {
+            *self.bundles.entry(ending).or_default() += many;
+        }
+        self.scored_rounds += outcome.counts.rounds.0;
+        self.void_rounds += outcome.counts.rounds.1;
+        self.params_revised += outcome.counts.params_revised;
         *self.troubles.entry(plan.troubles()).or_default() += 1;
         *self.validators.entry(plan.validators.len()).or_default() += 1;
     }
@@ -154,6 +177,11 @@ impl fmt::Display for Summary {
         writeln!(f, "slashed, as all knew          {:>10}", self.punished)?;
         writeln!(f, "votes under a lock, tempted   {:>10} {:>10}", self.locked, self.tempted)?;
         writeln!(f, "epochs that lost their items  {:>10}", self.compacted)?;
+        writeln!(f, "worlds in round format 2      {:>10}", self.format_2)?;
+        let (scored, void) = (self.scored_rounds, self.void_rounds);
+        writeln!(f, "their rounds scored, void     {scored:>10} {void:>10}")?;
+        writeln!(f, "task params revised           {:>10}", self.params_revised)?;
+        histogram(f, "transfers of bundles", &self.bundles)?;
         histogram(f, "operations", &self.operations)?;
         histogram(f, "worlds by dishonest behaviour, as far as it did anything", &self.tricks)?;
         writeln!(f, "worlds in which it was meant to")?;
@@ -173,7 +201,7 @@ fn histogram<K: fmt::Display>(
     let most = bars.values().max().copied().unwrap_or(1).max(1);
     for (name, many) in bars {
         let length = usize::try_from(many * 40 / most).unwrap_or(0);
-        writeln!(f, "  {:<16} {many:>9} {}", name.to_string(), "#".repeat(length))?;
+        writeln!(f, "  {:<18} {many:>9} {}", name.to_string(), "#".repeat(length))?;
     }
     Ok(())
 }

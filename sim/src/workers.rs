@@ -1,49 +1,89 @@
 //! Models and scorers: a task is a number, the right answer is the number.
 
-use ganglion_subnet::{Input, Job};
+use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;
 
+use crate::bundles::Purpose;
+use crate::checkers::rounds::Step;
 use crate::world::{Event, World};
+
+/// A wrong answer to any task.
+const WRONG: u8 = 99;
 
 impl World {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
-        let Some(node) = self.nodes.get_mut(at) else { return };
-        let life = node.life;
-        let (after, input) = match job {
+        match job {
             // Nobody would answer.
-            Job::MakeTasks { .. } if !self.plan.working => return,
+            Job::MakeTasks { .. } if !self.plan.working => {}
             Job::MakeTasks { job, seed, count, .. } => {
                 let digits = seed.as_bytes().iter().map(|byte| byte % 10);
                 let rights: Vec<u8> =
                     digits.cycle().take(usize::try_from(count).unwrap_or(0)).collect();
-                let inputs = rights.iter().map(|right| Payload::Inline(vec![*right])).collect();
-                node.made.insert(job, rights);
-                (30, Input::TasksMade { job, inputs })
+                let inputs = self.pack(at, &rights);
+                self.nodes[at].made.insert(job, rights);
+                self.finish_job(at, 30, Input::TasksMade { job, inputs });
             }
-            Job::Forward { job, inputs, .. } => {
-                let outputs = inputs.iter().map(|input| match input {
-                    Payload::Inline(bytes) if self.random.below(100) < node.skill => {
-                        Payload::Inline(bytes.clone())
-                    }
-                    _ => Payload::Inline(vec![99]),
-                });
-                let outputs = outputs.collect();
-                (100, Input::Forwarded { job, outputs })
+            Job::Forward { job, caller, inputs, deadline_ms } => {
+                if let Some((digest, _)) = Payload::bundle_of(&inputs) {
+                    let bundle = (caller.hotkey, digest);
+                    return self.fetch(at, (job, Purpose::Tasks), bundle, deadline_ms);
+                }
+                let number = |input: &Payload| match input {
+                    Payload::Inline(bytes) => bytes.first().copied().unwrap_or(WRONG),
+                    _ => WRONG,
+                };
+                let tasks: Vec<u8> = inputs.iter().map(number).collect();
+                self.answer(at, job, &tasks, (0, deadline_ms));
             }
-            Job::Score { job, made, responses, .. } => {
-                let rights = node.made.remove(&made).unwrap_or_default();
-                let scores = responses.iter().map(|response| {
-                    let each = response.outputs.iter().zip(&rights).map(|(output, right)| {
-                        let holds = *output == Payload::Inline(vec![*right]);
-                        Some(if holds { 1_000_000 } else { 0 })
-                    });
-                    (response.hotkey, each.collect())
-                });
-                let scores = scores.collect();
-                (50, Input::Scored { job, scores })
+            Job::Fetch { job, miner, digest, deadline_ms, .. } => {
+                let bundle = (*miner.as_bytes(), *digest.as_bytes());
+                self.check_round(at, || Step::Fetch { job: job.0, bundle });
+                self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
-            Job::Fetch { .. } | Job::Feedback(_) => return,
-        };
+            Job::Score { job, made, responses, .. } => self.score(at, job, made, &responses),
+            Job::Feedback(_) => {}
+        }
+    }
+
+    pub(crate) fn finish_job(&mut self, at: usize, after: u64, input: Input) {
+        let life = self.nodes[at].life;
         self.push(after, Event::Input { to: at, life, input: Box::new(input) });
+    }
+
+    /// A miner answers tasks that reach it in `delay` and are due in `left` milliseconds.
+    pub(crate) fn answer(
+        &mut self,
+        at: usize,
+        job: JobId,
+        tasks: &[u8],
+        (delay, left): (u64, u64),
+    ) {
+        let skill = self.nodes[at].skill;
+        let answer = |task: &u8| if self.random.below(100) < skill { *task } else { WRONG };
+        let answers: Vec<u8> = tasks.iter().map(answer).collect();
+        let outputs = self.pack(at, &answers);
+        // A job that is cut off at its deadline returns a little later, in time for the commit or not.
+        let cut_off = self.plan.bundles.is_some() && self.random.permille(50);
+        let after = if cut_off { left + self.random.below(400) } else { delay + 100 };
+        self.finish_job(at, after, Input::Forwarded { job, outputs });
+    }
+
+    fn score(&mut self, at: usize, job: JobId, made: JobId, responses: &[Response]) {
+        let rights = self.nodes[at].made.remove(&made).unwrap_or_default();
+        let scores = responses.iter().map(|response| {
+            let each = response.outputs.iter().zip(&rights).map(|(output, right)| {
+                let is_right = output.digest() == Payload::Inline(vec![*right]).digest();
+                Some(if is_right { 1_000_000 } else { 0 })
+            });
+            (response.hotkey, each.collect::<Vec<Option<i64>>>())
+        });
+        let scores: Vec<_> = scores.collect();
+        self.check_round(at, || {
+            let given = scores
+                .iter()
+                .map(|(miner, each)| (*miner.as_bytes(), each.iter().flatten().copied().collect()));
+            Step::Scoring(given.collect())
+        });
+        self.finish_job(at, 50, Input::Scored { job, scores });
     }
 }

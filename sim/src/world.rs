@@ -20,8 +20,10 @@ use ganglion_subnet::{AskId, Channel, Input};
 use ganglion_types::{Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::agenda::Agenda;
+use crate::bundles::Transfer;
 use crate::byzantine::{Brain, Liar};
 use crate::chaos::Ambush;
+use crate::checkers::rounds::Step;
 use crate::checkers::{Checkers, Violation};
 use crate::client::Client;
 use crate::deaf;
@@ -74,6 +76,8 @@ pub(crate) enum Event {
         id: AskId,
         response: Option<Box<proto::Response>>,
     },
+    /// One attempt to fetch a bundle.
+    Transfer(Box<Transfer>),
     /// A node is started, if it does not run.
     Start(usize),
     /// The time for trouble.
@@ -277,6 +281,7 @@ impl World {
             Event::Plot(at) => return self.plot(*at),
             Event::Kill { at, life, crash } => return self.kill_process((*at, *life), *crash),
             Event::Late { at, .. } | Event::Compact { at, .. } => *at,
+            Event::Transfer(transfer) => transfer.to,
         };
         let paused = self.nodes.get(to).map_or(0, |node| node.paused);
         if paused > self.now {
@@ -291,6 +296,7 @@ impl World {
             Event::Gossip { to, from, channel, bytes, to_some } => {
                 self.gossip(to, from, (channel, &bytes), to_some);
             }
+            Event::Transfer(transfer) => self.attempt(*transfer),
             Event::Compact { at, life, compaction } => self.compact(at, life, &compaction),
             Event::Ask { from, life, to, id, request } => {
                 if !self.is_running(to) {
@@ -325,6 +331,9 @@ impl World {
     /// Gives a running process an input, and does what follows from it.
     pub(crate) fn give(&mut self, at: usize, input: Input) {
         self.trace.note(self.now, at, "input", &[]);
+        if let Input::Fetched { job, outputs } = &input {
+            self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });
+        }
         let Some(node) = self.nodes.get_mut(at) else { return };
         let now = node.now(self.now);
         let input = match &node.liar {
@@ -407,6 +416,7 @@ impl World {
                 }
                 self.line(at, || format!("signing: {active}, {reason}"));
             }
+            Note::Round(step) => self.check_round(at, || step.clone()),
             Note::Line(text) => self.line(at, || text.clone()),
             Note::Accepted(heard) => {
                 if honest && heard.is_a_lie {
@@ -521,6 +531,8 @@ impl World {
     pub(crate) fn count(&mut self) {
         self.counts.punished = self.checkers.punished();
         self.counts.locked = self.checkers.locked();
+        self.counts.rounds = self.checkers.rounds.counted;
+        self.counts.params_revised = self.checkers.params.revised;
         for liar in self.nodes.iter().filter_map(|node| node.liar.as_ref()) {
             self.counts.acted.extend(liar.acted.keys());
             self.counts.liars.0 += u64::from(!liar.acted.is_empty());

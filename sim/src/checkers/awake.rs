@@ -1,6 +1,7 @@
 //! A checker that cannot fail is none: each is shown what it must not let pass.
 
 mod later;
+mod workloads;
 mod worlds;
 
 use std::collections::{BTreeMap, BTreeSet};

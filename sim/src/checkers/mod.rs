@@ -16,6 +16,8 @@
 //! | [`justice`] | who signs two votes that all hear of is slashed and loses its seat |
 //! | `medium` | nothing is sent that is not on the medium |
 //! | `window` | no honest node lists long before its time, unless more than 1/3 of stake did |
+//! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
+//! | `params` | task params change only as proposed, and not before their epoch |
 //!
 //! Liveness is demanded by the world itself ([`crate::world`]).
 
@@ -28,7 +30,9 @@ pub mod justice;
 pub mod ledger;
 pub(crate) mod medium;
 pub mod opening;
+mod params;
 pub mod reveals;
+pub(crate) mod rounds;
 pub mod signatures;
 mod window;
 pub(crate) mod wire;
@@ -91,6 +95,8 @@ pub struct Checkers {
     opening: opening::Opening,
     justice: justice::Justice,
     windows: window::Windows,
+    pub(crate) rounds: rounds::Rounds,
+    pub(crate) params: params::Params,
     /// True time of what is told.
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
@@ -117,6 +123,7 @@ impl Checkers {
         genesis: BTreeMap<(u8, Vec<u8>), Vec<u8>>,
         safety: bool,
     ) -> Self {
+        let params = params::Params::new(&genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -127,6 +134,8 @@ impl Checkers {
             opening: opening::Opening::default(),
             justice: justice::Justice::default(),
             windows: window::Windows::default(),
+            rounds: rounds::Rounds::default(),
+            params,
             now: 0,
             attempted: BTreeMap::new(),
             verdicts: HashMap::default(),
@@ -336,6 +345,9 @@ impl Checkers {
             self.extend("ledger", facts);
             let facts = self.reveals.committed(committed);
             self.extend("reveals", facts);
+            if let Some(facts) = self.params.committed(committed) {
+                self.report("params", facts);
+            }
         }
         if let Some(stakes) = self.ledger.committee(epoch)
             && self.safety

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use ganglion_sim::plan::{EPOCHS, Mode};
+use ganglion_sim::plan::{EPOCHS, Mode, Plan};
 use ganglion_sim::planted::{Bug, Seeds, choose, hunt, json, named, origin, show};
 use ganglion_sim::{remember, run_twice};
 
@@ -17,6 +17,8 @@ fn every_bug_has_a_name_of_its_own_a_file_and_a_source() {
         assert_eq!(named(bug.name()), Some(*bug));
         let from = origin(*bug);
         assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{}", bug.name());
+        let plan = Plan::draw(from.seed, Mode::Bounded, EPOCHS);
+        assert!(plan.bundles.is_none(), "the seed of {} was found in round format 1", bug.name());
         let place = from.place.split(',').next().unwrap_or_default();
         let text = std::fs::read_to_string(root.join(place)).unwrap_or_default();
         assert!(text.contains(&format!("Bug::{bug:?}")), "{} is not in {place}", bug.name());

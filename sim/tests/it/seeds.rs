@@ -1,7 +1,7 @@
 //! A few worlds of each kind, some more in the binary `slow`. Hundreds are what the binary is for.
 
-use ganglion_sim::plan::{EPOCHS, Mode};
-use ganglion_sim::{remember, run_twice};
+use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
+use ganglion_sim::{remember, run_plan_twice, run_twice};
 
 fn hold(seeds: impl Iterator<Item = u64>) {
     remember();
@@ -17,6 +17,19 @@ fn hold(seeds: impl Iterator<Item = u64>) {
 #[test]
 fn the_first_seeds_hold_and_leave_one_trace() {
     hold(0..if crate::SLOW { 10 } else { 2 });
+}
+
+#[test]
+fn in_round_format_2_bundles_are_fetched_or_fail_and_task_params_are_revised() {
+    remember();
+    let plan = Plan::draw_with_format(4, Mode::Bounded, EPOCHS, Some(Format::Two));
+    let (plan, outcome, same) = run_plan_twice(plan);
+    assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
+    let counts = outcome.counts;
+    for ending in ["tasks fetched", "answers fetched", "withheld", "late"] {
+        assert!(counts.bundles.contains_key(ending), "none {ending}: {plan}");
+    }
+    assert!(counts.rounds.0 > 0 && counts.params_revised > 0, "{counts:?}");
 }
 
 /// In 7 a dishonest peer gives whoever joins a history of its own.

@@ -1,0 +1,162 @@
+//! Bundles of round format 2 and their transfer. This stands in for the node's transfer code: a fetch is
+//! retried until its deadline, and what arrives is verified with the production index.
+
+use ganglion_subnet::{Input, JobId};
+use ganglion_types::bundle::{BundleIndex, BundleIndexer};
+use ganglion_types::{Digest, Hotkey, Payload};
+
+use crate::checkers::rounds::{Process, Step};
+use crate::plan::{Fault, Serving};
+use crate::world::{Event, World};
+
+/// Milliseconds between two attempts.
+const RETRY_MS: u64 = 250;
+
+/// A bundle as it is sent. Each payload is one byte.
+#[derive(Clone, Debug)]
+pub(crate) struct Bundle {
+    index: Vec<u8>,
+    body: Vec<u8>,
+}
+
+impl Bundle {
+    /// The payloads in task order, if this is the bundle with that digest.
+    fn open(&self, digest: &Digest) -> Option<Vec<u8>> {
+        let index = BundleIndex::from_bytes(&self.index).ok()?;
+        if index.digest() != *digest || !index.verifies(0, &self.body) {
+            return None;
+        }
+        (0..index.count()).map(|task| self.body.get(index.entry(task)?)?.first().copied()).collect()
+    }
+}
+
+/// What a bundle holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Tasks,
+    Answers,
+}
+
+/// A fetch in progress.
+#[derive(Debug)]
+pub(crate) struct Transfer {
+    pub(crate) to: usize,
+    life: u64,
+    from: usize,
+    job: JobId,
+    purpose: Purpose,
+    digest: Digest,
+    serving: Serving,
+    /// True time at which it is given up.
+    until: u64,
+}
+
+impl World {
+    /// Payloads of one byte each: inline in format 1, and mostly as a bundle in format 2.
+    pub(crate) fn pack(&mut self, at: usize, payloads: &[u8]) -> Vec<Payload> {
+        if self.plan.bundles.is_none() || self.random.permille(200) {
+            return payloads.iter().map(|byte| Payload::Inline(vec![*byte])).collect();
+        }
+        // The order in the body is free.
+        let mut indexer = BundleIndexer::new(payloads.len());
+        let appended = payloads.iter().enumerate().rev();
+        let appended = appended.filter(|(task, byte)| indexer.append(*task, &[**byte]));
+        let body = appended.map(|(_, byte)| *byte).collect();
+        let index = indexer.finish();
+        self.nodes[at].bundles.insert(index.digest(), Bundle { index: index.to_bytes(), body });
+        vec![index.payload()]
+    }
+
+    /// Begins to fetch a bundle from the node that made it.
+    pub(crate) fn fetch(
+        &mut self,
+        to: usize,
+        (job, purpose): (JobId, Purpose),
+        (source, digest): (Hotkey, Digest),
+        deadline_ms: u64,
+    ) {
+        let Some(from) = self.by_hotkey.get(&source).copied() else { return };
+        let Some(plan) = &self.plan.bundles else { return };
+        let miner = from.checked_sub(self.plan.validators.len());
+        let serving = miner.and_then(|miner| plan.serving.get(miner)).copied();
+        let serving = serving.filter(|_| self.random.permille(plan.misbehaves));
+        let serving = serving.unwrap_or(Serving::Honest);
+        let (life, until) = (self.nodes[to].life, self.now + deadline_ms);
+        self.attempt(Transfer { to, life, from, job, purpose, digest, serving, until });
+    }
+
+    pub(crate) fn attempt(&mut self, transfer: Transfer) {
+        let Transfer { to, job, .. } = transfer;
+        if self.nodes[to].life != transfer.life || !self.is_running(to) {
+            return;
+        }
+        let left = transfer.until.saturating_sub(self.now);
+        let (after, payloads) = match self.request(&transfer) {
+            None if left > RETRY_MS => {
+                return self.push(RETRY_MS, Event::Transfer(Box::new(transfer)));
+            }
+            None => (left, None),
+            Some((after, bundle)) => (after, bundle.open(&transfer.digest)),
+        };
+        let ending = match (&payloads, transfer.serving) {
+            (None, Serving::Withholds) => "withheld",
+            (None, Serving::Corrupts) => "corrupted",
+            (None, Serving::Honest | Serving::Slow) => "unreachable",
+            (Some(_), _) if after > left => "late",
+            (Some(_), _) if transfer.purpose == Purpose::Tasks => "tasks fetched",
+            (Some(_), _) => "answers fetched",
+        };
+        *self.counts.bundles.entry(ending).or_default() += 1;
+        self.line(to, || format!("bundle of node {}: {ending}", transfer.from));
+        match (transfer.purpose, payloads) {
+            (Purpose::Tasks, Some(tasks)) => self.answer(to, job, &tasks, (after, left)),
+            (Purpose::Tasks, None) => {
+                self.finish_job(to, after, Input::Forwarded { job, outputs: Vec::new() });
+            }
+            (Purpose::Answers, answers) => {
+                let blob =
+                    |byte| Payload::Blob { digest: Payload::Inline(vec![byte]).digest(), size: 1 };
+                let outputs = answers.into_iter().flatten().map(blob).collect();
+                self.finish_job(to, after, Input::Fetched { job, outputs });
+            }
+        }
+    }
+
+    /// One request and its response: how long they take, and what arrives.
+    fn request(&mut self, transfer: &Transfer) -> Option<(u64, Bundle)> {
+        let Transfer { to, from, .. } = *transfer;
+        let source = Some(&self.nodes[from]).filter(|node| node.paused <= self.now)?;
+        let mut bundle = source.bundles.get(&transfer.digest)?.clone();
+        let there = self.net.fate(to, from, self.now, &mut self.random)[0]?;
+        let mut after = there + self.net.fate(from, to, self.now, &mut self.random)[0]?;
+        match transfer.serving {
+            Serving::Honest => {}
+            Serving::Withholds => return None,
+            Serving::Corrupts => {
+                let bytes =
+                    if self.random.permille(500) { &mut bundle.index } else { &mut bundle.body };
+                let at = self.random.index(bytes.len());
+                bytes[at] ^= 1;
+            }
+            Serving::Slow => {
+                after += self.random.below(2 * transfer.until.saturating_sub(self.now))
+            }
+        }
+        Some((after, bundle))
+    }
+
+    /// Shows the checker a step of an honest node's round, in format 2.
+    pub(crate) fn check_round(&mut self, at: usize, step: impl FnOnce() -> Step) {
+        let node = self.nodes.get(at).filter(|node| node.is_honest());
+        let Some(node) = node.filter(|_| self.plan.bundles.is_some()) else { return };
+        let process = Process {
+            id: (at, node.life),
+            key: *node.hotkey.as_bytes(),
+            now: node.now(self.now).mono,
+            may_pause: self.plan.faults.contains(&Fault::Pause),
+        };
+        if let Err(facts) = self.checkers.rounds.step(&process, step()) {
+            self.checkers.report("rounds", format!("node {at} {facts}"));
+        }
+    }
+}

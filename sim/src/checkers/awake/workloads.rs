@@ -1,0 +1,103 @@
+//! The checkers of round format 2 and of task params.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::proto::{self, payload::Source, registry_op::Op};
+use prost::Message as _;
+
+use super::key;
+use crate::checkers::params::Params;
+use crate::checkers::rounds::{Process, Rounds, Step};
+use crate::checkers::wire;
+use crate::host::Committed;
+
+const VALIDATOR: u8 = 1;
+const HONEST: u8 = 2;
+const WITHHOLDER: u8 = 3;
+
+fn item(kind: u32, body: &impl prost::Message) -> proto::Item {
+    proto::Item { kind, body: body.encode_to_vec(), ..Default::default() }
+}
+
+/// A correct round as (node, time, step): one bundle arrives and one is withheld.
+fn round() -> Vec<(u8, u64, Step)> {
+    let tasks =
+        item(16, &proto::TaskBatch { signer: key(VALIDATOR).to_vec(), ..Default::default() });
+    let announce = |miner| {
+        let bundle = Source::Bundle(proto::Blob { digest: key(9).to_vec(), size: 2 });
+        let outputs = vec![proto::Payload { source: Some(bundle) }];
+        let batches = vec![proto::BatchOutputs { batch: wire::item_id(&tasks).to_vec(), outputs }];
+        let batch =
+            proto::OutputBatch { signer: key(miner).to_vec(), batches, ..Default::default() };
+        (miner, 4_000, Step::Sent(item(18, &batch).encode_to_vec()))
+    };
+    let fetch = |miner: u8| Step::Fetch { job: miner.into(), bundle: (key(miner), key(9)) };
+    let average = |miner, average: u64| [&key(miner)[..], &average.to_be_bytes()].concat();
+    vec![
+        (VALIDATOR, 0, Step::Saved([average(HONEST, 5), average(WITHHOLDER, 5)].concat())),
+        (VALIDATOR, 30, Step::Sent(tasks.encode_to_vec())),
+        announce(HONEST),
+        announce(WITHHOLDER),
+        (VALIDATOR, 4_050, fetch(HONEST)),
+        (VALIDATOR, 4_050, fetch(WITHHOLDER)),
+        (VALIDATOR, 4_100, Step::Fetched { job: HONEST.into(), intact: true }),
+        (VALIDATOR, 5_000, Step::Scoring([(key(HONEST), vec![10, 20])].into())),
+        (VALIDATOR, 5_050, Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 0)].into())),
+        (VALIDATOR, 10_000, Step::Opened { at: 10_000 }),
+    ]
+}
+
+/// The checker's objection to the round after a change; empty if it has none.
+fn objection(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
+    let (mut steps, mut rounds) = (round(), Rounds::default());
+    change(&mut steps);
+    let result = steps.into_iter().try_for_each(|(node, now, step)| {
+        rounds.step(&Process { id: (node.into(), 1), key: key(node), now, may_pause: false }, step)
+    });
+    result.err().unwrap_or_default()
+}
+
+#[test]
+fn each_broken_rule_of_a_round_is_found() {
+    assert_eq!(objection(|_| {}), "");
+    assert!(objection(|steps| steps[2].1 = 3_500).contains("after only 3500 ms"));
+    assert!(objection(|steps| steps.swap(2, 4)).contains("not announced"));
+    assert!(objection(|steps| steps[5] = steps[4].clone()).contains("twice"));
+    assert!(objection(|steps| steps[7].1 = 5_100).contains("not begun scoring after 5100"));
+    assert!(objection(|steps| drop(steps.drain(7..9))).contains("not begun scoring after 10000"));
+    assert!(objection(|steps| drop(steps.remove(6))).contains("false; scores it: true"));
+    let nobody = Step::Scoring(BTreeMap::new());
+    assert!(objection(|steps| steps[7].2 = nobody).contains("true; scores it: false"));
+    let paid = Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 1)].into());
+    assert!(objection(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
+    assert!(objection(|steps| steps[8].2 = Step::Void).contains("hold 5 of 10"));
+}
+
+#[test]
+fn task_params_that_come_early_or_from_nowhere_are_found() {
+    let table = |key: &str| proto::TaskParams {
+        entries: vec![proto::TaskParam { key: key.into(), value: None }],
+    };
+    let committed = |epoch, items, rows| {
+        let (cut, certificate, header) = Default::default();
+        Committed { epoch, cut, certificate, items, rows, header }
+    };
+    // Proposed in epoch 1 for `effective` with a delay of 3; `stored` applies from epoch `first`.
+    let objection = |effective, stored: &str, first: u64| {
+        let rules = proto::Hyperparameters { revision_delay: 3, ..Default::default() };
+        let row = proto::ParametersRow { hyperparameters: Some(rules), ..Default::default() };
+        let mut params = Params::new(&[((12, Vec::new()), row.encode_to_vec())].into());
+        let revise = proto::ReviseTaskParams { effective, params: Some(table("a")) };
+        let op = proto::RegistryOp { op: Some(Op::ReviseTaskParams(revise)), ..Default::default() };
+        assert_eq!(
+            params.committed(&committed(1, vec![item(4, &op).encode_to_vec()], vec![])),
+            None
+        );
+        let rows = vec![(12, vec![1], Some(table(stored).encode_to_vec()))];
+        params.committed(&committed(first - 1, vec![], rows)).unwrap_or_default()
+    };
+    assert_eq!(objection(0, "a", 4), "");
+    assert!(objection(0, "a", 3).ends_with("before epoch 4"));
+    assert!(objection(9, "a", 8).ends_with("before epoch 9"));
+    assert!(objection(0, "b", 4).starts_with("nobody proposed"));
+}

@@ -1,0 +1,195 @@
+//! Checker: rounds in format 2. A bundle is fetched only after its miner's commit deadline; a bundle that
+//! does not arrive scores 0; one that arrives is scored, on time, whatever other miners do.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::proto::{self, payload::Source};
+use prost::Message as _;
+
+use super::{Key, wire};
+use crate::plan::EPOCH_MS;
+
+/// From the opening of the window to the commit deadline (`docs/spec/epoch.md`).
+const COMMIT_DEADLINE: u64 = EPOCH_MS * 35 / 100;
+/// From the opening to the start of scoring, with 2 ms for the rounding of a skewed clock.
+const SCORING: u64 = EPOCH_MS / 2 + 2;
+/// Kinds of items.
+const TASK_BATCH: u32 = 16;
+const OUTPUT_BATCH: u32 = 18;
+
+/// The honest process that takes a step.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Process {
+    /// Node, and the number of its process.
+    pub(crate) id: (usize, u64),
+    pub(crate) key: Key,
+    /// Its monotonic clock.
+    pub(crate) now: u64,
+    /// Whether it may have been paused, so that its timers fire late.
+    pub(crate) may_pause: bool,
+}
+
+/// What a process did or was given.
+#[derive(Clone, Debug)]
+pub(crate) enum Step {
+    /// Its window opened at this time of its clock.
+    Opened { at: u64 },
+    /// It sent an item.
+    Sent(Vec<u8>),
+    /// It began to fetch a bundle: miner and digest.
+    Fetch { job: u64, bundle: (Key, Key) },
+    /// A fetch ended.
+    Fetched { job: u64, intact: bool },
+    /// It passed these miners' answers to its scorer, which gives these scores.
+    Scoring(BTreeMap<Key, Vec<i64>>),
+    /// It stored its averages: hotkey and u64 BE each.
+    Saved(Vec<u8>),
+    /// It reported these mean scores.
+    Scored(BTreeMap<Key, i64>),
+    /// It reported the round as void.
+    Void,
+}
+
+/// The current round of one process.
+#[derive(Debug, Default)]
+struct Round {
+    opened: u64,
+    /// Miners by job.
+    fetches: BTreeMap<u64, Key>,
+    /// Miners whose bundle has arrived intact.
+    arrived: BTreeSet<Key>,
+    scoring: Option<BTreeMap<Key, Vec<i64>>>,
+}
+
+/// The rounds of all honest processes.
+#[derive(Debug, Default)]
+pub(crate) struct Rounds {
+    rounds: BTreeMap<(usize, u64), Round>,
+    averages: BTreeMap<(usize, u64), Vec<u8>>,
+    /// Validators by the id of their task batch.
+    batches: BTreeMap<Key, Key>,
+    /// Bundles that miners have announced: validator, then miner and digest.
+    announced: BTreeSet<(Key, (Key, Key))>,
+    /// Rounds that were scored, and void ones.
+    pub(crate) counted: (u64, u64),
+}
+
+fn require(holds: bool, facts: impl FnOnce() -> String) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(facts()) }
+}
+
+impl Rounds {
+    pub(crate) fn step(&mut self, by: &Process, step: Step) -> Result<(), String> {
+        let round = self.rounds.entry(by.id).or_default();
+        match step {
+            Step::Opened { at } => {
+                std::mem::replace(round, Round { opened: at, ..Round::default() }).is_on_time(by)
+            }
+            Step::Sent(bytes) => {
+                let elapsed = by.now.saturating_sub(round.opened);
+                let early = self.sent(by, &bytes).is_some() && elapsed <= COMMIT_DEADLINE;
+                require(!early, || format!("publishes its answers after only {elapsed} ms"))
+            }
+            Step::Fetch { job, bundle } => {
+                let again = round.fetches.values().any(|miner| *miner == bundle.0);
+                round.fetches.insert(job, bundle.0);
+                require(!again && self.announced.contains(&(by.key, bundle)), || {
+                    let miner = wire::short(&bundle.0);
+                    format!("fetches from {miner} twice, or a bundle that was not announced for it")
+                })
+            }
+            Step::Fetched { job, intact } => {
+                round.arrived.extend(round.fetches.get(&job).filter(|_| intact));
+                Ok(())
+            }
+            Step::Scoring(scores) => round.begin_scoring(by, scores),
+            Step::Saved(averages) => {
+                self.averages.insert(by.id, averages);
+                Ok(())
+            }
+            Step::Scored(means) => {
+                self.counted.0 += 1;
+                round.scored(&means)
+            }
+            Step::Void => {
+                self.counted.1 += 1;
+                self.averages.get(&by.id).map_or(Ok(()), |averages| round.void(averages))
+            }
+        }
+    }
+
+    /// Notes task batches and announced bundles; `Some` if the item is the sender's own output batch.
+    fn sent(&mut self, by: &Process, bytes: &[u8]) -> Option<()> {
+        let item = proto::Item::decode(bytes).ok()?;
+        if item.kind == TASK_BATCH {
+            let batch = proto::TaskBatch::decode(item.body.as_slice()).ok()?;
+            self.batches.insert(wire::item_id(&item), wire::key(&batch.signer));
+        }
+        let outputs = proto::OutputBatch::decode(item.body.as_slice()).ok();
+        let outputs = outputs.filter(|one| item.kind == OUTPUT_BATCH && one.signer == by.key)?;
+        for answers in &outputs.batches {
+            if let Some(validator) = self.batches.get(&wire::key(&answers.batch))
+                && let [proto::Payload { source: Some(Source::Bundle(bundle)) }] = &*answers.outputs
+            {
+                self.announced.insert((*validator, (by.key, wire::key(&bundle.digest))));
+            }
+        }
+        Some(())
+    }
+}
+
+impl Round {
+    /// No fetch keeps scoring from beginning at its time.
+    fn is_on_time(&self, by: &Process) -> Result<(), String> {
+        let waits = !self.fetches.is_empty() && self.scoring.is_none() && !by.may_pause;
+        let elapsed = by.now.saturating_sub(self.opened);
+        require(!waits || elapsed <= SCORING, || {
+            format!("had not begun scoring after {elapsed} ms")
+        })
+    }
+
+    fn begin_scoring(
+        &mut self,
+        by: &Process,
+        scores: BTreeMap<Key, Vec<i64>>,
+    ) -> Result<(), String> {
+        self.is_on_time(by)?;
+        for miner in self.fetches.values() {
+            let (arrived, scored) = (self.arrived.contains(miner), scores.contains_key(miner));
+            require(arrived == scored, || {
+                format!("got the bundle of {}: {arrived}; scores it: {scored}", wire::short(miner))
+            })?;
+        }
+        self.scoring = Some(scores);
+        Ok(())
+    }
+
+    /// Each miner gets the mean of its own scores, and 0 without answers.
+    fn scored(&self, means: &BTreeMap<Key, i64>) -> Result<(), String> {
+        let scores = self.scoring.as_ref().ok_or("reports scores without scoring")?;
+        for miner in means.keys().chain(scores.keys()).chain(self.fetches.values()) {
+            let each = scores.get(miner).map(Vec::as_slice).unwrap_or_default();
+            let count = i64::try_from(each.len().max(1)).unwrap_or(1);
+            let (expected, given) = (each.iter().sum::<i64>() / count, means.get(miner));
+            require(given == Some(&expected), || {
+                format!("gives {} the score {given:?}, not {expected}", wire::short(miner))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// A round with answers is void only if those who answered hold less than half of all averages.
+    fn void(&self, averages: &[u8]) -> Result<(), String> {
+        let Some(answered) = self.scoring.as_ref().filter(|all| !all.is_empty()) else {
+            return Ok(());
+        };
+        let (mut held, mut all) = (0, 0);
+        for row in averages.as_chunks::<40>().0 {
+            let (miner, average) = row.split_at(32);
+            let average = u64::from_be_bytes(average.try_into().unwrap_or_default());
+            all += average;
+            held += if answered.contains_key(&wire::key(miner)) { average } else { 0 };
+        }
+        require(held * 2 < all, || format!("voids a round whose miners hold {held} of {all}"))
+    }
+}
