@@ -187,7 +187,37 @@ pub(super) const EQUAL_ANSWERS_EXPECTED: Field = field!(
     ""
 );
 
-/// Fields of `[task]`.
+pub(super) const MAX_INPUT_BYTES: Field = field!(
+    "max_input_bytes",
+    "bytes",
+    "1 to 16777216, and at most 1 GiB when multiplied by batch_size",
+    "65536",
+    "Largest input of one task, as JSON. Setting either limit selects round format 2.",
+    ""
+);
+pub(super) const MAX_OUTPUT_BYTES: Field = field!(
+    "max_output_bytes",
+    "bytes",
+    "1 to 16777216, and at most 1 GiB when multiplied by batch_size",
+    "65536",
+    "Largest answer to one task, as JSON. A larger answer scores 0.",
+    ""
+);
+
+/// Optional payload limits of `[task]`.
+pub const TASK_LIMITS: [Field; 2] = [MAX_INPUT_BYTES, MAX_OUTPUT_BYTES];
+
+/// The optional table `[task.params]`.
+pub const TASK_PARAMS: Field = field!(
+    "params",
+    "a table",
+    "strings, integers, booleans, arrays and tables; at most 16 KiB and 16 levels",
+    "",
+    "Passed to every worker. Only a subnet that has this table, even an empty one, can revise it later.",
+    ""
+);
+
+/// Required fields of `[task]`.
 pub const TASK: [Field; 6] = [TYPE, SCORER, BATCH_SIZE, ALPHA, SCORE_POWER, EQUAL_ANSWERS_EXPECTED];
 
 pub(super) const EMISSION: Field = field!(

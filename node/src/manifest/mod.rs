@@ -1,12 +1,15 @@
 //! The manifest as people write it: commented TOML, read back with every problem named.
 //!
 //! The file is only a form of [`ganglion_types::Manifest`]; the subnet id is the hash of the latter's
-//! canonical bytes, so comments, order of fields and layout never matter. Every field must be
-//! given: a default that a later version changed would otherwise change the id of an old file.
+//! canonical bytes, so comments, order of fields and layout never matter. Every field that has
+//! a default must be given: a default that a later version changed would otherwise change the id of an
+//! old file.
 
 pub mod fields;
+pub mod params;
 mod parse;
 mod render;
+pub mod round;
 mod timetable;
 
 use std::path::Path;
@@ -163,6 +166,8 @@ mod tests {
             balances in prop::collection::vec(0..=1_u64 << 56, 0..4),
             owned in any::<bool>(),
             word in "[a-z0-9-]{1,64}",
+            limits in prop::array::uniform2(prop::option::of(1..=1_u32 << 20)),
+            params in prop::option::of(params::tests::any_params()),
         ) -> Manifest {
             let stakes = std::iter::once(Some(1)).chain(stakes);
             let participants: Vec<_> =
@@ -185,7 +190,9 @@ mod tests {
                     alpha: 1,
                     score_power: 8,
                     equal_answers_expected: !owned,
-                    ..TaskSpec::default()
+                    max_input_bytes: limits[0],
+                    max_output_bytes: limits[1],
+                    params,
                 },
                 hyperparameters,
                 owner: owned.then(|| participants[0].coldkey),

@@ -2,10 +2,10 @@
 
 use ganglion_types::{
     Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao,
-    RegistrySource, Role, TaskSpec,
+    RegistrySource, Role, TaskSpec, limits,
 };
 
-use super::fields;
+use super::{fields, params};
 use crate::document::{Field, Notes, Problems, Section, take};
 
 /// Who and what a subnet begins with.
@@ -118,6 +118,10 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
     let alpha = read(&fields::ALPHA, d.alpha);
     let score_power = read(&fields::SCORE_POWER, d.score_power);
     let equal = table.require(notes, &fields::EQUAL_ANSWERS_EXPECTED, take::boolean);
+    let [max_input_bytes, max_output_bytes] = fields::TASK_LIMITS.map(|field| {
+        table.read(notes, &field, take::number(field.unit, 1, limits::PAYLOAD_BYTES.into()))
+    });
+    let params = params::read(notes, &mut table, "task", &fields::TASK_PARAMS);
     table.finish(notes);
     TaskSpec {
         task_type: task_type.unwrap_or(d.task_type),
@@ -126,7 +130,9 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
         alpha,
         score_power,
         equal_answers_expected: equal.unwrap_or(d.equal_answers_expected),
-        ..TaskSpec::default()
+        max_input_bytes,
+        max_output_bytes,
+        params,
     }
 }
 

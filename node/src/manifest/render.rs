@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use ganglion_types::ids::hex;
 use ganglion_types::{GenesisParticipant, Manifest, Role};
 
-use super::{Committee, Genesis, fields, timetable};
+use super::{Committee, Genesis, fields, params, timetable};
 use crate::document::{Field, comment};
 use crate::units;
 
@@ -133,6 +133,17 @@ fn task(text: &mut String, manifest: &Manifest) {
     line(text, &fields::ALPHA, task.alpha);
     line(text, &fields::SCORE_POWER, task.score_power);
     line(text, &fields::EQUAL_ANSWERS_EXPECTED, task.equal_answers_expected);
+    let limits = [task.max_input_bytes, task.max_output_bytes];
+    for (field, limit) in fields::TASK_LIMITS.iter().zip(limits) {
+        if let Some(limit) = limit {
+            line(text, field, limit);
+        }
+    }
+    if let Some(values) = &task.params {
+        describe(text, &fields::TASK_PARAMS);
+        text.push_str("[task.params]\n");
+        text.push_str(&params::render(values));
+    }
 }
 
 fn hyperparameters(text: &mut String, manifest: &Manifest) {

@@ -291,7 +291,7 @@ const BAD: [Bad; 26] = [
         "score_power = 2\nbatch = 5",
         "task.batch: is no field of this file",
         "Remove it. Known here: type, scorer, batch_size, alpha, score_power, \
-         equal_answers_expected.",
+         equal_answers_expected, max_input_bytes, max_output_bytes, params.",
     ),
     ("kappa = 32767", "kappa = 32767\nkappa = 1", "duplicate key", "Mend the TOML syntax there."),
     (
@@ -397,6 +397,7 @@ fn the_manifest_page_tells_every_field_as_the_program_does() {
         .iter()
         .chain(&fields::PHASES)
         .chain(&fields::TASK)
+        .chain(&fields::TASK_LIMITS)
         .chain(&fields::HYPERPARAMETERS)
         .chain(&fields::REGISTRY)
         .chain(&fields::PARTICIPANT)
