@@ -19,7 +19,8 @@ pub mod digits;
 pub mod fuzzing;
 mod pack;
 
-pub use pack::{PACKS, Pack, Sample, pack};
+pub use digits::Accuracy;
+pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, pack};
 
 /// A worker that comes with the node.
 #[derive(Clone, Copy, Debug)]

@@ -19,6 +19,29 @@ pub trait Pack: std::fmt::Debug + Sync {
     /// The `[task]` table of a new subnet.
     fn defaults(&self) -> TaskSpec;
 
+    /// The miners that a testnet runs in turn when its file lists none.
+    fn default_miners(&self) -> &'static [&'static str];
+
+    /// The built-in miner that ignores its input; a working subnet pays others far more.
+    fn baseline(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// The built-in miner that learns from its rewards.
+    fn learner(&self) -> Option<Learner> {
+        None
+    }
+
+    /// What inputs are called in messages, in the plural.
+    fn inputs(&self) -> &'static str {
+        "tasks"
+    }
+
+    /// The `draws` of a [`Self::probe`] that is precise to about one point.
+    fn probe_draws(&self) -> u32 {
+        1
+    }
+
     /// Number of sample tasks.
     fn samples(&self) -> usize;
 
@@ -39,6 +62,15 @@ pub trait Pack: std::fmt::Debug + Sync {
     ) -> BoxFuture<'a, Result<Accuracy, WorkerError>>;
 }
 
+/// A built-in miner that learns while it runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Learner {
+    /// Its name as a worker.
+    pub worker: &'static str,
+    /// The environment variable that stops it from learning, so that it can be measured.
+    pub frozen_env: &'static str,
+}
+
 /// A task to try a subnet with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sample {
@@ -49,6 +81,9 @@ pub struct Sample {
     /// The input drawn for a terminal.
     pub picture: String,
 }
+
+/// The task of a subnet that names none.
+pub static DEFAULT_PACK: &dyn Pack = &Digits;
 
 /// Every pack; the first is the default task.
 pub static PACKS: [&dyn Pack; 1] = [&Digits];

@@ -21,6 +21,7 @@ mod history;
 mod init;
 mod keys;
 mod metagraph;
+mod new;
 mod operation;
 pub mod output;
 mod pace;
@@ -65,6 +66,8 @@ use exit::{Exit, Failure};
 #[command(name = "ganglion", version, max_term_width = 100)]
 #[command(after_help = "\
 First steps:
+  ganglion new demo                              a subnet project with Python workers
+  ganglion testnet up demo/testnet.toml          that subnet, running on this machine
   ganglion keys new --role hotkey --name v1      a key for a node
   ganglion subnet new --name demo                a manifest to edit
   ganglion subnet show demo.toml                 what it means, or what is wrong with it
@@ -106,6 +109,8 @@ impl Global {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Create a subnet project: a validator, a miner and a testnet file
+    New(new::NewArgs),
     /// Create, import and look at hotkeys and coldkeys
     #[command(subcommand)]
     Keys(keys::KeysCommand),
@@ -228,6 +233,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         return output::print(&format!("{}\n", Cli::command().render_help()));
     };
     match command {
+        Command::New(args) => new::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),
         Command::Subnet(command) => subnet::run(&cli.global, command),
         Command::Init(args) => init::run(&cli.global, args),

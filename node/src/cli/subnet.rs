@@ -1,12 +1,12 @@
 //! `ganglion subnet`.
 
+pub(super) mod task;
+
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_types::{
-    Coldkey, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec,
-};
+use ganglion_types::{Coldkey, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role};
 use serde_json::{Value, json};
 
 use super::exit::{Failure, no_randomness};
@@ -15,18 +15,23 @@ use super::{Global, output, revise, revisions};
 use crate::fault::Code;
 use crate::files::{Access, write_whole};
 use crate::keys::{KeyFile, KeyKind};
-use crate::manifest::{self, Committee, Genesis, timetable};
-use crate::units;
+use crate::manifest::{self, Committee, Genesis, round, timetable};
+use crate::{models, units};
 
 /// Manifests, and the parameters of a running subnet.
 #[derive(Debug, Subcommand)]
 pub(super) enum SubnetCommand {
     /// Write a manifest with every setting and what it does
     #[command(after_help = "\
+A task that is not built in gets round format 2, limits of 64 KiB and an empty [task.params].
+--answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
+
 Examples:
   ganglion subnet new --name demo
+  ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
+  ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m")]
-    New(NewArgs),
+    New(Box<NewArgs>),
     /// Check a manifest and show what it means: times, stake, rules
     #[command(after_help = "\
 A bad manifest gets the line, the rule and the cure of every problem, and exit code 2.")]
@@ -99,6 +104,7 @@ pub(super) struct NewArgs {
     genesis_time: Option<u64>,
     /// Time from one epoch close to the next, 2s to 24h
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = units::parse_ms)]
+    #[arg(conflicts_with_all = ["answer_time", "scoring_time"])]
     epoch_length: u64,
     /// File with `[[validator]]`, `[[miner]]` and `[[account]]` tables, as `subnet entry` prints them;
     /// may be given more than once
@@ -107,12 +113,14 @@ pub(super) struct NewArgs {
     /// Address of the coldkey that receives the owner part
     #[arg(long, value_name = "ADDRESS")]
     owner: Option<Coldkey>,
-    /// What miners are asked
-    #[arg(long, default_value = "digits")]
+    /// The task type: a built-in one, or any name of a-z, 0-9 and -
+    #[arg(long, default_value = models::DEFAULT_PACK.task())]
     task: String,
     /// How answers are scored [default: TASK-scorer]
     #[arg(long)]
     scorer: Option<String>,
+    #[command(flatten)]
+    flags: task::TaskFlags,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -146,7 +154,7 @@ pub(super) struct EntryArgs {
 
 pub(super) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure> {
     match command {
-        SubnetCommand::New(args) => new(global, args),
+        SubnetCommand::New(args) => new(global, *args),
         SubnetCommand::Show(args) => show(global, &args),
         SubnetCommand::Id(args) => id(global, &args),
         SubnetCommand::Entry(args) => entry(global, &args),
@@ -167,7 +175,11 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     genesis.accounts.sort_by_key(|account| account.0);
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
-    let scorer = args.scorer.unwrap_or_else(|| format!("{}-scorer", args.task));
+    let mut task = round::default_task(&args.task);
+    task.scorer = args.scorer.unwrap_or(task.scorer);
+    args.flags.apply(&mut task)?;
+    let schedule = args.flags.schedule(&task, None)?;
+    let (epoch_ms, phases) = schedule.unwrap_or_else(|| (args.epoch_length, Phases::default()));
     let manifest = Manifest {
         name: args.name.clone(),
         salt,
@@ -175,9 +187,9 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
             Some(time) => time,
             None => units::now_ms().saturating_add(args.genesis_in),
         },
-        epoch_ms: args.epoch_length,
-        phases: Phases::default(),
-        task: TaskSpec { task_type: args.task, scorer, ..TaskSpec::default() },
+        epoch_ms,
+        phases,
+        task,
         hyperparameters: Hyperparameters::default(),
         participants: genesis.participants,
         accounts: genesis.accounts,
@@ -289,6 +301,7 @@ fn show(global: &Global, args: &FileArgs) -> Result<(), Failure> {
     let mut text = String::new();
     show_head(&mut text, &manifest);
     show_times(&mut text, &manifest);
+    task::show(&mut text, &manifest);
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
     output::print(&text)
@@ -391,7 +404,6 @@ fn show_rules(text: &mut String, manifest: &Manifest) {
 }
 
 fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
-    let task = &manifest.task;
     let times: Vec<Value> = timetable(manifest)
         .iter()
         .map(|moment| json!({"name": moment.name, "at_ms": moment.at_ms, "what": moment.what}))
@@ -408,14 +420,8 @@ fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
         "epoch_ms": manifest.epoch_ms,
         "phases": phases_json(&manifest.phases),
         "timetable": times,
-        "task": {
-            "type": task.task_type,
-            "scorer": task.scorer,
-            "batch_size": task.batch_size,
-            "alpha_millionths": task.alpha,
-            "score_power": task.score_power,
-            "equal_answers_expected": task.equal_answers_expected,
-        },
+        "task": task::task_json(&manifest.task),
+        "round": task::round_json(manifest),
         "hyperparameters": hyperparameters_json(&manifest.hyperparameters),
         "participants": participants
             .map(|(uid, one)| participant_json(Some(uid), one))

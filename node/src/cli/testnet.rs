@@ -21,7 +21,7 @@ use crate::testnet::screen::{self, Show};
 use crate::testnet::setup::State;
 use crate::testnet::spec::{self, Flags, Spec};
 use crate::testnet::up::{self, Options};
-use crate::testnet::{process, table};
+use crate::testnet::{paths, process, table};
 use crate::{config, units};
 
 /// A testnet that was told to end has this long: nodes are killed after 5 s.
@@ -39,7 +39,10 @@ recognise digits in ways of different strength, 1 observer; each is a process of
 loopback. Every epoch the validators show the miners images, weigh their answers and certify
 the rewards.
 
-accuracy is measured by this command with images that no validator draws from, before the start.
+With FILE: your own task and workers; `ganglion new` writes such a file. Each distinct worker is
+started once before the nodes, to find errors and to time genesis. For a built-in task, this also
+measures accuracy on tasks that no validator asks.
+
 With --epochs N it ends after N certified epochs; the exit code is 0 only if none was missed,
 every node holds the same cuts and results, each epoch paid its budget, nothing was made or lost,
 miners earned as they answered, and every [[assert]] of FILE holds.
@@ -47,6 +50,7 @@ miners earned as they answered, and every [[assert]] of FILE holds.
 Examples:
   ganglion testnet up                          the default one
   ganglion testnet up --learner                and a miner that learns from its rewards
+  ganglion testnet up demo/testnet.toml        the project that `ganglion new demo` writes
   ganglion testnet up examples/testnet.toml    your own nodes and models
   ganglion testnet up examples/load.toml       50 random operations in each of 100 epochs
   ganglion testnet up --epochs 8 --json        for scripts: one object with everything that happened")]
@@ -114,7 +118,7 @@ pub(super) struct UpArgs {
     /// How many miners; the five built-in models take turns [default: 5]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(0..=spec::MINERS_MAX))]
     miners: Option<u64>,
-    /// Time from one epoch to the next, 2s to 24h [default: 10s]
+    /// Time from one epoch to the next, 2s to 24h; replaces the file's times [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms)]
     epoch_length: Option<u64>,
     /// End after N certified epochs, with a verdict [default: as many as the file's load needs, else
@@ -307,7 +311,8 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         let sentence = format!("{:?} is no command", args.command);
         return Err(Failure::input(Code::COMMAND_FORM, sentence));
     };
-    let command = words.into_iter().map(|word| from_here(&word)).collect();
+    // The testnet may run in another directory.
+    let command = paths::resolve(&words, std::path::Path::new("."));
     let value = give(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
     if global.json {
         return output::print_json(&value);
@@ -319,16 +324,6 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         value["uid"],
         text("hotkey")
     ))
-}
-
-/// The node starts the program from another directory: a file of this one gets its full path.
-fn from_here(word: &str) -> String {
-    let path = std::path::Path::new(word);
-    // A bare program name is looked up in PATH even if a file here has it, as a shell does.
-    if !word.contains('.') && !word.contains('/') || path.is_absolute() || !path.exists() {
-        return word.to_owned();
-    }
-    std::path::absolute(path).map_or_else(|_| word.to_owned(), |path| path.display().to_string())
 }
 
 /// The testnet that was set up in a directory.
@@ -454,14 +449,5 @@ mod tests {
         assert_eq!(more(&path, &mut from).await.unwrap(), "");
         std::fs::write(&path, "one\ntwo\nthree\n").unwrap();
         assert_eq!(more(&path, &mut from).await.unwrap(), "two\nthree\n");
-    }
-
-    #[test]
-    fn programs_of_the_path_keep_their_names() {
-        assert_eq!(from_here("python3"), "python3");
-        assert_eq!(from_here("/bin/sh"), "/bin/sh");
-        assert_eq!(from_here("no/such.py"), "no/such.py");
-        assert!(from_here("./Cargo.toml").ends_with("/Cargo.toml"));
-        assert!(from_here("./Cargo.toml").starts_with('/'));
     }
 }

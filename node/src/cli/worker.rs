@@ -1,16 +1,24 @@
 //! `ganglion worker`: a check for any worker, and the built-in ones themselves.
 
+mod plan;
+mod play;
+mod report;
+
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use serde_json::json;
-use tokio::time::timeout;
+use tokio::time::interval_at;
 
+use self::plan::{Plan, RoundArgs};
+use self::report::Started;
 use super::exit::Failure;
+use super::progress::ProgressLine;
 use super::{Global, output};
 use crate::fault::Code;
-use crate::models::{self, digits};
-use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerSpec, WorkerState};
+use crate::models::{self, DEFAULT_PACK};
+use crate::testnet::trial::{last_line, worker_spec};
+use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
 
 /// The probe is seeded, so every check shows the same images and two models compare.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
@@ -25,7 +33,8 @@ docs/spec/worker.md has the few methods, examples/python the smallest miner.
 Examples:
   ganglion worker list                                       the built-in ones
   ganglion worker check digits-knn                           how good one of them is
-  ganglion worker check -- python3 examples/python/miner.py  how good yours is")]
+  ganglion worker check -- python3 examples/python/miner.py  how good yours is
+  ganglion worker check --validator 'python3 validator.py' -- python3 miner.py")]
 pub(super) struct WorkerArgs {
     #[command(subcommand)]
     command: Option<WorkerCommand>,
@@ -38,14 +47,25 @@ pub(super) struct WorkerArgs {
 enum WorkerCommand {
     /// List the built-in workers
     List,
-    /// Start a worker and measure it on the digits that no validator draws from
-    Check(CheckArgs),
+    /// Measure a miner: in rounds against a validator of any task, or on the built-in task
+    #[command(after_help = "\
+With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
+call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
+schedule that a file or flag gives. Without --validator it measures the miner on tasks of the
+built-in type that no validator asks.
+
+Examples:
+  ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
+  ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
+  ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
+  ganglion worker check digits-knn")]
+    Check(Box<CheckArgs>),
 }
 
 #[derive(Debug, Args)]
 struct CheckArgs {
     /// Times each of the 297 images is shown, with other shift and noise each time
-    #[arg(long, value_name = "N", default_value_t = digits::DRAWS_PER_IMAGE)]
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_PACK.probe_draws())]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     draws: u32,
     /// Check a validator's worker: equal seeds give equal tasks, the right answer scores best
@@ -54,6 +74,8 @@ struct CheckArgs {
     /// Name of a built-in worker, or the program and its arguments after --
     #[arg(required = true, value_name = "WORKER")]
     command: Vec<String>,
+    #[command(flatten)]
+    rounds: RoundArgs,
 }
 
 pub(super) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
@@ -62,7 +84,13 @@ pub(super) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
         (Some(WorkerCommand::Check(args)), _) => {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             let runtime = runtime.map_err(anyhow::Error::new)?;
-            runtime.block_on(check(global, args))
+            runtime.block_on(async {
+                // Dropping the check ends its workers, which do not get the terminal's Ctrl-C.
+                tokio::select! {
+                    checked = Box::pin(check(global, &args)) => checked,
+                    Ok(()) = tokio::signal::ctrl_c() => Err(Failure::check(Code::WORKER_FAILED, "the check was interrupted").cured("Run it again.")),
+                }
+            })
         }
         (None, Some(name)) => Ok(models::run(&name)?),
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker is named")),
@@ -87,16 +115,17 @@ fn list(global: &Global) -> Result<(), Failure> {
     output::print(&models::BUILTINS.iter().map(line).collect::<String>())
 }
 
-async fn check(global: &Global, args: CheckArgs) -> Result<(), Failure> {
+async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
+    if let Some(validator) = &args.rounds.validator {
+        return check_rounds(global, &Plan::new(&args.rounds, validator)?, &args.command).await;
+    }
+    if args.rounds != RoundArgs::default() {
+        return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")
+            .cured("Add --validator 'COMMAND', the worker that makes and scores the tasks."));
+    }
     let role = if args.scorer { Role::Validator } else { Role::Miner };
-    let command = match args.command.as_slice() {
-        [name] if models::builtin(name).is_ok() => {
-            let binary = std::env::current_exe().map_err(anyhow::Error::new)?;
-            models::builtin_command(&binary, name)?
-        }
-        _ => args.command.clone(),
-    };
-    let spec = WorkerSpec::new(command, role, &"00".repeat(32), digits::TASK);
+    let command = command_of(&args.command)?;
+    let spec = worker_spec(command, role, &"00".repeat(32), &DEFAULT_PACK.defaults());
     let handle = WorkerHandle::spawn(spec);
     let result = if args.scorer {
         check_scorer(global, &handle).await
@@ -107,29 +136,86 @@ async fn check(global: &Global, args: CheckArgs) -> Result<(), Failure> {
     result
 }
 
-/// Waits for the first start only: a person waits here, and a second would go the same way.
-async fn greet(handle: &WorkerHandle) -> Result<(std::sync::Arc<WorkerInfo>, Duration), Failure> {
-    let started = Instant::now();
-    let mut state = handle.state();
-    let settled = state.wait_for(|state| *state != WorkerState::Starting);
-    // The handle itself gives up after `hello`, with a reason.
-    let settled = timeout(handle.limits().hello * 2, settled).await;
-    let reason = match settled {
-        Ok(Ok(state)) => match &*state {
-            WorkerState::Ready(info) => return Ok((info.clone(), started.elapsed())),
-            WorkerState::BackOff { reason, .. } => reason.clone(),
-            WorkerState::Starting | WorkerState::Stopped => "it is stopped".to_owned(),
-        },
-        Ok(Err(_)) | Err(_) => "it does not start".to_owned(),
-    };
-    let sentence = format!("the worker did not come up: {reason}");
-    Err(Failure::check(Code::WORKER_SILENT, sentence))
+async fn check_rounds(global: &Global, plan: &Plan, miner: &[String]) -> Result<(), Failure> {
+    let outcome = play::play(plan, miner).await?;
+    if global.json {
+        output::print_json(&outcome.json(plan))?;
+    } else {
+        output::print(&outcome.text(plan))?;
+    }
+    let first = outcome.problems(plan).into_iter().next();
+    first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
+}
+
+/// The command of a built-in worker's name; any other words are a command already.
+fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
+    match words {
+        [name] if models::builtin(name).is_ok() => {
+            let binary = std::env::current_exe().map_err(anyhow::Error::new)?;
+            Ok(models::builtin_command(&binary, name)?)
+        }
+        _ => Ok(words.to_vec()),
+    }
+}
+
+/// Waits for the first start of each worker and shows those that load. A failed start is not retried:
+/// the error is the worker's name and the reason.
+async fn first_start<'a>(
+    workers: &[(&'a str, &WorkerHandle)],
+    progress: &mut ProgressLine,
+) -> Result<Vec<Started>, (&'a str, String)> {
+    let began = Instant::now();
+    let starts = workers.iter().map(|(name, handle)| async move {
+        let mut state = handle.state();
+        // The handle itself gives up at the start-up timeout, with a reason.
+        let settled = state.wait_for(|state| *state != WorkerState::Starting).await;
+        match settled.as_deref() {
+            Ok(WorkerState::Ready(info)) => {
+                Ok(Started { info: info.clone(), after: began.elapsed() })
+            }
+            Ok(WorkerState::BackOff { reason, .. }) => Err((*name, reason.clone())),
+            Ok(WorkerState::Starting | WorkerState::Stopped) | Err(_) => {
+                Err((*name, "it is stopped".to_owned()))
+            }
+        }
+    });
+    let mut starts = std::pin::pin!(futures::future::try_join_all(starts));
+    let first_tick = tokio::time::Instant::now() + Duration::from_secs(2);
+    let mut tick = interval_at(first_tick, Duration::from_millis(500));
+    loop {
+        tokio::select! {
+            started = &mut starts => return started,
+            _ = tick.tick() => {
+                let loading = workers.iter().find(|(_, one)| *one.state().borrow() == WorkerState::Starting);
+                if let Some((name, handle)) = loading {
+                    progress.show(&loading_line(name, handle, began.elapsed()));
+                }
+            }
+        }
+    }
+}
+
+/// Cut to the terminal's width, because a line that wraps cannot be written over.
+fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String {
+    let last = last_line(handle).map(|line| format!(": {line}")).unwrap_or_default();
+    let line = format!("the {name} is loading, {} s{last}", elapsed.as_secs());
+    let terminal = terminal_size::terminal_size_of(std::io::stderr());
+    let width = terminal.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));
+    line.chars().take(width).collect()
+}
+
+async fn greet(handle: &WorkerHandle) -> Result<Started, Failure> {
+    let started = first_start(&[("worker", handle)], &mut ProgressLine::new()).await;
+    let mut started = started.map_err(|(_, reason)| {
+        Failure::check(Code::WORKER_SILENT, format!("the worker did not come up: {reason}"))
+    })?;
+    Ok(started.swap_remove(0))
 }
 
 async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Result<(), Failure> {
-    let (info, start) = greet(handle).await?;
+    let Started { info, after: start } = greet(handle).await?;
     let started = Instant::now();
-    let accuracy = digits::accuracy_probe(handle, draws, CHECK_SEED).await;
+    let accuracy = DEFAULT_PACK.probe(handle, draws, CHECK_SEED).await;
     let accuracy = accuracy.map_err(|error| failed("the probe", &error))?;
     let rate = f64::from(accuracy.total) / started.elapsed().as_secs_f64().max(1e-9);
     let [median, most] =
@@ -158,9 +244,10 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
     }
     match accuracy.first_error {
         None => Ok(()),
-        Some(error) => {
-            Err(failed(&format!("{} images got no answer", accuracy.unanswered), &error))
-        }
+        Some(error) => Err(failed(
+            &format!("{} {} got no answer", accuracy.unanswered, DEFAULT_PACK.inputs()),
+            &error,
+        )),
     }
 }
 
@@ -169,7 +256,7 @@ fn heading(info: &WorkerInfo) -> String {
 }
 
 async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
-    let (info, _) = greet(handle).await?;
+    let Started { info, .. } = greet(handle).await?;
     let draw = || handle.make_tasks([7; 32], 1, 10);
     let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
     if tasks != draw().await.map_err(|error| failed("make_task", &error))? {
@@ -196,6 +283,11 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
 }
 
 fn failed(what: &str, error: &WorkerError) -> Failure {
+    Failure::check(Code::WORKER_FAILED, format!("{what}: {}", explain(error)))
+}
+
+/// An error with the worker's own message.
+fn explain(error: &WorkerError) -> String {
     let cause = std::error::Error::source(error).map(|cause| format!(": {cause}"));
-    Failure::check(Code::WORKER_FAILED, format!("{what}: {error}{}", cause.unwrap_or_default()))
+    format!("{error}{}", cause.unwrap_or_default())
 }

@@ -1,29 +1,29 @@
-//! How good each miner really is, measured by nobody who takes part.
+//! An independent measurement of a miner's quality, for tasks that have a pack.
 //!
-//! A second instance of the miner's worker is asked through the worker protocol about images that no
-//! validator draws from, with the validators' shift and noise.
+//! A second instance of the miner's worker answers the pack's probe: tasks that no validator asks.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::spec::Model;
-use crate::models::{self, digits};
-use crate::worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
+use super::trial::Launcher;
+use crate::models::{Accuracy, DEFAULT_PACK};
+use crate::worker::{Role, WorkerError};
 
-/// One seed for all: every miner is shown the same images.
-const SEED: [u8; 32] = *b"ganglion testnet accuracy seed 1";
+/// Every miner gets the same tasks.
+pub(super) const SEED: [u8; 32] = *b"ganglion testnet accuracy seed 1";
 
 /// Outcome of a measurement.
 #[derive(Clone, Debug)]
 pub struct Measured {
     /// What was found.
-    pub accuracy: digits::Accuracy,
+    pub accuracy: Accuracy,
     /// From the start of the worker to its `hello`.
     pub ready: Duration,
 }
 
-/// Measures one model. With `state`, a learner answers as far as it has learned there, and learns
-/// nothing more.
+/// Measures one model on the default task. With `state`, a learner answers as far as it has learned
+/// there, and learns nothing more.
 ///
 /// # Errors
 /// Why the worker does not work.
@@ -33,48 +33,14 @@ pub async fn measure(
     subnet: &str,
     state: Option<PathBuf>,
 ) -> Result<Measured, WorkerError> {
-    let command = match model {
-        Model::Builtin(name) => models::builtin_command(ganglion, name)
-            .map_err(|error| WorkerError::NotReady { reason: error.to_string() })?,
-        Model::Command(words) => words.clone(),
+    let launcher = Launcher {
+        ganglion: ganglion.to_owned(),
+        subnet: subnet.to_owned(),
+        task: DEFAULT_PACK.defaults(),
+        startup_ms: None,
     };
-    let mut spec = WorkerSpec::new(command, Role::Miner, subnet, digits::TASK);
-    if state.is_some() {
-        spec.env.push((digits::learner::FROZEN_ENV.into(), "1".into()));
-    }
-    spec.dir = state;
-    let started = Instant::now();
-    let handle = WorkerHandle::spawn(spec);
-    let measured = measure_with(&handle, started).await;
-    handle.stop().await;
+    let trial = launcher.start(Role::Miner, model, state.as_deref())?;
+    let measured = trial.measure(DEFAULT_PACK).await;
+    trial.stop().await;
     measured
-}
-
-async fn measure_with(handle: &WorkerHandle, started: Instant) -> Result<Measured, WorkerError> {
-    settled(handle).await?;
-    let ready = started.elapsed();
-    let accuracy = digits::accuracy_probe(handle, digits::DRAWS_PER_IMAGE, SEED).await?;
-    Ok(Measured { accuracy, ready })
-}
-
-/// Waits for the first `hello`. A worker that fails at its first start is not waited for: here
-/// somebody is watching.
-async fn settled(handle: &WorkerHandle) -> Result<(), WorkerError> {
-    let limit = handle.limits().hello;
-    let mut state = handle.state();
-    let changed = state.wait_for(|state| !matches!(state, WorkerState::Starting));
-    match tokio::time::timeout(limit, changed).await {
-        Ok(Ok(state)) => match &*state {
-            WorkerState::BackOff { reason, .. } => {
-                Err(WorkerError::NotReady { reason: reason.clone() })
-            }
-            WorkerState::Stopped => Err(WorkerError::Stopped),
-            WorkerState::Starting | WorkerState::Ready(_) => Ok(()),
-        },
-        Ok(Err(_)) => Err(WorkerError::Stopped),
-        Err(_) => {
-            let reason = format!("no answer to hello in {} s", limit.as_secs());
-            Err(WorkerError::NotReady { reason })
-        }
-    }
 }

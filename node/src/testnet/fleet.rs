@@ -9,7 +9,6 @@ use ganglion_types::Rao;
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::accuracy;
 use super::behaviour::Behaviour;
 use super::control::{ControlError, Line, Order, Orderer};
 use super::layout::Layout;
@@ -17,14 +16,18 @@ use super::observe::{Life, NodeView, Observation};
 use super::ports::Ports;
 use super::process::{self, Process};
 use super::setup::{self, NodeRecord, State};
-use super::spec::{Model, NodeSpec, Role, did_you_mean};
+use super::spec::{self, Model, NodeSpec, Role, did_you_mean};
+use super::trial::{self, Launcher};
 use crate::fault::Curable as _;
 use crate::files::shell_word;
+use crate::{manifest, worker};
 
 /// How often a condition is looked at while somebody waits for it.
 const LOOK: Duration = Duration::from_millis(200);
 /// A registration: work of seconds at the default difficulty, of minutes at a high one.
 const REGISTER: Duration = Duration::from_secs(600);
+/// Pause between two notes about a worker that loads.
+const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 /// Time for a node to open its interface.
 const OPEN: Duration = Duration::from_secs(60);
 
@@ -39,6 +42,8 @@ pub struct Fleet {
     pub manifest: String,
     /// Whether accuracies can be measured.
     pub digits: bool,
+    /// `worker_startup_timeout` in milliseconds, if the file sets it.
+    pub worker_startup_ms: Option<u64>,
     /// Started, unix milliseconds.
     pub started_ms: u64,
     seen: Mutex<Observation>,
@@ -72,6 +77,7 @@ impl Fleet {
             ganglion,
             manifest,
             digits,
+            worker_startup_ms: None,
             started_ms: crate::units::now_ms(),
             seen: Mutex::new(seen),
             processes: Mutex::default(),
@@ -296,33 +302,25 @@ impl Fleet {
         command: Vec<String>,
         name: Option<String>,
     ) -> Result<serde_json::Value, ControlError> {
-        let _change = self.changes.lock().await;
         if command.is_empty() {
             return Err(refused(
                 "the command is empty",
                 "Give it as --command 'python3 miner.py'.",
             ));
         }
-        let name = self.free_name(name)?;
+        self.free_name(name.clone())?;
         let model = Model::Command(command);
-        let subnet = self.seen().subnet.clone();
-        let mut accuracy = None;
-        if self.digits {
-            orderer.say(&Line::Note(format!("measuring {}", model.name()))).await;
-            let measured = accuracy::measure(&self.ganglion, &model, &subnet, None).await;
-            let measured = measured.map_err(|error| {
-                let cure = format!("Try `ganglion worker check -- {}`.", model.name());
-                refused(format!("the miner does not work: {error}"), cure)
-            })?;
-            let text = format!("it is right in {} images", measured.accuracy);
-            orderer.say(&Line::Note(text)).await;
-            accuracy = Some(measured.accuracy.ratio());
-        }
+        // Loading may take minutes, so the lock is taken afterwards.
+        let accuracy = self.try_miner(orderer, &model).await?;
+        let change = self.changes.lock().await;
+        let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;
         }
         self.launch_for(&name).await?;
+        // Registering takes epochs, and must not hold up a stop.
+        drop(change);
         orderer.say(&Line::Note(format!("{name} runs, its registration is worked out"))).await;
         self.register(&record).await?;
         orderer
@@ -341,6 +339,53 @@ impl Fleet {
             "api": record.api(),
             "accuracy": accuracy,
         }))
+    }
+
+    /// Starts a miner's worker once, and measures its accuracy if the task has a pack.
+    async fn try_miner(
+        &self,
+        orderer: &mut Orderer,
+        model: &Model,
+    ) -> Result<Option<f64>, ControlError> {
+        let launcher = self.launcher().map_err(|error| failed(error.to_string(), None))?;
+        let broken = |error| {
+            let reason = trial::reason(error);
+            let hint = match launcher.pack() {
+                Some(_) => format!("Try `ganglion worker check -- {}`.", model.name()),
+                None => trial::start_hint(&reason).into(),
+            };
+            refused(format!("the miner does not work: {reason}"), hint)
+        };
+        let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
+        orderer.say(&Line::Note(format!("{verb} {}", model.name()))).await;
+        let trial = launcher.start(worker::Role::Miner, model, None).map_err(broken)?;
+        let ready = loop {
+            if let Ok(ready) = timeout(PROGRESS_EVERY, trial.ready()).await {
+                break ready;
+            }
+            if let Some(progress) = trial.progress() {
+                orderer.say(&Line::Note(progress)).await;
+            }
+        };
+        ready.map_err(broken)?;
+        let mut accuracy = None;
+        if let Some(pack) = launcher.pack() {
+            let measured = trial.measure(pack).await.map_err(broken)?.accuracy;
+            orderer.say(&Line::Note(format!("it is right in {measured} {}", pack.inputs()))).await;
+            accuracy = Some(measured.ratio());
+        }
+        trial.stop().await;
+        Ok(accuracy)
+    }
+
+    /// How workers of this testnet are started for a trial.
+    pub(super) fn launcher(&self) -> Result<Launcher, crate::document::Problems> {
+        Ok(Launcher {
+            ganglion: self.ganglion.clone(),
+            subnet: self.seen().subnet.clone(),
+            task: manifest::parse("the testnet's manifest", &self.manifest)?.task,
+            startup_ms: self.worker_startup_ms,
+        })
     }
 
     fn free_name(&self, wanted: Option<String>) -> Result<String, ControlError> {
@@ -378,7 +423,8 @@ impl Fleet {
         // Every node that runs may be asked for others: the bootnode may be the one that is down.
         let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         let bootnodes: Vec<&NodeRecord> = running.map(|node| &node.record).take(8).collect();
-        setup::write_node(&self.layout, &record, &bootnodes, &self.manifest, &Vec::new())
+        let settings = spec::startup_setting(self.worker_startup_ms).into_iter().collect();
+        setup::write_node(&self.layout, &record, &bootnodes, &self.manifest, &settings)
             .map_err(wrong)?;
         seen.nodes.push(NodeView::new(record.clone()));
         Ok(record)

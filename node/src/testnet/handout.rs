@@ -4,6 +4,7 @@
 //! DIR/                 mode 0700
 //! ├── subnet.toml      the manifest, for every node
 //! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600: secrets, no password
+//! ├── workers/NAME.env the worker settings of each node that has a command
 //! ├── bootnodes.env    GANGLION_BOOTNODES, for every node but the bootnodes
 //! └── compose.env      the same, DIR, and the user who owns the hotkeys
 //! ```
@@ -13,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use super::behaviour::Behaviour;
 use super::setup::{self, SetupError};
-use super::spec::{Role, Spec};
+use super::spec::{Model, Role, Spec};
 use crate::config::MANIFEST_NAME;
 use crate::fault::{Code, Curable, Fault, Told};
 use crate::files::{self, Access, FileError};
@@ -163,8 +164,28 @@ pub fn hand_out(handout: &Handout) -> Result<Handed, HandoutError> {
     shared(MANIFEST_NAME, &manifest::render(&manifest))?;
     shared("bootnodes.env", &told)?;
     shared("compose.env", &compose)?;
+    write_workers(spec, &dir.join("workers"))?;
     let nodes = spec.nodes.iter().map(|node| (node.role, node.name.clone())).collect();
     Ok(Handed { subnet: manifest.subnet_id().to_hex(), nodes, bootnodes, uid })
+}
+
+/// Commands are written as the file has them: paths of this machine mean nothing on another, so the
+/// node is started in a copy of the file's directory.
+fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
+    for node in &spec.nodes {
+        let Some(command @ Model::Command(_)) = &node.model else { continue };
+        // Double quotes with these escapes are read alike by shells, systemd and compose.
+        let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
+        let command = ['\\', '"', '$', '`'].into_iter().fold(command.name(), escape);
+        let mut text = format!("GANGLION_WORKER_COMMAND=\"{command}\"\n");
+        if let Some(ms) = spec.worker_startup_ms {
+            text.push_str(&format!("GANGLION_WORKER_STARTUP_TIMEOUT={}\n", units::show_ms(ms)));
+        }
+        files::create_private_dir(dir)?;
+        let path = dir.join(format!("{}.env", node.name));
+        files::write_whole(&path, text.as_bytes(), Access::Shared, false)?;
+    }
+    Ok(())
 }
 
 /// The name of a node is that of its host: of its service, of its container.
@@ -254,6 +275,19 @@ mod tests {
         assert!(compose.contains(&format!("GANGLION_UID={}\n", handed.uid)), "{compose}");
         assert!(compose.contains("GANGLION_NET=/"), "{compose}");
         assert!(handed.uid != 0, "nobody runs a node as root");
+    }
+
+    #[test]
+    fn commands_are_handed_out_as_written() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = "[manifest.task]\ntype = 'echo'\n\
+                    [[node]]\nname = 'v'\nrole = 'validator'\ncommand = ['python3', 'my $v.py']\n";
+        let handout = handout(dir.path(), text);
+        hand_out(&handout).unwrap();
+        let written = std::fs::read_to_string(handout.dir.join("workers/v.env")).unwrap();
+        assert_eq!(written, "GANGLION_WORKER_COMMAND=\"python3 'my \\$v.py'\"\n");
+        let manifest = manifest::load(&handout.dir.join(MANIFEST_NAME)).unwrap();
+        assert_eq!(manifest.task, manifest::round::default_task("echo"));
     }
 
     #[test]

@@ -8,15 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::problems::{self, NodeProblem};
 use super::setup::NodeRecord;
+use super::spec::Role;
 use super::usage::{self, Usage};
 use crate::api::Client;
+use crate::api::rounds::Rounds;
 use crate::api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Score, Status,
 };
 
 /// Epochs asked for at once, the most that a node gives.
 const PAGE: u64 = 100;
+/// Round reports asked for at once.
+const ROUNDS_MAX: usize = 8;
 
 /// How a node of the testnet is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,6 +81,9 @@ pub struct NodeView {
     pub unbalanced: BTreeMap<u64, Usage>,
     /// Measured share of right answers, for a miner that could be measured.
     pub accuracy: Option<f64>,
+    /// What cost it score, one entry per cause.
+    #[serde(default)]
+    pub problems: Vec<NodeProblem>,
 }
 
 impl NodeView {
@@ -96,7 +104,21 @@ impl NodeView {
             usage: BTreeMap::new(),
             unbalanced: BTreeMap::new(),
             accuracy: None,
+            problems: Vec::new(),
         }
+    }
+
+    /// Whether its status shows its worker in this state: `starting`, `ready` or `failing`.
+    #[must_use]
+    pub fn worker_is(&self, state: &str) -> bool {
+        self.status.as_ref().is_some_and(|status| status.worker == state)
+    }
+
+    /// The last line that its worker logged, safe to print.
+    #[must_use]
+    pub fn worker_log(&self) -> Option<String> {
+        let status = serde_json::to_value(self.status.as_ref()?).ok()?;
+        status["worker_log"].as_str().map(problems::plain)
     }
 
     /// A new life begins: what it holds has to be shown anew.
@@ -197,6 +219,7 @@ pub struct Reply {
     metagraph: Option<Metagraph>,
     scores: Option<Vec<Score>>,
     usage: Option<(u64, Usage)>,
+    rounds: Option<Rounds>,
 }
 
 /// Asks one node. Blocks; what does not come is left out.
@@ -211,6 +234,7 @@ pub fn ask(question: &Question) -> Reply {
         metagraph: None,
         scores: None,
         usage: None,
+        rounds: None,
     };
     let Ok(client) = Client::new(&question.api) else { return reply };
     let Ok(status) = client.get::<Status>("/v1/status") else { return reply };
@@ -226,6 +250,9 @@ pub fn ask(question: &Question) -> Reply {
     if !reply.held.is_empty() {
         reply.metagraph = client.get("/v1/metagraph").ok();
         reply.usage = usage::ask(&client);
+        // The new epochs, the running round, and one that may have been unfinished last time.
+        let limit = reply.held.len().min(ROUNDS_MAX - 2) + 2;
+        reply.rounds = client.get(&format!("/v1/rounds?limit={limit}")).ok();
     }
     if question.validator {
         reply.scores = client.get("/v1/scores").ok();
@@ -263,7 +290,7 @@ impl Observation {
             api: node.record.api(),
             from: node.held.last_key_value().map_or(1, |(epoch, _)| epoch + 1),
             detail_from,
-            validator: node.record.role == super::spec::Role::Validator,
+            validator: node.record.role == Role::Validator,
         };
         running.map(question).collect()
     }
@@ -293,6 +320,10 @@ impl Observation {
                 node.unbalanced.insert(epoch, usage);
             }
             node.usage.insert(epoch, usage);
+        }
+        let has_uid = matches!(node.record.role, Role::Miner | Role::Validator);
+        if let Some(rounds) = reply.rounds.filter(|_| has_uid) {
+            problems::record(self, &reply.name, &rounds);
         }
         if let Some(budget) = budget {
             self.budget_rao = budget;

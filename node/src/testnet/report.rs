@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::measure::{self, Group, Outcome};
 use super::observe::{Life, NodeView, Observation};
+use super::problems::{self, NodeProblem};
 use super::spec::Role;
 use super::usage::RoleUsage;
 use super::{load, table};
@@ -43,6 +44,9 @@ pub struct Report {
     pub usage: Vec<RoleUsage>,
     /// What the load did, if the file asks for one.
     pub load: Option<load::Report>,
+    /// Why nodes lost score or rounds were void.
+    #[serde(default)]
+    pub problems: Vec<NodeProblem>,
 }
 
 /// Two statements where one may be made.
@@ -139,10 +143,13 @@ pub struct RowReport {
     pub behaviour: String,
     /// SS58.
     pub hotkey: String,
-    /// What a miner runs.
+    /// Its worker.
     pub model: Option<String>,
     /// Measured share of right answers, 0 to 1.
     pub accuracy: Option<f64>,
+    /// Mean over validators of their moving average of its scores, 0 to 1.
+    #[serde(default)]
+    pub score: Option<f64>,
     /// Share of the miners' part, of 65535.
     pub incentive: u16,
     /// Share of the validators' part, of 65535.
@@ -187,6 +194,7 @@ impl Report {
                 hotkey: row.hotkey.clone(),
                 model: model.map(super::spec::Model::name),
                 accuracy: node.and_then(|node| node.accuracy),
+                score: seen.score(&row.hotkey),
                 incentive: row.incentive,
                 dividends: row.dividends,
                 paid_rao: Amount(seen.paid(&row.hotkey, wanted)),
@@ -209,6 +217,7 @@ impl Report {
             state: state(seen),
             usage: Vec::new(),
             load: None,
+            problems: problems::up_to(seen, wanted),
         }
     }
 
@@ -216,9 +225,12 @@ impl Report {
     #[must_use]
     pub fn text(&self) -> String {
         let mut text = String::new();
+        let measured = self.metagraph.iter().any(|row| row.accuracy.is_some());
+        let quality = if measured { "accuracy" } else { "score" };
+        let rows = self.metagraph.iter().filter(|row| row.name.is_some());
         text.push_str(&table::plain(
-            &["uid", "name", "model", "accuracy", "incentive", "dividends", "paid, units"],
-            self.metagraph.iter().filter(|row| row.name.is_some()).map(row_words),
+            &["uid", "name", "model", quality, "incentive", "dividends", "paid, units"],
+            rows.map(|row| row_words(row, measured)),
         ));
         let others = self.metagraph.iter().filter(|row| row.name.is_none()).count();
         if others > 0 {
@@ -248,6 +260,13 @@ impl Report {
             self.usage.iter().map(usage_words),
         ));
         text.push('\n');
+        if !self.problems.is_empty() {
+            text.push_str("Problems in rounds:\n");
+            for problem in &self.problems {
+                text.push_str(&format!("  {}\n", problem.sentence()));
+            }
+            text.push('\n');
+        }
         text.push_str(&self.sentences());
         text
     }
@@ -346,17 +365,21 @@ fn seconds_of(ms: u64) -> f64 {
     u32::try_from(ms).map_or(f64::MAX, |ms| f64::from(ms) / 1_000.0)
 }
 
-fn row_words(row: &RowReport) -> Vec<String> {
+fn row_words(row: &RowReport, measured: bool) -> Vec<String> {
+    let model = row.model.as_deref().map(|model| table::short(model, 60));
     let percent = |share: f64| format!("{:.1} %", share * 100.0);
     vec![
         row.uid.to_string(),
         row.name.clone().unwrap_or_default(),
-        match (row.behaviour.as_str(), &row.model) {
-            ("honest", model) => model.clone().unwrap_or_default(),
+        match (row.behaviour.as_str(), model) {
+            ("honest", model) => model.unwrap_or_default(),
             (behaviour, None) => behaviour.to_owned(),
             (behaviour, Some(model)) => format!("{behaviour}, {model}"),
         },
-        row.accuracy.map(percent).unwrap_or_default(),
+        match measured {
+            true => row.accuracy.map(percent).unwrap_or_default(),
+            false => row.score.map(|score| format!("{score:.3}")).unwrap_or_default(),
+        },
         super::table::share(row.incentive),
         super::table::share(row.dividends),
         super::table::units(row.paid_rao.0),

@@ -1,6 +1,10 @@
 //! What the person who runs a testnet sees.
 
 use std::io::{self, IsTerminal as _, Write};
+use std::time::{Duration, Instant};
+
+/// Pause between two reports of progress in a file or pipe.
+const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 
 /// Where things are said.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +43,8 @@ pub struct Screen {
     progress: Box<dyn Write + Send>,
     /// Lines of the table that stand below the cursor's start.
     drawn: usize,
+    /// When progress was last written as lines.
+    reported: Instant,
 }
 
 impl std::fmt::Debug for Screen {
@@ -51,7 +57,13 @@ impl Screen {
     /// Standard output and error.
     #[must_use]
     pub fn new(show: Show) -> Self {
-        Self { show, data: Box::new(io::stdout()), progress: Box::new(io::stderr()), drawn: 0 }
+        Self {
+            show,
+            data: Box::new(io::stdout()),
+            progress: Box::new(io::stderr()),
+            drawn: 0,
+            reported: Instant::now(),
+        }
     }
 
     /// A step of progress or something odd.
@@ -59,6 +71,22 @@ impl Screen {
         match self.show {
             Show::Live => self.above(line),
             Show::Lines | Show::Quiet => drop(writeln!(self.progress, "{line}")),
+        }
+    }
+
+    /// Whether a table is shown.
+    #[must_use]
+    pub fn is_live(&self) -> bool {
+        self.show == Show::Live
+    }
+
+    /// Lines about something slow: redrawn in place on a terminal, else written every ten seconds.
+    pub fn progress(&mut self, lines: &str) {
+        if self.is_live() {
+            self.table(lines);
+        } else if self.reported.elapsed() >= PROGRESS_EVERY {
+            self.reported = Instant::now();
+            let _ = write!(self.progress, "{lines}");
         }
     }
 
@@ -75,7 +103,7 @@ impl Screen {
 
     /// The table as it is now, on a terminal.
     pub fn table(&mut self, text: &str) {
-        if self.show != Show::Live {
+        if !self.is_live() || text.is_empty() {
             return;
         }
         let height = terminal_size::terminal_size().map_or(50, |(_, height)| usize::from(height.0));
@@ -138,6 +166,7 @@ mod tests {
             data: Box::new(data.clone()),
             progress: Box::new(progress.clone()),
             drawn: 0,
+            reported: Instant::now(),
         };
         screen.note("note");
         screen.table("a\nb\n");

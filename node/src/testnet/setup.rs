@@ -2,8 +2,7 @@
 
 use ganglion_storage::Store;
 use ganglion_types::{
-    Coldkey, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role as Part,
-    TaskSpec,
+    Coldkey, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role as Part,
 };
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -29,7 +28,7 @@ pub struct NodeRecord {
     pub role: Role,
     /// A validator's stake at genesis.
     pub stake_rao: crate::api::types::Amount,
-    /// What a miner runs.
+    /// Its worker, as the testnet's file has it.
     pub model: Option<Model>,
     /// What it does.
     #[serde(default)]
@@ -224,8 +223,8 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         salt,
         genesis_time: crate::units::now_ms(),
         epoch_ms: spec.epoch_ms,
-        phases: Phases::default(),
-        task: TaskSpec::default(),
+        phases: spec.phases,
+        task: spec.task.clone(),
         hyperparameters: Hyperparameters::default(),
         // Only so that it can be checked before keys are made.
         participants: vec![GenesisParticipant {
@@ -247,7 +246,10 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     }
     let file = spec.file.clone().unwrap_or_else(|| "testnet".into());
     manifest::parse(&file, &document.to_string()).map_err(|problems| {
-        let list = problems.list.into_iter().map(|problem| as_written(spec, problem)).collect();
+        // The default scorer is named after the task, so a bad task name would be reported twice.
+        let is_given = spec.overrides.iter().any(|one| one.key == "scorer");
+        let list = problems.list.into_iter().filter(|one| is_given || one.field != "task.scorer");
+        let list = list.map(|problem| as_written(spec, problem)).collect();
         SetupError::Manifest(Problems { file, list })
     })
 }
@@ -366,10 +368,9 @@ pub fn write_node(
         Some(command @ Model::Command(_)) => given.push(("worker_command", vec![command.name()])),
         None => {}
     }
-    if node.role == Role::Validator {
-        let named = |text: &String| vec![text.replace("{name}", &node.name)];
-        given.extend(settings.iter().map(|(key, text)| (*key, named(text))));
-    }
+    let applies = |key: &str| node.role == Role::Validator || !key.starts_with("anchor");
+    let settings = settings.iter().filter(|(key, _)| applies(key));
+    given.extend(settings.map(|(key, text)| (*key, vec![text.replace("{name}", &node.name)])));
     let files = [
         (config::MANIFEST_NAME, manifest),
         (config::FILE_NAME, &config::render(&given)),

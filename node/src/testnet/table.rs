@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::observe::{Life, NodeView, Observation};
-use super::report;
 use super::spec::Role;
+use super::{problems, report};
 use crate::api::types::{EpochDetail, MetagraphRow, ResultRow};
 
 /// A share of 65535 as percent.
@@ -22,6 +22,11 @@ pub fn units(rao: u64) -> String {
     let thousandths = rao / 1_000_000;
     format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000)
 }
+
+/// Characters shown of a worker's command.
+const COMMAND_CHARS_MAX: usize = 32;
+/// Loading workers whose last log line is shown.
+const LOADING_LINES_MAX: usize = 4;
 
 /// Columns that give way on a narrow terminal, the least needed first.
 const SPARE: [&str; 6] = ["role", "paid last", "stake/score", "paid total", "uid", "model"];
@@ -61,21 +66,36 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     for node in &seen.nodes {
         table.add_row(row(seen, node, rows.get(node.record.hotkey.as_str()).copied()));
     }
+    let hide = |table: &mut comfy_table::Table, name: &str| {
+        let at = header.iter().position(|known| *known == name);
+        if let Some(column) = at.and_then(|at| table.column_mut(at)) {
+            column.set_constraint(comfy_table::ColumnConstraint::Hidden);
+        }
+    };
+    if seen.nodes.iter().all(|node| node.accuracy.is_none()) {
+        hide(&mut table, "accuracy");
+    }
     for spare in SPARE {
         if table.lines().all(|line| line.trim_end().chars().count() <= width) {
             break;
         }
-        let at = header.iter().position(|name| *name == spare);
-        if let Some(column) = at.and_then(|at| table.column_mut(at)) {
-            column.set_constraint(comfy_table::ColumnConstraint::Hidden);
-        }
+        hide(&mut table, spare);
     }
     for line in table.to_string().lines() {
         text.push_str(line.trim_end());
         text.push('\n');
     }
     text.push_str(&agreement(seen));
-    text
+    text + &loading(seen)
+}
+
+/// A line for each of the first few workers that are loading and have logged something.
+#[must_use]
+pub fn loading(seen: &Observation) -> String {
+    let loading = seen.nodes.iter().filter(|node| node.worker_is("starting"));
+    let line =
+        |node: &NodeView| Some(format!("{}: loading: {}\n", node.record.name, node.worker_log()?));
+    loading.filter_map(line).take(LOADING_LINES_MAX).collect()
 }
 
 /// A table of words for people, without lines; columns of numbers stand to the right.
@@ -138,8 +158,7 @@ fn ready(seen: &Observation) -> String {
     let up = seen.nodes.iter().filter(|node| node.status.is_some()).count();
     let has_worker = |node: &&NodeView| node.record.has_worker();
     let workers = seen.nodes.iter().filter(has_worker);
-    let is_ready =
-        |node: &&NodeView| node.status.as_ref().is_some_and(|status| status.worker == "ready");
+    let is_ready = |node: &&NodeView| node.worker_is("ready");
     let (ready, of) = (workers.clone().filter(is_ready).count(), workers.count());
     format!("{up}/{all} nodes answer, {ready}/{of} workers are ready")
 }
@@ -158,6 +177,7 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         (Life::Running, None) => "starting".to_owned(),
         (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
         (Life::Running, Some(status)) if status.worker == "failing" => "worker fails".into(),
+        (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
         (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
         (life, _) => life.word().into(),
     };
@@ -166,7 +186,7 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         row.map(|row| row.uid.to_string()).unwrap_or_default(),
         record.name.clone(),
         record.role.name().into(),
-        short(&record.does(), 24),
+        short(&record.does(), COMMAND_CHARS_MAX),
         node.accuracy.map(|share| format!("{:.1} %", share * 100.0)).unwrap_or_default(),
         weight,
         row.map(|row| share(row.incentive)).unwrap_or_default(),
@@ -182,11 +202,14 @@ fn units_short(rao: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-fn short(text: &str, most: usize) -> String {
-    if text.chars().count() <= most {
-        return text.to_owned();
+/// Leaves out the middle: commands differ in their first or last words.
+pub(super) fn short(text: &str, most: usize) -> String {
+    let chars: Vec<char> = problems::plain(text).chars().collect();
+    if chars.len() <= most {
+        return chars.into_iter().collect();
     }
-    format!("{}...", text.chars().take(most - 3).collect::<String>())
+    let (head, tail) = (most / 3, most - most / 3 - 3);
+    chars[..head].iter().chain(&['.'; 3]).chain(&chars[chars.len() - tail..]).collect()
 }
 
 /// How many of the running nodes hold which cut of the last epoch.
@@ -250,7 +273,9 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
 fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
     let node = seen.by_hotkey(&row.hotkey);
     let model = node.and_then(|node| node.record.model.as_ref());
-    let model = model.map(|model| format!(" ({})", short(&model.name(), 24))).unwrap_or_default();
+    let model = model
+        .map(|model| format!(" ({})", short(&model.name(), COMMAND_CHARS_MAX)))
+        .unwrap_or_default();
     let accuracy = node.and_then(|node| node.accuracy);
     let right = accuracy
         .map(|share| format!(", and is right in {:.1} % of our own test", share * 100.0))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
-use super::spec::{LEARNER, Model, Role};
+use super::spec::{Model, Role};
 
 /// Miners whose accuracies differ by less may stand in either order.
 const SWAP: f64 = 0.03;
@@ -84,7 +84,7 @@ pub struct Evidence {
     pub nodes: Vec<NodeEvidence>,
     /// Every miner.
     pub miners: Vec<MinerEvidence>,
-    /// Whether scores and accuracies are of one kind, that is, of the digits task.
+    /// Whether the task has a pack, so that scores can be compared with measured accuracies.
     pub digits: bool,
 }
 
@@ -288,8 +288,7 @@ impl Evidence {
 
     fn check_merit(&self, failures: &mut Vec<String>) {
         // A learner's accuracy is of one moment, its rewards are of all before.
-        let is_learner =
-            |miner: &&MinerEvidence| miner.model == Some(Model::Builtin(LEARNER.into()));
+        let is_learner = |miner: &&MinerEvidence| miner.model.as_ref().is_some_and(Model::learns);
         let rated: Vec<(&MinerEvidence, f64)> = self
             .miners
             .iter()
@@ -314,11 +313,12 @@ impl Evidence {
                 }
             }
         }
-        let majority = Some(Model::Builtin("digits-majority".into()));
-        let floor = rated.iter().find(|(miner, _)| miner.model == majority);
+        let is_baseline =
+            |miner: &MinerEvidence| miner.model.as_ref().is_some_and(Model::is_baseline);
+        let floor = rated.iter().find(|(miner, _)| is_baseline(miner));
         let best = rated.iter().max_by_key(|(miner, _)| miner.paid_rao);
         if let Some(((floor, _), (best, _))) = floor.zip(best) {
-            let others = rated.iter().any(|(miner, _)| miner.model != majority);
+            let others = rated.iter().any(|(miner, _)| !is_baseline(miner));
             if others && best.paid_rao < floor.paid_rao.saturating_mul(BEST_TO_MAJORITY).max(1) {
                 failures.push(format!(
                     "the best miner earns at least {BEST_TO_MAJORITY} times what the majority-class \
@@ -333,6 +333,7 @@ impl Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testnet::spec::LEARNER;
 
     fn held(epoch: u64) -> Held {
         let id = |what: &str| format!("{what}{epoch}");

@@ -16,6 +16,6 @@ pub mod scorer;
 pub mod workers;
 
 pub use mlp::Mlp;
-pub use pack::Digits;
+pub use pack::{DEFAULT_MINERS, Digits, LEARNER};
 pub use probe::{Accuracy, DRAWS_PER_IMAGE, accuracy_probe};
 pub use workers::{TASK, TaskInput, TaskLabel};

@@ -9,7 +9,13 @@ use serde_json::{Value, json};
 
 use super::data::{self, Image, PROBE, SIDE};
 use super::{Accuracy, TASK, TaskInput, TaskLabel, accuracy_probe};
-use crate::{BUILTINS, Builtin, Pack, Sample};
+use crate::{BUILTINS, Builtin, Learner, Pack, Sample};
+
+/// The miners of the default testnet.
+pub const DEFAULT_MINERS: [&str; 5] =
+    ["digits-majority", "digits-centroid", "digits-logreg", "digits-knn", "digits-mlp"];
+/// The miner that learns from its rewards.
+pub const LEARNER: &str = "digits-learner";
 
 /// Recognition of handwritten digits.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +32,26 @@ impl Pack for Digits {
 
     fn defaults(&self) -> TaskSpec {
         TaskSpec::default()
+    }
+
+    fn default_miners(&self) -> &'static [&'static str] {
+        &DEFAULT_MINERS
+    }
+
+    fn baseline(&self) -> Option<&'static str> {
+        Some("digits-majority")
+    }
+
+    fn learner(&self) -> Option<Learner> {
+        Some(Learner { worker: LEARNER, frozen_env: super::learner::FROZEN_ENV })
+    }
+
+    fn inputs(&self) -> &'static str {
+        "images"
+    }
+
+    fn probe_draws(&self) -> u32 {
+        super::DRAWS_PER_IMAGE
     }
 
     fn samples(&self) -> usize {

@@ -24,6 +24,16 @@ pub enum SpecError {
         /// The file.
         file: String,
     },
+    /// A node has no worker for the task.
+    #[error("{node} has no worker for the task {task:?}")]
+    NoWorker {
+        /// The node.
+        node: String,
+        /// Its role.
+        role: Role,
+        /// The task type.
+        task: String,
+    },
     /// An assertion about epochs that the run will not have.
     #[error("{file}:{line}: {name:?} is about epoch {needs}, and the run ends with epoch {epochs}")]
     Short {
@@ -46,6 +56,7 @@ impl Curable for SpecError {
             Self::File(error) => error.code(),
             Self::Problems(error) => error.code(),
             Self::Listed { .. } => Code::TESTNET_FLAGS,
+            Self::NoWorker { .. } => Code::TESTNET_NO_WORKER,
             Self::Short { .. } => Code::TESTNET_SHORT,
         }
     }
@@ -53,7 +64,10 @@ impl Curable for SpecError {
     fn fault(&self) -> Fault {
         match self {
             Self::File(error) => error.fault(),
-            Self::Problems(_) | Self::Listed { .. } | Self::Short { .. } => Fault::Input,
+            Self::Problems(_)
+            | Self::Listed { .. }
+            | Self::NoWorker { .. }
+            | Self::Short { .. } => Fault::Input,
         }
     }
 
@@ -64,6 +78,12 @@ impl Curable for SpecError {
             Self::Listed { flag, role, .. } => {
                 format!("Leave {flag} out, or every [[node]] that is a {}.", role.name())
             }
+            Self::NoWorker { role, .. } => format!(
+                "Built-in workers serve only built-in tasks. List every {role} as a [[node]] with role = \
+                 \"{role}\" and a command, such as command = [\"python3\", \"{role}.py\"]; count = 4 \
+                 makes four of them.",
+                role = role.name()
+            ),
             Self::Short { needs, .. } => {
                 format!("Give --epochs {needs}, or change the assertion's epochs.")
             }

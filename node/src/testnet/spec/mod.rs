@@ -4,16 +4,23 @@ mod error;
 mod load;
 mod node;
 mod settings;
+mod timing;
 
+use std::path::Path;
+
+use ganglion_types::{Phases, TaskParams, TaskSpec};
 use toml_edit::Value;
 
 pub use error::{SpecError, did_you_mean};
 pub use node::NodeSpec;
 
+use self::timing::Timing;
 use super::assertions::{self, Assertion};
+use super::behaviour::Behaviour;
 use super::load::{Plan, SETTLE_EPOCHS};
 use crate::document::{Field, Found, Notes, Section, take};
-use crate::{files, manifest, models};
+use crate::manifest::{fields, params, round};
+use crate::{files, models, units};
 
 /// The last epoch that a file can speak of.
 const EPOCH_MAX: u64 = 1_000_000;
@@ -23,11 +30,10 @@ const BYTES_MAX: u64 = 1024 * 1024;
 pub const VALIDATORS_MAX: u64 = 32;
 /// Miners of one machine: each is two processes.
 pub const MINERS_MAX: u64 = 64;
-/// What the default miners run, and further ones in turn.
-pub const MODELS: [&str; 5] =
-    ["digits-majority", "digits-centroid", "digits-logreg", "digits-knn", "digits-mlp"];
-/// The miner that `--learner` adds.
-pub const LEARNER: &str = "digits-learner";
+/// What the default miners of the default task run, and further ones in turn.
+pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
+/// The miner that `--learner` adds to the default task.
+pub const LEARNER: &str = models::digits::LEARNER;
 
 /// What a node of a testnet is.
 #[derive(
@@ -71,7 +77,7 @@ impl Role {
     }
 }
 
-/// What does a miner's work.
+/// The worker of a miner or validator.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Model {
@@ -91,6 +97,18 @@ impl Model {
                 words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
             }
         }
+    }
+
+    /// Whether it is the learning miner of a pack.
+    pub(super) fn learns(&self) -> bool {
+        let mut learners = models::PACKS.iter().filter_map(|pack| pack.learner());
+        matches!(self, Self::Builtin(name) if learners.any(|learner| learner.worker == name))
+    }
+
+    /// Whether it is the baseline miner of a pack.
+    pub(super) fn is_baseline(&self) -> bool {
+        let mut baselines = models::PACKS.iter().filter_map(|pack| pack.baseline());
+        matches!(self, Self::Builtin(name) if baselines.any(|baseline| baseline == name))
     }
 }
 
@@ -125,6 +143,12 @@ pub struct Flags {
 pub struct Spec {
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
+    /// The phases before `overrides` are applied.
+    pub phases: Phases,
+    /// The task's defaults and the file's parameters, before `overrides` are applied.
+    pub task: TaskSpec,
+    /// `worker_startup_timeout` in milliseconds, if the file sets it.
+    pub worker_startup_ms: Option<u64>,
     /// Bootnodes, validators, miners, observers, in the order in which they start.
     pub nodes: Vec<NodeSpec>,
     /// Differences from the default manifest.
@@ -133,13 +157,12 @@ pub struct Spec {
     pub assertions: Vec<Assertion>,
     /// Random operations while it runs.
     pub load: Option<Plan>,
-    /// Settings of validators, from the file.
+    /// Settings from the file. Those of anchors apply to validators only.
     pub settings: Settings,
     /// The file, as the user named it.
     pub file: Option<String>,
 }
 
-/// A field of a testnet's file.
 /// Keys of `node.toml` and their values.
 pub type Settings = Vec<(&'static str, String)>;
 
@@ -158,8 +181,6 @@ macro_rules! field {
 
 pub(super) use field;
 
-const EPOCH_LENGTH: Field =
-    field!("epoch_length", "duration", "2s to 24h", "\"10s\"", "Time from one epoch to the next.");
 const VALIDATORS: Field =
     field!("validators", "nodes", "1 to 32", "4", "Validators, where no [[node]] is one.");
 const MINERS: Field =
@@ -169,7 +190,7 @@ impl Spec {
     ///
     /// # Errors
     /// Every problem of the file, or a flag that contradicts it.
-    pub fn load(path: Option<&std::path::Path>, flags: &Flags) -> Result<Self, SpecError> {
+    pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
         match path {
             None => Self::parse("", "", flags),
             Some(path) => {
@@ -187,7 +208,7 @@ impl Spec {
         let (document, mut notes) = Notes::parse(file, text)?;
         let mut root = Section::root(&document);
         let mut general = root.table(&mut notes, "testnet");
-        let epoch_ms = general.read(&mut notes, &EPOCH_LENGTH, take::duration_ms);
+        let timing = Timing::read(&mut notes, &mut general);
         let validators =
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
@@ -197,12 +218,15 @@ impl Spec {
             nodes.extend(node::read(&mut notes, table, index));
         }
         node::check_names(&mut notes, &nodes);
-        let overrides = read_overrides(&mut notes, &mut root);
+        let (overrides, task) = read_manifest(&mut notes, &mut root);
+        let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
+        let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
         let assertions = assertions::read_all(&mut notes, &mut root);
         let load = load::read(&mut notes, &mut root);
-        let settings = settings::read(&mut notes, &mut root);
+        let mut settings = settings::read(&mut notes, &mut root);
+        settings.extend(startup_setting(timing.worker_startup));
         root.finish(&mut notes);
-        let listed = |role| nodes.iter().any(|node| node.role == role);
+        let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
         for (count, key, role) in
             [(validators, "validators", Role::Validator), (miners, "miners", Role::Miner)]
         {
@@ -224,13 +248,16 @@ impl Spec {
         }
         let validators = flags.validators.or(validators).unwrap_or(4);
         let miners = flags.miners.or(miners).unwrap_or(5);
-        node::fill(&mut nodes, validators, miners, flags.learner);
+        node::fill(&mut nodes, validators, miners, flags.learner, models::pack(&task.task_type));
         assertions::check(&mut notes, &assertions, &nodes);
         if !notes.is_clean() {
             return Err(notes.into_problems(file).into());
         }
         Ok(Self {
-            epoch_ms: flags.epoch_ms.or(epoch_ms).unwrap_or(10_000),
+            epoch_ms,
+            phases,
+            task,
+            worker_startup_ms: timing.worker_startup,
             nodes,
             overrides,
             assertions,
@@ -240,24 +267,62 @@ impl Spec {
         })
     }
 
-    /// Whether the task, as far as this file says, is the one whose accuracy can be measured.
+    /// Whether the task is the default one.
     #[must_use]
     pub fn is_digits(&self) -> bool {
-        !self.overrides.iter().any(|one| {
-            one.table == "task"
-                && one.key == "type"
-                && one.value.as_str() != Some(models::digits::TASK)
+        self.task.task_type == models::DEFAULT_PACK.task()
+    }
+
+    /// A worker with the paths of its command that exist beside the file made absolute.
+    #[must_use]
+    pub fn resolve(&self, model: &Model) -> Model {
+        match (model, self.file.as_deref().and_then(|file| Path::new(file).parent())) {
+            (Model::Command(words), Some(dir)) => Model::Command(super::paths::resolve(words, dir)),
+            _ => model.clone(),
+        }
+    }
+
+    /// Checks that every node that needs a worker has one for this task.
+    ///
+    /// # Errors
+    /// The first node that does not.
+    pub fn check_workers(&self) -> Result<(), SpecError> {
+        let task = &self.task.task_type;
+        let has_pack = models::pack(task).is_some();
+        let lacks_worker = |node: &&NodeSpec| match (&node.model, node.role) {
+            (Some(Model::Builtin(name)), _) => {
+                models::builtin(name).is_ok_and(|builtin| builtin.task != task.as_str())
+            }
+            (None, Role::Validator) => !has_pack,
+            (None, Role::Miner) => node.behaviour != Behaviour::Lazy,
+            (Some(Model::Command(_)), _) | (None, Role::Bootnode | Role::Observer) => false,
+        };
+        let mut started = self.nodes.iter().filter(|node| !node.behaviour.never_starts());
+        started.find(lacks_worker).map_or(Ok(()), |node| {
+            Err(SpecError::NoWorker {
+                node: node.name.clone(),
+                role: node.role,
+                task: task.clone(),
+            })
         })
     }
 }
 
-fn read_overrides(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Override> {
+/// `worker_startup_timeout` as a setting of `node.toml`.
+pub(super) fn startup_setting(ms: Option<u64>) -> Option<(&'static str, String)> {
+    ms.map(|ms| (timing::WORKER_STARTUP_TIMEOUT.key, units::show_ms(ms)))
+}
+
+/// Reads `[manifest]`: its single values, and the defaults of its task with its parameters.
+fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, TaskSpec) {
     let mut overrides = Vec::new();
+    let mut given: Option<TaskParams> = None;
     let mut parent = root.table(notes, "manifest");
+    let task_fields = [&fields::TASK[..], &fields::TASK_LIMITS].concat();
     let tables: [(&'static str, &[Field]); 3] = [
-        ("phases", &manifest::fields::PHASES),
-        ("task", &manifest::fields::TASK),
-        ("hyperparameters", &manifest::fields::HYPERPARAMETERS),
+        ("phases", &fields::PHASES),
+        ("task", &task_fields),
+        ("hyperparameters", &fields::HYPERPARAMETERS),
     ];
     for (table, known) in tables {
         let mut section = parent.table(notes, table);
@@ -268,10 +333,30 @@ fn read_overrides(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Override> {
             let line = notes.line_of(&format!("manifest.{table}.{}", field.key));
             overrides.extend(value.map(|value| Override { table, key: field.key, value, line }));
         }
+        if table == "task" {
+            given = params::read(notes, &mut section, "manifest.task", &fields::TASK_PARAMS);
+        }
         section.finish(notes);
     }
     parent.finish(notes);
-    overrides
+    let named = overrides.iter().find(|one| (one.table, one.key) == ("task", "type"));
+    let named = named.and_then(|one| one.value.as_str());
+    let mut task = round::default_task(named.unwrap_or_else(|| models::DEFAULT_PACK.task()));
+    if let Some(given) = given {
+        if let Some(rule) = given.violation() {
+            let hint = "Keep large data in the workers, and name it here.".into();
+            notes.broken("manifest.task.params", rule.into(), hint);
+        }
+        task.params.get_or_insert_default().0.extend(given.0);
+    }
+    (overrides, task)
+}
+
+/// The task in the round format that it will have once the overrides are applied.
+fn with_limits(task: &TaskSpec, overrides: &[Override]) -> TaskSpec {
+    let is_limit = |one: &Override| fields::TASK_LIMITS.iter().any(|field| field.key == one.key);
+    let limit = overrides.iter().any(is_limit).then(|| task.input_limit());
+    TaskSpec { max_input_bytes: task.max_input_bytes.or(limit), ..task.clone() }
 }
 
 impl Spec {

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
-use super::{EPOCH_MAX, LEARNER, MINERS_MAX, MODELS, Model, Role, field};
+use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::document::{Field, Found, Notes, Section, take};
-use crate::models;
+use crate::models::{self, Pack};
 use crate::testnet::behaviour::Behaviour;
 
 /// Stake of all validators that were given none of their own.
@@ -24,7 +24,7 @@ pub struct NodeSpec {
     pub role: Role,
     /// A validator's stake, zero for others.
     pub stake: Rao,
-    /// What a miner runs; `None` leaves the choice to the manifest.
+    /// Its worker; a validator without one runs the manifest's scorer.
     pub model: Option<Model>,
     /// What it does.
     pub behaviour: Behaviour,
@@ -36,9 +36,9 @@ const ROLE: Field =
     field!("role", "word", "bootnode, validator, miner or observer", "", "What the node is.");
 const STAKE: Field = field!("stake", "units", "above 0", "\"100\"", "A validator's stake.");
 const WORKER: Field =
-    field!("worker", "word", "a name of `ganglion worker list`", "", "A miner's built-in model.");
+    field!("worker", "word", "a name of `ganglion worker list`", "", "A built-in worker.");
 const COMMAND: Field =
-    field!("command", "list of texts", "a program and its arguments", "", "A miner's own model.");
+    field!("command", "list of texts", "a program and its arguments", "", "The worker's command.");
 const BEHAVIOUR: Field =
     field!("behaviour", "word", "see docs/TESTNET.md", "\"honest\"", "How it behaves.");
 const FROM_EPOCH: Field =
@@ -118,25 +118,27 @@ pub(super) fn read(notes: &mut Notes, mut table: Section<'_>, index: usize) -> V
 
 fn take_worker(found: &Found<'_>) -> Result<String, String> {
     let name = take::text(found)?;
-    let known = models::builtin(&name).map_err(|error| error.to_string())?;
-    match known.role {
-        crate::worker::Role::Miner => Ok(name),
-        crate::worker::Role::Validator => Err("is a validator's worker".into()),
-    }
+    models::builtin(&name).map_err(|error| error.to_string())?;
+    Ok(name)
 }
 
 /// Fields that only nodes of another role have.
 fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &Draft) {
+    let builtin = draft.worker.as_deref().and_then(|name| models::builtin(name).ok());
+    let scores = builtin.is_some_and(|builtin| builtin.role == crate::worker::Role::Validator);
     for (key, given, others) in [
         ("stake", draft.stake.is_some(), Role::Validator),
-        ("worker", draft.worker.is_some(), Role::Miner),
-        ("command", draft.command.is_some(), Role::Miner),
+        ("worker", builtin.is_some(), if scores { Role::Validator } else { Role::Miner }),
     ] {
         if given && role != others {
             let rule = format!("is for {}s, and this is a {}", others.name(), role.name());
             let cure = format!("Remove it, or set role = \"{}\".", others.name());
             notes.broken(&at(key), rule, cure);
         }
+    }
+    if draft.command.is_some() && !matches!(role, Role::Miner | Role::Validator) {
+        let rule = format!("is for miners and validators, and the role here is {}", role.name());
+        notes.broken(&at("command"), rule, "Remove it, or change the role.".into());
     }
     if draft.stake.is_some_and(Rao::is_zero) {
         notes.broken(&at("stake"), "must be above zero".into(), "Write \"100\".".into());
@@ -162,7 +164,7 @@ fn check_model(
     // One that was refused is not lacking.
     let refused = ["worker", "command"].iter().any(|key| notes.has_problem(&at(key)));
     if role == Role::Miner && !is_lazy && !has_model && !refused {
-        let cure = format!("Add `worker = \"{}\"`, or `command = [...]`.", MODELS[3]);
+        let cure = "Add `command = [...]`, or a `worker` from `ganglion worker list`.".to_owned();
         let node = at("").trim_end_matches('.').to_owned();
         notes.broken(&node, "a miner needs a model".into(), cure);
     }
@@ -226,8 +228,14 @@ pub(super) fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
     }
 }
 
-/// Adds the default nodes of every role that has none.
-pub(super) fn fill(nodes: &mut Vec<NodeSpec>, validators: u64, miners: u64, learner: bool) {
+/// Adds the default nodes of every role that has none. Without a pack its miners get no model.
+pub(super) fn fill(
+    nodes: &mut Vec<NodeSpec>,
+    validators: u64,
+    miners: u64,
+    learner: bool,
+    pack: Option<&dyn Pack>,
+) {
     let has = |nodes: &[NodeSpec], role| nodes.iter().any(|node: &NodeSpec| node.role == role);
     let add = |nodes: &mut Vec<NodeSpec>, name: String, role, stake, model: Option<&str>| {
         let mut free = name.clone();
@@ -249,13 +257,14 @@ pub(super) fn fill(nodes: &mut Vec<NodeSpec>, validators: u64, miners: u64, lear
         }
     }
     if !has(nodes, Role::Miner) {
-        let models = MODELS.into_iter().cycle();
-        for (index, model) in (1..=miners).zip(models) {
-            add(nodes, format!("miner-{index}"), Role::Miner, Rao::ZERO, Some(model));
+        let mut models = pack.map_or(&[][..], Pack::default_miners).iter().copied().cycle();
+        for index in 1..=miners {
+            add(nodes, format!("miner-{index}"), Role::Miner, Rao::ZERO, models.next());
         }
     }
     if learner {
-        add(nodes, "learner".into(), Role::Miner, Rao::ZERO, Some(LEARNER));
+        let model = pack.and_then(Pack::learner).map(|learner| learner.worker);
+        add(nodes, "learner".into(), Role::Miner, Rao::ZERO, model);
     }
     if !has(nodes, Role::Observer) {
         add(nodes, "observer".into(), Role::Observer, Rao::ZERO, None);

@@ -75,7 +75,7 @@ fn every_problem_of_a_file_is_named_with_its_line() {
         (node("\"miner\""), "t.toml:1: node[0]: a miner needs a model"),
         (
             node("\"miner\"\nworker = \"digits-scorer\""),
-            "t.toml:4: node[0].worker = \"digits-scorer\": is a validator's",
+            "t.toml:4: node[0].worker = \"digits-scorer\": is for validators",
         ),
         (node("\"miner\"\nworker = \"x\""), "there is no built-in worker"),
         (node("\"observer\"\nworker = \"digits-knn\""), "is for miners, and this is a observer"),
@@ -214,4 +214,48 @@ fn a_load_gives_the_run_its_length_and_a_shorter_run_a_shorter_load() {
     assert_eq!((none.length(None), none.load_of(None)), (None, None));
     let bare = Spec::parse("t.toml", "[load]\n", &Flags::default()).unwrap();
     assert_eq!(bare.load, Some(Plan::default()));
+}
+
+#[test]
+fn answer_time_and_scoring_time_determine_the_schedule_in_either_round_format() {
+    let times = "[testnet]\nanswer_time = '45s'\nscoring_time = '1m'\n[manifest.task]\n";
+    for task in ["", "max_output_bytes = 100", "type = 'echo'"] {
+        let spec = Spec::parse("t.toml", &format!("{times}{task}"), &Flags::default()).unwrap();
+        let manifest = crate::testnet::setup::base_manifest(&spec).unwrap();
+        let given = round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
+        assert_eq!((given.answer_ms / 1_000, given.scoring_ms / 1_000), (45, 60), "{task}");
+    }
+}
+
+#[test]
+fn bad_times_and_params_are_named_with_their_line() {
+    for (text, sentence) in [
+        ("[testnet]\nanswer_time = '0s'", "2: testnet.answer_time = '0s': must be 1ms to 24h"),
+        ("[testnet]\nscoring_time = '20h'", "2: testnet.scoring_time = '20h': the answer time and"),
+        (
+            "[testnet]\nanswer_time = '1s'\nepoch_length = '9s'",
+            "3: testnet.epoch_length = '9s': cannot be combined with testnet.answer_time",
+        ),
+        (
+            "[testnet]\nanswer_time = '1s'\n[manifest.phases]\nweights = 700",
+            "4: manifest.phases.weights = 700: cannot be combined",
+        ),
+        ("[manifest.task.params]\nt = 0.7", "2: manifest.task.params.t = 0.7: task parameters"),
+        ("[manifest.task]\nparams = 1", "2: manifest.task.params = 1: must be a table"),
+    ] {
+        let error = Spec::parse("t.toml", text, &Flags::default()).unwrap_err().to_string();
+        assert!(error.starts_with(&format!("t.toml:{sentence}")), "{error}");
+    }
+}
+
+#[test]
+fn a_validator_takes_a_built_in_scorer_only_for_its_task() {
+    let node = "[[node]]\nname = 'v'\nrole = 'validator'\nworker = 'digits-scorer'\n";
+    let check = |task: &str| {
+        let text = format!("[testnet]\nminers = 0\n[manifest.task]\ntype = '{task}'\n{node}");
+        let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
+        spec.check_workers().map_err(|error| error.to_string())
+    };
+    assert_eq!(check("digits"), Ok(()));
+    assert_eq!(check("echo"), Err("v has no worker for the task \"echo\"".into()));
 }

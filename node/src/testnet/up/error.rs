@@ -6,6 +6,8 @@ use crate::fault::{Code, Curable, Fault, Told};
 use crate::files::{FileError, shell_word};
 use crate::testnet::layout::Layout;
 use crate::testnet::setup::{SetupError, State};
+use crate::testnet::spec::SpecError;
+use crate::testnet::trial;
 use crate::units;
 use crate::worker::WorkerError;
 
@@ -15,6 +17,9 @@ pub enum UpError {
     /// It cannot be set up.
     #[error(transparent)]
     Setup(#[from] SetupError),
+    /// Its file lacks something.
+    #[error(transparent)]
+    Spec(#[from] SpecError),
     /// One runs there.
     #[error("a testnet runs in {dir}: {what}")]
     Running {
@@ -37,6 +42,19 @@ pub enum UpError {
         /// Why not.
         reason: WorkerError,
     },
+    /// A worker that does not start.
+    #[error("the worker of {node} (`{command}`) failed to start: {reason}")]
+    Worker {
+        /// The first node with this worker.
+        node: String,
+        /// Its command, as the file has it.
+        command: String,
+        /// How it failed, with its last log line.
+        reason: String,
+    },
+    /// A run of a fixed length was stopped before its nodes started.
+    #[error("{0} before the nodes were started")]
+    Interrupted(&'static str),
     /// A node that did not live to see genesis.
     #[error("{name} ended while the testnet was starting: {how}{log}")]
     Ended {
@@ -75,6 +93,9 @@ impl Curable for UpError {
     fn code(&self) -> Code {
         match self {
             Self::Setup(error) => error.code(),
+            Self::Spec(error) => error.code(),
+            Self::Worker { .. } => Code::TESTNET_WORKER,
+            Self::Interrupted(_) => Code::TESTNET_FAILED,
             Self::Running { .. } => Code::TESTNET_RUNNING,
             Self::Foreign { .. } => Code::TESTNET_FOREIGN,
             Self::Model { .. } => Code::TESTNET_MODEL,
@@ -87,15 +108,19 @@ impl Curable for UpError {
     fn fault(&self) -> Fault {
         match self {
             Self::Setup(error) => error.fault(),
+            Self::Spec(error) => error.fault(),
             Self::Running { .. } | Self::System { .. } => Fault::Environment,
-            Self::Foreign { .. } | Self::Model { .. } => Fault::Input,
-            Self::Ended { .. } | Self::Silent { .. } => Fault::Check,
+            Self::Foreign { .. } | Self::Model { .. } | Self::Worker { .. } => Fault::Input,
+            Self::Ended { .. } | Self::Silent { .. } | Self::Interrupted(_) => Fault::Check,
         }
     }
 
     fn cure(&self) -> String {
         match self {
             Self::Setup(error) => error.cure(),
+            Self::Spec(error) => error.cure(),
+            Self::Worker { reason, .. } => trial::start_hint(reason).into(),
+            Self::Interrupted(_) => "Start it again.".into(),
             Self::Running { dir, .. } => {
                 let dir = shell_word(dir);
                 format!(

@@ -1,6 +1,6 @@
 //! When a run is over, and whether it held.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -11,10 +11,9 @@ use crate::testnet::measure::{self, Outcome};
 use crate::testnet::observe::{Life, NodeView, Observation};
 use crate::testnet::report::Report;
 use crate::testnet::screen::Screen;
-use crate::testnet::spec::{LEARNER, Model};
 use crate::testnet::verdict::Evidence;
-use crate::testnet::{accuracy, usage};
-use crate::units;
+use crate::testnet::{problems, usage};
+use crate::{units, worker};
 
 /// With fewer operations than this, some kind may never have come up.
 const OPERATIONS_OF_ALL_KINDS: u64 = 400;
@@ -29,7 +28,48 @@ fn load_failure(report: &load::Report) -> Option<String> {
     })
 }
 
+/// Tracks the first start of each worker, so that epochs without it do not count towards `--epochs`.
+#[derive(Debug, Default)]
+pub(super) struct WarmUp {
+    /// Nodes whose worker has finished its first start, well or not.
+    settled: BTreeSet<String>,
+    /// The last epoch that began while a worker was still loading.
+    epochs: u64,
+}
+
+impl WarmUp {
+    /// Returns by how many epochs the warm-up has grown.
+    fn advance(&mut self, seen: &Observation) -> u64 {
+        let before = self.epochs;
+        for node in seen.nodes.iter().filter(|node| node.record.from_genesis) {
+            let Some(status) = &node.status else { continue };
+            if !node.worker_is("starting") {
+                self.settled.insert(node.record.name.clone());
+            } else if !self.settled.contains(&node.record.name) {
+                self.epochs = self.epochs.max(status.closing);
+            }
+        }
+        self.epochs - before
+    }
+}
+
 impl Run {
+    /// Makes the run longer by every epoch that begins while a worker is still loading.
+    pub(super) fn wait_for_workers(&mut self, screen: &mut Screen) {
+        let seen = self.fleet.seen();
+        let (Some(warm_up), Some(wanted)) = (&mut self.warm_up, &mut self.epochs) else { return };
+        if units::now_ms() < seen.genesis_ms {
+            return;
+        }
+        let more = warm_up.advance(&seen);
+        if more > 0 {
+            *wanted += more;
+            self.first_done = None;
+            screen
+                .note(&format!("a worker is still loading: the run now ends with epoch {wanted}"));
+        }
+    }
+
     /// Whether it is over.
     pub(super) fn end(&mut self) -> Option<End> {
         let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
@@ -92,6 +132,9 @@ impl Run {
             ),
             End::Alone => failures.insert(0, "some node runs to the end: none did".into()),
         }
+        if !self.fleet.digits && *end == End::Epochs {
+            failures.extend(problems::nobody_scored(&seen, wanted));
+        }
         let outcomes = measure::judge(&seen, &self.assertions, wanted);
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
         let load = self.loading.report();
@@ -122,17 +165,20 @@ impl Run {
 
     /// What learners can do now, with what they learned: their nodes are stopped.
     async fn measure_learners(&self, seen: &mut Observation, screen: &mut Screen) {
-        let fleet = &self.fleet;
-        if !fleet.digits {
-            return;
-        }
-        let subnet = seen.subnet.clone();
-        let learns = Model::Builtin(LEARNER.into());
-        let learners =
-            seen.nodes.iter_mut().filter(|node| node.record.model.as_ref() == Some(&learns));
-        for node in learners {
-            let state = fleet.layout.worker_dir(&node.record.name);
-            let measured = accuracy::measure(&fleet.ganglion, &learns, &subnet, Some(state)).await;
+        let Ok(launcher) = self.fleet.launcher() else { return };
+        let Some(pack) = launcher.pack() else { return };
+        for node in &mut seen.nodes {
+            let Some(model) = node.record.model.as_ref().filter(|model| model.learns()) else {
+                continue;
+            };
+            let state = self.fleet.layout.worker_dir(&node.record.name);
+            let measured = async {
+                let trial = launcher.start(worker::Role::Miner, model, Some(&state))?;
+                let measured = trial.measure(pack).await;
+                trial.stop().await;
+                measured
+            };
+            let measured = measured.await;
             match measured {
                 Ok(now) => {
                     let first = node.accuracy.replace(now.accuracy.ratio()).unwrap_or(0.0);
@@ -146,5 +192,24 @@ impl Run {
                 Err(error) => screen.note(&format!("{}: {error}", node.record.name)),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testnet::table::tests::observation;
+
+    #[test]
+    fn only_the_first_start_of_a_worker_extends_the_run() {
+        let (mut seen, mut warm_up) = (observation(), WarmUp::default());
+        let mut look = |worker: &str, closing| {
+            let status = seen.nodes[1].status.as_mut().unwrap();
+            (status.worker, status.closing) = (worker.into(), closing);
+            warm_up.advance(&seen)
+        };
+        let looks =
+            [("starting", 1), ("starting", 1), ("starting", 3), ("failing", 4), ("starting", 5)];
+        assert_eq!(looks.map(|(worker, closing)| look(worker, closing)), [1, 0, 2, 0, 0]);
     }
 }

@@ -3,6 +3,8 @@
 mod error;
 mod judge;
 mod loading;
+mod narrate;
+mod preflight;
 mod prepare;
 mod start;
 
@@ -17,18 +19,20 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 pub use self::error::UpError;
 use self::error::running;
+use self::judge::WarmUp;
 use self::loading::Loading;
+use self::narrate::Narrator;
 use self::start::Start;
 use super::assertions::Assertion;
 use super::control::{self, Orderer};
 use super::fleet::Fleet;
 use super::layout::{Layout, Lock};
-use super::observe::{self, Life, NodeView, Reply};
+use super::observe::{self, Reply};
+use super::process;
 use super::report::Report;
-use super::screen::{self, Screen, Show};
+use super::screen::{Screen, Show};
 use super::setup::{self, State};
 use super::spec::Spec;
-use super::{process, table};
 use crate::units;
 
 /// Orders under way at a time.
@@ -69,6 +73,8 @@ enum End {
 /// # Errors
 /// See [`UpError`]. Whatever happens, no child is left.
 pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
+    options.spec.check_workers()?;
+    let base = setup::base_manifest(&options.spec)?;
     let layout = &options.layout;
     let foreign = || -> Result<(), UpError> {
         match layout.is_foreign()? {
@@ -85,7 +91,6 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     let mut screen = Screen::new(options.show);
     let ganglion = std::env::current_exe()
         .map_err(|source| UpError::System { what: "find our own program".into(), source })?;
-    let base = setup::base_manifest(&options.spec)?;
     if State::read(layout)?.is_some() {
         screen.note(&format!(
             "the testnet that ended in {} makes room for a new one; keep one with --dir",
@@ -99,10 +104,17 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     // From here on the directory is known to be ours, also if we are killed while we set it up.
     State::empty().write(layout)?;
 
-    let mut run = Run::prepare(options, ganglion, base, &mut screen).await?;
+    let mut signals = watch_signals()?;
+    let has_end = options.epochs.is_some();
+    let mut run = tokio::select! {
+        run = Run::prepare(options, ganglion, base, &mut screen) => run?,
+        how = asked_to_end(&mut signals) => {
+            return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
+        }
+    };
     let listener = control::listen(&run.fleet.layout)
         .map_err(|source| UpError::System { what: "listen for orders".into(), source })?;
-    let ended = run.live(&listener, &mut screen).await;
+    let ended = run.live(&listener, signals, &mut screen).await;
     screen.leave();
     let seen = run.fleet.seen().clone();
     let killed = run.fleet.stop_all().await;
@@ -128,11 +140,11 @@ struct Run {
     replies: JoinSet<Reply>,
     asked: BTreeMap<String, tokio::task::AbortHandle>,
     orders: JoinSet<()>,
-    /// Epochs of which a sentence was said.
-    told: u64,
+    narrator: Narrator,
+    /// `None` if the run is never extended for workers that load.
+    warm_up: Option<WarmUp>,
     /// When the first node had all epochs asked for.
     first_done: Option<Instant>,
-    workers_noted: bool,
     assertions: Vec<Assertion>,
     loading: Loading,
     /// Whether the behaviour of some node is to leave, and the look after it under way.
@@ -142,15 +154,12 @@ struct Run {
 
 impl Run {
     /// Starts the nodes and watches them until the end.
-    async fn live(&mut self, listener: &UnixListener, screen: &mut Screen) -> Result<End, UpError> {
-        let handler = |kind| {
-            signal(kind).map_err(|source| UpError::System { what: "watch signals".into(), source })
-        };
-        let mut signals = (
-            handler(SignalKind::interrupt())?,
-            handler(SignalKind::terminate())?,
-            handler(SignalKind::hangup())?,
-        );
+    async fn live(
+        &mut self,
+        listener: &UnixListener,
+        mut signals: Signals,
+        screen: &mut Screen,
+    ) -> Result<End, UpError> {
         let fleet = Arc::clone(&self.fleet);
         let period = Duration::from_millis((fleet.seen().epoch_ms / 10).clamp(250, 1_000));
         let mut tick = interval(period);
@@ -164,7 +173,8 @@ impl Run {
                     self.take_offline();
                     self.load(screen).await;
                     self.ask();
-                    self.tell(screen);
+                    self.narrator.tell(&fleet.seen(), screen);
+                    self.wait_for_workers(screen);
                     if let Some(end) = self.end() {
                         return Ok(end);
                     }
@@ -231,36 +241,23 @@ impl Run {
             self.fleet.seen().take(reply);
         }
     }
-
-    fn tell(&mut self, screen: &mut Screen) {
-        let now = units::now_ms();
-        let seen = self.fleet.seen();
-        for (epoch, detail) in seen.epochs.range(self.told + 1..) {
-            screen.sentence(&table::sentence(&seen, detail));
-            self.told = *epoch;
-        }
-        if !self.workers_noted && now >= seen.genesis_ms {
-            self.workers_noted = true;
-            screen.note("genesis: the first window is open");
-            let is_unready = |node: &&NodeView| {
-                node.record.has_worker()
-                    && node.life == Life::Running
-                    && node.status.as_ref().is_none_or(|status| status.worker != "ready")
-            };
-            let nodes = seen.nodes.iter().filter(is_unready);
-            let names: Vec<&str> = nodes.map(|node| node.record.name.as_str()).collect();
-            if !names.is_empty() {
-                screen.note(&format!(
-                    "not ready at genesis: {}; give workers more time with --genesis-in",
-                    names.join(", ")
-                ));
-            }
-        }
-        screen.table(&table::render(&seen, now, screen::width()));
-    }
 }
 
-async fn asked_to_end(signals: &mut (Signal, Signal, Signal)) -> &'static str {
+/// Interrupt, termination and hang-up.
+type Signals = (Signal, Signal, Signal);
+
+fn watch_signals() -> Result<Signals, UpError> {
+    let handler = |kind| {
+        signal(kind).map_err(|source| UpError::System { what: "watch signals".into(), source })
+    };
+    Ok((
+        handler(SignalKind::interrupt())?,
+        handler(SignalKind::terminate())?,
+        handler(SignalKind::hangup())?,
+    ))
+}
+
+async fn asked_to_end(signals: &mut Signals) -> &'static str {
     tokio::select! {
         _ = signals.0.recv() => "interrupted",
         _ = signals.1.recv() => "terminated",
@@ -281,7 +278,7 @@ mod tests {
         let layout = Layout::new(dir.path()).unwrap();
         let held = Lock::take(&layout).unwrap();
         assert!(held.is_some());
-        let seen = table::tests::observation();
+        let seen = crate::testnet::table::tests::observation();
         Fleet::new(layout.clone(), PathBuf::new(), String::new(), true, seen).save();
         let error = running(&layout).unwrap();
         let sentence = error.to_string();

@@ -1,26 +1,25 @@
 //! Everything up to the first process: models are measured, keys made, directories written.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::task::JoinSet;
 
+use super::judge::WarmUp;
 use super::loading::Loading;
+use super::narrate::Narrator;
+use super::preflight::Preflight;
 use super::{Options, Run, UpError};
-use crate::testnet::accuracy::{self, Measured};
 use crate::testnet::fleet::Fleet;
 use crate::testnet::layout::Layout;
 use crate::testnet::observe::{NodeView, Observation};
 use crate::testnet::ports::Ports;
 use crate::testnet::screen::Screen;
 use crate::testnet::setup::{self, Made, NodeRecord};
-use crate::testnet::spec::{Model, NodeSpec, Role, Settings};
+use crate::testnet::spec::{Role, Spec};
+use crate::testnet::trial::Launcher;
 use crate::{manifest, units};
-
-/// Least time from the start of the nodes to genesis.
-const GENESIS_LEAST: Duration = Duration::from_secs(15);
 
 impl Run {
     /// Everything up to the first process.
@@ -31,13 +30,10 @@ impl Run {
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, spec, genesis_in, epochs, .. } = options;
-        let digits = spec.is_digits();
-        let measured = match digits {
-            true => measure(&ganglion, &spec.nodes, screen).await?,
-            false => BTreeMap::new(),
-        };
-        let models = spec.nodes.iter().filter_map(|node| measured.get(node.model.as_ref()?));
-        let training = models.map(|found| found.ready).sum();
+        let (subnet, task) = ("0".repeat(64), base.task.clone());
+        let launcher = Launcher { ganglion, subnet, task, startup_ms: spec.worker_startup_ms };
+        let has_pack = launcher.pack().is_some();
+        let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
         let dir = layout.dir().display().to_string();
         screen.note(&format!("making keys and directories of {} nodes in {dir}", spec.nodes.len()));
         let mut ports = Ports::default();
@@ -49,15 +45,16 @@ impl Run {
         let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
         base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
-        let wait = genesis_in.unwrap_or_else(|| time_to_genesis(training, made.len()));
+        let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
-        write(&layout, &made, &text, &spec.settings)?;
+        write(&layout, &made, &text, &spec)?;
+        screen.note(&schedule(&base, wait.as_secs()));
         // Free for the nodes only now: until here nobody else could take them.
         drop(ports);
         let nodes = made.into_iter().map(|one| {
-            let accuracy = one.record.model.as_ref().and_then(|model| measured.get(model));
-            let accuracy = accuracy.map(|found| found.accuracy.ratio());
+            let model = one.record.model.as_ref().filter(|_| one.record.role == Role::Miner);
+            let accuracy = model.and_then(|model| preflight.accuracy.get(model).copied());
             NodeView { accuracy, ..NodeView::new(one.record) }
         });
         let seen = Observation {
@@ -68,18 +65,19 @@ impl Run {
             nodes: nodes.collect(),
             ..Observation::default()
         };
-        let fleet = Arc::new(Fleet::new(layout, ganglion, text, digits, seen));
+        let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
+        fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.save();
         Ok(Self {
-            fleet,
+            fleet: Arc::new(fleet),
             epochs,
             batch_size: base.task.batch_size,
             replies: JoinSet::new(),
             asked: BTreeMap::new(),
             orders: JoinSet::new(),
-            told: 0,
+            narrator: Narrator::default(),
+            warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
             first_done: None,
-            workers_noted: false,
             loading: Loading::new(spec.load_of(epochs)),
             assertions: spec.assertions,
             may_leave: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
@@ -88,32 +86,18 @@ impl Run {
     }
 }
 
-/// How good each model is, and how long it takes to be ready.
-async fn measure(
-    ganglion: &Path,
-    nodes: &[NodeSpec],
-    screen: &mut Screen,
-) -> Result<BTreeMap<Model, Measured>, UpError> {
-    let subnet = "0".repeat(64);
-    let mut measured = BTreeMap::new();
-    for model in nodes.iter().filter_map(|node| node.model.as_ref()) {
-        if measured.contains_key(model) {
-            continue;
-        }
-        let found = accuracy::measure(ganglion, model, &subnet, None).await;
-        let found = found.map_err(|reason| UpError::Model { name: model.name(), reason })?;
-        screen.note(&format!(
-            "{} is right in {} images, ready after {:.1} s",
-            model.name(),
-            found.accuracy,
-            found.ready.as_secs_f64()
-        ));
-        measured.insert(model.clone(), found);
-    }
-    Ok(measured)
+fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
+    let times =
+        manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
+    let [epoch, answer, scoring] =
+        [manifest.epoch_ms, times.answer_ms, times.scoring_ms].map(units::show_seconds);
+    format!(
+        "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, miners have {answer} to answer \
+         and validators {scoring} to score"
+    )
 }
 
-fn write(layout: &Layout, made: &[Made], text: &str, settings: &Settings) -> Result<(), UpError> {
+fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), UpError> {
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
     let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
     crate::files::write_whole(
@@ -123,29 +107,9 @@ fn write(layout: &Layout, made: &[Made], text: &str, settings: &Settings) -> Res
         true,
     )?;
     for one in made {
-        setup::write_node(layout, &one.record, &bootnodes, text, settings)?;
+        let model = one.record.model.as_ref().map(|model| spec.resolve(model));
+        let record = NodeRecord { model, ..one.record.clone() };
+        setup::write_node(layout, &record, &bootnodes, text, &spec.settings)?;
     }
     Ok(())
-}
-
-/// All workers train at once on the cores there are; nodes start beside them.
-fn time_to_genesis(training: Duration, nodes: usize) -> Duration {
-    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let cores = u32::try_from(cores).unwrap_or(1);
-    let nodes = u32::try_from(nodes).unwrap_or(u32::MAX);
-    let starting = Duration::from_millis(1_000).saturating_mul(nodes) / cores;
-    let needed = Duration::from_secs(5) + training.saturating_mul(2) / cores + starting;
-    needed.max(GENESIS_LEAST)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn genesis_waits_for_slow_workers() {
-        assert_eq!(time_to_genesis(Duration::ZERO, 2), GENESIS_LEAST);
-        let slow = time_to_genesis(Duration::from_secs(4_000), 11);
-        assert!(slow > GENESIS_LEAST, "{slow:?}");
-    }
 }

@@ -20,6 +20,11 @@ area! { WORKERS "Workers and tasks"
         "Draw everything from the seed: other validators audit the tasks by drawing again.";
     WORKER_SCORE "worker-score" "The worker scores the right answer no better than silence."
         "Score the right answer above 0 and above no answer.";
+    WORKER_SLOW "worker-slow" "A worker does not finish its part of a round in time."
+        "Make it faster or let it take more calls at once; or lower batch_size, or raise the answer time or \
+         scoring time.";
+    WORKER_ZERO "worker-zero" "Every answer of the miner scored 0."
+        "Check that the miner's output has the shape that the scorer expects.";
     WORKER_FAILED "worker-failed" "The worker does not do what it is asked."
         "See what it prints to standard error; docs/spec/worker.md has what each method takes and gives.";
     WORKER_PIPE "worker-pipe" "The connection between a built-in worker and its node broke."
@@ -68,6 +73,10 @@ area! { TESTNETS "Testnets"
         "Choose an empty or new directory with --dir.";
     TESTNET_MODEL "testnet-model" "A model of a testnet cannot mine."
         "Try it alone: `ganglion worker check`.";
+    TESTNET_NO_WORKER "testnet-no-worker" "A miner or validator of a testnet has no worker for the task."
+        "Give its [[node]] a command: built-in workers serve only built-in tasks.";
+    TESTNET_WORKER "testnet-worker" "A worker of a testnet failed to start."
+        "Run its command in a terminal to see all of its output.";
     TESTNET_NODE_ENDED "testnet-node-ended" "A node ended while the testnet was starting."
         "Read its whole log: `ganglion testnet logs NAME --lines 1000`.";
     TESTNET_NODE_SILENT "testnet-node-silent" "A node of the testnet does not answer."

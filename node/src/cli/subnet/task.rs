@@ -1,0 +1,220 @@
+//! Flags that describe a task and its schedule, and the part of `subnet show` about them.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use ganglion_types::{Manifest, Phases, Role, TaskSpec, limits};
+use serde_json::{Value, json};
+
+use crate::cli::exit::Failure;
+use crate::fault::Code;
+use crate::manifest::params::{self, Assignment};
+use crate::manifest::round::{self, RoundBytes, RoundTimes};
+use crate::units;
+
+/// Changes to the `[task]` table and the schedule.
+#[derive(Debug, Default, PartialEq, Args)]
+#[group(skip)]
+pub(in crate::cli) struct TaskFlags {
+    /// Tasks that one validator sends to every miner in a round [default: 64]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_024))]
+    batch_size: Option<u32>,
+    /// Largest input of one task, such as 200000, 500KB or 5MiB [default: 64KiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    max_input_bytes: Option<u32>,
+    /// Largest answer to one task [default: 64KiB]
+    #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    max_output_bytes: Option<u32>,
+    /// A task parameter for the workers: a string, integer, boolean, TOML array or table; repeatable
+    #[arg(long, value_name = "KEY=VALUE")]
+    param: Vec<Assignment>,
+    /// Time for a miner to answer all tasks of all validators [default: 3s]
+    #[arg(long, value_name = "DURATION", value_parser = parse_time)]
+    answer_time: Option<u64>,
+    /// Time for a validator to score all answers [default: 1s]
+    #[arg(long, value_name = "DURATION", value_parser = parse_time)]
+    scoring_time: Option<u64>,
+}
+
+impl TaskFlags {
+    /// Applies the flags to a task.
+    pub(in crate::cli) fn apply(&self, task: &mut TaskSpec) -> Result<(), Failure> {
+        task.batch_size = self.batch_size.unwrap_or(task.batch_size);
+        task.max_input_bytes = self.max_input_bytes.or(task.max_input_bytes);
+        task.max_output_bytes = self.max_output_bytes.or(task.max_output_bytes);
+        for assignment in &self.param {
+            let applied = assignment.apply(task.params.get_or_insert_default());
+            applied.map_err(|error| {
+                Failure::input(Code::USAGE, format!("--param {}: {}", error.key, error.rule))
+                    .cured(error.hint)
+            })?;
+        }
+        if let Some(rule) = task.params.as_ref().and_then(|params| params.violation()) {
+            return Err(Failure::input(Code::USAGE, format!("--param: task parameters {rule}"))
+                .cured("Keep large data in the workers, and name it here."));
+        }
+        Ok(())
+    }
+
+    /// The epoch length and phases, if a flag asks for times. The other time is that of `base`, or the
+    /// default.
+    pub(in crate::cli) fn schedule(
+        &self,
+        task: &TaskSpec,
+        base: Option<RoundTimes>,
+    ) -> Result<Option<(u64, Phases)>, Failure> {
+        if self.answer_time.is_none() && self.scoring_time.is_none() {
+            return Ok(None);
+        }
+        let answer = self.answer_time.or(base.map(|times| times.answer_ms));
+        let scoring = self.scoring_time.or(base.map(|times| times.scoring_ms));
+        round::derive_schedule(answer, scoring, task).map(Some).map_err(|error| {
+            Failure::input(Code::USAGE, error.to_string())
+                .cured("Shorten --answer-time or --scoring-time.")
+        })
+    }
+}
+
+fn parse_time(text: &str) -> Result<u64, String> {
+    match units::parse_ms(text).map_err(|error| error.to_string())? {
+        0 => Err("must be above zero".into()),
+        ms => Ok(ms),
+    }
+}
+
+fn parse_size(text: &str) -> Result<u32, String> {
+    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
+    let (number, unit) = text.split_at(digits);
+    let scale = match unit.trim().to_ascii_lowercase().as_str() {
+        "" | "b" => Some(1),
+        "kb" => Some(1_000),
+        "kib" => Some(1 << 10),
+        "mb" => Some(1_000_000),
+        "mib" => Some(1 << 20),
+        _ => None,
+    };
+    scale
+        .and_then(|scale| number.parse::<u32>().ok()?.checked_mul(scale))
+        .filter(|bytes| (1..=limits::PAYLOAD_BYTES).contains(bytes))
+        .ok_or_else(|| {
+            "must be a whole number of bytes, KB, KiB, MB or MiB, from 1 to 16MiB".into()
+        })
+}
+
+/// The sizes of subnet for which traffic is shown: name, validators, miners.
+fn sizes(manifest: &Manifest) -> [(&'static str, u64, u64); 2] {
+    let count = |role| manifest.participants.iter().filter(|one| one.role == role).count() as u64;
+    let rules = &manifest.hyperparameters;
+    let (validators, uids) = (u64::from(rules.max_validators), u64::from(rules.max_allowed_uids));
+    [
+        ("genesis", count(Role::Validator), count(Role::Miner)),
+        // The worst case of each role: all permits are taken, or all uids but one are miners.
+        ("full", validators, uids.saturating_sub(1)),
+    ]
+}
+
+const fn round_format(task: &TaskSpec) -> u8 {
+    if task.uses_bundles() { 2 } else { 1 }
+}
+
+/// Adds the round format, limits, parameters, times and traffic.
+pub(super) fn show(text: &mut String, manifest: &Manifest) {
+    let task = &manifest.task;
+    let bytes = |bytes: u32| units::show_bytes(bytes.into());
+    let (input, output) = (bytes(task.input_limit()), bytes(task.output_limit()));
+    let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
+    let [answer, transfer, scoring] =
+        [times.answer_ms, times.transfer_ms, times.scoring_ms].map(units::show_seconds);
+    let how = match task.uses_bundles() {
+        true => "each validator fetches its own answers",
+        false => "every node also receives an entry for every answer",
+    };
+    let _ = writeln!(
+        text,
+        "\nOne round, in format {} ({how}):\n  \
+         limits    {input} per input, {output} per answer\n  \
+         model     {answer} for all tasks of all validators, including making and sending them\n  \
+         transfer  {transfer} for answers to reach the validators\n  \
+         scorer    at least {scoring} for all answers\n\n\
+         Inputs and answers per round, at most:",
+        round_format(task),
+    );
+    for (name, validators, miners) in sizes(manifest) {
+        let (miner, validator) = (RoundBytes::of(task, validators), RoundBytes::of(task, miners));
+        for (name, role, received, sent, peers, peer) in [
+            (name, "a miner", miner.inputs, miner.answers, validators, "validator"),
+            ("", "a validator", validator.answers, validator.inputs, miners, "miner"),
+        ] {
+            let (received, sent) = (units::show_bytes(received), units::show_bytes(sent));
+            let plural = if peers == 1 { "" } else { "s" };
+            let _ = writeln!(
+                text,
+                "  {name:8}  {role} receives {received} and sends {sent}, with {peers} {peer}{plural}"
+            );
+        }
+    }
+    match &task.params {
+        None => {}
+        Some(values) if values.0.is_empty() => {
+            text.push_str("\nTask parameters: none at genesis; they can be revised.\n");
+        }
+        Some(values) => {
+            text.push_str("\nTask parameters at genesis:\n");
+            for line in params::render(values).lines() {
+                let _ = writeln!(text, "  {line}");
+            }
+        }
+    }
+}
+
+/// The `task` object of `subnet show --json`.
+pub(super) fn task_json(task: &TaskSpec) -> Value {
+    json!({
+        "type": task.task_type,
+        "scorer": task.scorer,
+        "batch_size": task.batch_size,
+        "alpha_millionths": task.alpha,
+        "score_power": task.score_power,
+        "equal_answers_expected": task.equal_answers_expected,
+        "max_input_bytes": task.input_limit(),
+        "max_output_bytes": task.output_limit(),
+        "params": task.params.as_ref().map(|values| toml::from_str::<Value>(&params::render(values)).ok()),
+    })
+}
+
+/// The `round` object of `subnet show --json`.
+pub(super) fn round_json(manifest: &Manifest) -> Value {
+    let task = &manifest.task;
+    let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
+    let traffic = sizes(manifest).into_iter().map(|(name, validators, miners)| {
+        let (miner, validator) = (RoundBytes::of(task, validators), RoundBytes::of(task, miners));
+        let figures = json!({
+            "miner": {"validators": validators, "receives": miner.inputs, "sends": miner.answers},
+            "validator": {"miners": miners, "receives": validator.answers, "sends": validator.inputs},
+        });
+        (name.to_owned(), figures)
+    });
+    json!({
+        "format": round_format(task),
+        "answer_ms": times.answer_ms,
+        "transfer_ms": times.transfer_ms,
+        "scoring_ms": times.scoring_ms,
+        "max_bytes": traffic.collect::<serde_json::Map<_, _>>(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_have_an_optional_unit_and_a_range() {
+        for (text, bytes) in [("1", 1), ("500KB", 500_000), ("64 kib", 65_536), ("16MiB", 1 << 24)]
+        {
+            assert_eq!(parse_size(text), Ok(bytes));
+        }
+        for text in ["", "0", "17MiB", "1.5MB", "5M", "-1", "4294967296", "5000MB"] {
+            assert!(parse_size(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! The subnet that `worker check --validator` imitates: from a manifest, a testnet file, or flags.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use ganglion_types::{Manifest, Phases, Role, TaskSpec};
+
+use crate::cli::exit::Failure;
+use crate::cli::subnet::task::TaskFlags;
+use crate::fault::Code;
+use crate::manifest::round::{self, DEFAULT_EPOCH_MS, RoundTimes};
+use crate::testnet::{setup, spec};
+use crate::{config, manifest};
+
+/// Validators of a subnet that is not described, as in the default testnet.
+const DEFAULT_VALIDATORS: u32 = 4;
+
+/// Flags of a check that plays rounds.
+#[derive(Debug, Default, PartialEq, Args)]
+#[command(next_help_heading = "Rounds of any task")]
+#[group(skip)]
+pub(super) struct RoundArgs {
+    /// Play rounds between this validator and the miner: a command quoted as for a shell, or a
+    /// built-in scorer
+    #[arg(long, value_name = "COMMAND", conflicts_with_all = ["draws", "scorer"])]
+    pub(super) validator: Option<String>,
+    /// Take task, limits, parameters, validators and schedule from a manifest
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["testnet", "task"])]
+    manifest: Option<PathBuf>,
+    /// Take them from a testnet file
+    #[arg(long, value_name = "FILE", conflicts_with = "task")]
+    testnet: Option<PathBuf>,
+    /// The task type [default: the one that the workers name]
+    #[arg(long, value_name = "NAME")]
+    task: Option<String>,
+    /// Validators that each send a batch in every round [default: 4]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=256))]
+    validators: Option<u32>,
+    /// Rounds to play [default: 3, or fewer if they take more than 30 s]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    rounds: Option<u32>,
+    #[command(flatten)]
+    flags: TaskFlags,
+}
+
+/// What to play.
+#[derive(Debug)]
+pub(super) struct Plan {
+    /// The validator's command.
+    pub(super) validator: Vec<String>,
+    /// The subnet id in hex.
+    pub(super) subnet: String,
+    /// Its type is empty if the workers are to name it.
+    pub(super) task: TaskSpec,
+    pub(super) validators: u32,
+    /// Miners whose answers the scorer would get.
+    pub(super) miners: u32,
+    pub(super) rounds: Option<u32>,
+    pub(super) times: RoundTimes,
+    /// Whether the user gave the times. The default ones are compared with, but not enforced.
+    pub(super) enforced: bool,
+    pub(super) startup_ms: Option<u64>,
+}
+
+impl Plan {
+    pub(super) fn new(args: &RoundArgs, validator: &str) -> Result<Self, Failure> {
+        let words = config::split_words(validator).filter(|words| !words.is_empty());
+        let words = words.ok_or_else(|| {
+            Failure::input(Code::COMMAND_FORM, format!("invalid validator command {validator:?}"))
+                .cured("Give it as --validator 'python3 validator.py'.")
+        })?;
+        let mut task = round::default_task(args.task.as_deref().unwrap_or_default());
+        let mut plan = Self {
+            validator: words,
+            subnet: "00".repeat(32),
+            task: task.clone(),
+            validators: DEFAULT_VALIDATORS,
+            miners: 1,
+            rounds: args.rounds,
+            times: RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &task),
+            enforced: false,
+            startup_ms: None,
+        };
+        let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
+        if let Some(manifest) = plan.read_file(args)? {
+            (task, schedule) = (manifest.task, (manifest.epoch_ms, manifest.phases));
+            plan.enforced = true;
+        }
+        args.flags.apply(&mut task)?;
+        let times = RoundTimes::of(schedule.0, &schedule.1, &task);
+        let derived = args.flags.schedule(&task, Some(times))?;
+        plan.enforced |= derived.is_some();
+        plan.times = derived.map_or(times, |(ms, phases)| RoundTimes::of(ms, &phases, &task));
+        plan.validators = args.validators.unwrap_or(plan.validators);
+        plan.task = task;
+        Ok(plan)
+    }
+
+    /// Reads the manifest or testnet file, and takes the numbers of nodes from it.
+    fn read_file(&mut self, args: &RoundArgs) -> Result<Option<Manifest>, Failure> {
+        let at_least_one = |count: usize| u32::try_from(count).unwrap_or(u32::MAX).max(1);
+        if let Some(path) = &args.manifest {
+            let manifest = manifest::load(path)?;
+            let count = |role| manifest.participants.iter().filter(|one| one.role == role).count();
+            self.validators = at_least_one(count(Role::Validator));
+            self.miners = at_least_one(count(Role::Miner));
+            self.subnet = manifest.subnet_id().to_hex();
+            return Ok(Some(manifest));
+        }
+        let Some(path) = &args.testnet else { return Ok(None) };
+        let spec = spec::Spec::load(Some(path), &spec::Flags::default())?;
+        let count = |role| spec.nodes.iter().filter(|node| node.role == role).count();
+        self.validators = at_least_one(count(spec::Role::Validator));
+        self.miners = at_least_one(count(spec::Role::Miner));
+        self.startup_ms = spec.worker_startup_ms;
+        Ok(Some(setup::base_manifest(&spec)?))
+    }
+}

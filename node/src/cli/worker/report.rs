@@ -1,0 +1,300 @@
+//! The figures and the verdict of `worker check --validator`.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::plan::Plan;
+use crate::fault::Code;
+use crate::units;
+use crate::worker::WorkerInfo;
+
+/// Distinct error messages that are kept of one worker.
+const ERRORS_MAX: usize = 3;
+
+/// A worker that has answered `hello`.
+#[derive(Clone, Debug)]
+pub(super) struct Started {
+    pub(super) info: Arc<WorkerInfo>,
+    pub(super) after: Duration,
+}
+
+/// Failed calls of one worker.
+#[derive(Debug, Default)]
+pub(super) struct Errors {
+    count: u32,
+    /// The first distinct messages.
+    first: Vec<String>,
+}
+
+impl Errors {
+    pub(super) fn add(&mut self, message: String) {
+        self.count += 1;
+        if self.first.len() < ERRORS_MAX && !self.first.contains(&message) {
+            self.first.push(message);
+        }
+    }
+}
+
+/// What the rounds showed.
+#[derive(Debug)]
+pub(super) struct Outcome {
+    /// The task type, if anybody named one.
+    task: Option<String>,
+    validator: Started,
+    pub(super) miner: Started,
+    pub(super) rounds: u32,
+    pub(super) tasks: u32,
+    pub(super) late: u32,
+    pub(super) miner_errors: Errors,
+    pub(super) scorer_errors: Errors,
+    /// Of every answer.
+    pub(super) latencies: Vec<Duration>,
+    /// Of every scored answer, in millionths.
+    pub(super) scores: Vec<i64>,
+    /// Time that the miner worked, in all rounds.
+    pub(super) busy: Duration,
+    /// The longest time to make one batch.
+    pub(super) making: Duration,
+    /// The longest time to make and answer a round; `None` if no call finished.
+    pub(super) needed: Option<Duration>,
+    /// The longest time to score one batch.
+    pub(super) scoring: Duration,
+    pub(super) largest_input: usize,
+    pub(super) largest_output: usize,
+    /// The first task that a second validator process made differently.
+    pub(super) first_difference: Option<usize>,
+}
+
+/// A reason why the check fails.
+pub(super) struct Problem {
+    pub(super) code: Code,
+    pub(super) message: String,
+}
+
+fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
+
+fn time(duration: Duration) -> String {
+    match duration.as_secs_f64() {
+        seconds if seconds < 1.0 => format!("{:.1} ms", seconds * 1e3),
+        seconds => format!("{seconds:.1} s"),
+    }
+}
+
+fn ms(duration: Duration) -> f64 {
+    duration.as_secs_f64() * 1e3
+}
+
+impl Outcome {
+    pub(super) fn new(task: Option<String>, validator: Started, miner: Started) -> Self {
+        Self {
+            task,
+            validator,
+            miner,
+            rounds: 0,
+            tasks: 0,
+            late: 0,
+            miner_errors: Errors::default(),
+            scorer_errors: Errors::default(),
+            latencies: Vec::new(),
+            scores: Vec::new(),
+            busy: Duration::ZERO,
+            making: Duration::ZERO,
+            needed: None,
+            scoring: Duration::ZERO,
+            largest_input: 0,
+            largest_output: 0,
+            first_difference: None,
+        }
+    }
+
+    /// As in a round, a failed task scores 0, and so does a late one if the schedule is enforced.
+    fn mean_score(&self, plan: &Plan) -> Option<f64> {
+        let zeros = self.miner_errors.count + if plan.enforced { self.late } else { 0 };
+        let all = count(self.scores.len()) + zeros;
+        let share = |score: &i64| f64::from(i32::try_from(*score).unwrap_or(0)) / 1e6;
+        let sum = self.scores.iter().map(share).fold(0.0, |sum, share| sum + share);
+        (all > 0).then(|| sum / f64::from(all))
+    }
+
+    /// Median, 95th percentile and maximum.
+    fn latency(&self) -> Option<[Duration; 3]> {
+        let mut sorted = self.latencies.clone();
+        sorted.sort_unstable();
+        let last = sorted.len().checked_sub(1)?;
+        Some([50, 95, 100].map(|percent| sorted[last * percent / 100]))
+    }
+
+    fn throughput(&self) -> f64 {
+        f64::from(count(self.latencies.len())) / self.busy.as_secs_f64().max(1e-9)
+    }
+
+    fn miner_fits(&self, plan: &Plan) -> bool {
+        let limit = Duration::from_millis(plan.times.answer_ms);
+        self.late == 0 && self.needed.is_some_and(|needed| needed <= limit)
+    }
+
+    fn scorer_fits(&self, plan: &Plan) -> bool {
+        self.scoring <= Duration::from_millis(plan.times.scoring_ms)
+    }
+
+    fn miner_schedule(&self, plan: &Plan) -> String {
+        let limit = units::show_seconds(plan.times.answer_ms);
+        let Some(needed) = self.needed else {
+            let waited = if plan.enforced { limit } else { "a minute".into() };
+            return format!("the miner finished no task within {waited}");
+        };
+        let tasks = self.tasks / self.rounds.max(1);
+        let (about, needed_text) = (if self.late > 0 { "about " } else { "" }, time(needed));
+        let took = format!("making and answering {tasks} tasks takes {about}{needed_text}");
+        if self.miner_fits(plan) {
+            return format!("the miner fits: {took} of {limit}");
+        }
+        let enough = (needed + needed / 2).as_secs() + 1;
+        format!("the miner is too slow for {limit}: {took}; an answer time of {enough}s would do")
+    }
+
+    fn scorer_schedule(&self, plan: &Plan) -> String {
+        let limit = Duration::from_millis(plan.times.scoring_ms);
+        let limit_text = units::show_seconds(plan.times.scoring_ms);
+        let took = format!("one miner's batch takes {}", time(self.scoring));
+        let all = self.scoring.saturating_mul(plan.miners);
+        if !self.scorer_fits(plan) {
+            format!("the scorer is too slow for {limit_text}: {took}")
+        } else if all > limit {
+            let (miners, all) = (plan.miners, time(all));
+            format!("the scorer may be too slow for {limit_text}: {took}, {miners} up to {all}")
+        } else {
+            format!("the scorer fits: {took} of {limit_text}")
+        }
+    }
+
+    /// Every reason why the check fails.
+    pub(super) fn problems(&self, plan: &Plan) -> Vec<Problem> {
+        let mut problems = Vec::new();
+        let mut add = |code, message| problems.push(Problem { code, message });
+        for (errors, who) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
+            if let Some(first) = errors.first.first() {
+                let (failed, all) = (errors.count, self.tasks);
+                add(
+                    Code::WORKER_FAILED,
+                    format!("the {who} failed {failed} of {all} tasks: {first}"),
+                );
+            }
+        }
+        if let Some(task) = self.first_difference {
+            let what = "a second validator process made it differently from the same seed";
+            add(Code::WORKER_SEED, format!("make_task is not deterministic: task {task}: {what}"));
+        }
+        if self.needed.is_none() || (plan.enforced && !self.miner_fits(plan)) {
+            add(Code::WORKER_SLOW, self.miner_schedule(plan));
+        }
+        if plan.enforced && !self.scorer_fits(plan) {
+            add(Code::WORKER_SLOW, self.scorer_schedule(plan));
+        }
+        if !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0) {
+            add(Code::WORKER_ZERO, format!("all {} answers scored 0", self.scores.len()));
+        }
+        problems
+    }
+
+    pub(super) fn text(&self, plan: &Plan) -> String {
+        let mut text = String::new();
+        let mut line = |name: &str, value: String| {
+            let _ = writeln!(text, "{name:12} {value}");
+        };
+        if let Some(task) = &self.task {
+            line("task", task.escape_debug().to_string());
+        }
+        for (role, Started { info, after }) in
+            [("validator", &self.validator), ("miner", &self.miner)]
+        {
+            let name = format!("{} {}", info.name, info.version);
+            line(role, format!("{}, started in {}", name.trim_end(), time(*after)));
+        }
+        let (rounds, validators, batch) = (self.rounds, plan.validators, plan.task.batch_size);
+        line("played", format!("{rounds} x {validators} x {batch} (rounds, validators, tasks)"));
+        let (answered, late, failed) = (self.latencies.len(), self.late, self.miner_errors.count);
+        line("answers", format!("{answered} of {}; {late} late, {failed} failed", self.tasks));
+        line(
+            "mean score",
+            self.mean_score(plan).map_or("none".into(), |mean| format!("{mean:.3}")),
+        );
+        if let Some([median, high, most]) = self.latency().map(|times| times.map(time)) {
+            line("latency", format!("{median} median, {high} p95, {most} max"));
+            let (rate, at_once) = (self.throughput(), self.miner.info.max_concurrency);
+            line("throughput", format!("{rate:.1} answers per second, {at_once} at a time"));
+        }
+        let size = |largest: usize, limit: u32| {
+            format!("{} of {}", units::show_bytes(largest as u64), units::show_bytes(limit.into()))
+        };
+        let input = size(self.largest_input, plan.task.input_limit());
+        let output = size(self.largest_output, plan.task.output_limit());
+        line("largest", format!("input {input}, answer {output}"));
+        let same = if self.first_difference.is_none() { "" } else { "NOT " };
+        line("make_task", format!("{same}deterministic, {} per batch", time(self.making)));
+        line("schedule", self.miner_schedule(plan));
+        if !self.scores.is_empty() {
+            line("", self.scorer_schedule(plan));
+        }
+        if !plan.enforced {
+            line("", "(default times; --testnet FILE or --manifest FILE checks yours)".into());
+        }
+        for (errors, who) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
+            for message in &errors.first {
+                line(&format!("{who} error"), message.clone());
+            }
+        }
+        text
+    }
+
+    pub(super) fn json(&self, plan: &Plan) -> Value {
+        let worker = |Started { info, after }: &Started, errors: &Errors| {
+            json!({
+                "name": info.name,
+                "version": info.version,
+                "max_concurrency": info.max_concurrency,
+                "start_seconds": after.as_secs_f64(),
+                "failed": errors.count,
+                "errors": errors.first,
+            })
+        };
+        let problems = self.problems(plan);
+        let problem = |one: &Problem| json!({"code": one.code.name(), "message": one.message});
+        let latency = self.latency().map(|times| times.map(ms));
+        json!({
+            "schema": "ganglion/round-check/1",
+            "ok": problems.is_empty(),
+            "problems": problems.iter().map(problem).collect::<Vec<_>>(),
+            "task": self.task,
+            "validator": worker(&self.validator, &self.scorer_errors),
+            "miner": worker(&self.miner, &self.miner_errors),
+            "rounds": self.rounds,
+            "validators": plan.validators,
+            "batch_size": plan.task.batch_size,
+            "tasks": self.tasks,
+            "answered": self.latencies.len(),
+            "late": self.late,
+            "mean_score": self.mean_score(plan),
+            "latency_ms": latency.map(|[p50, p95, max]| json!({"p50": p50, "p95": p95, "max": max})),
+            "answers_per_second": self.throughput(),
+            "largest_input_bytes": self.largest_input,
+            "largest_output_bytes": self.largest_output,
+            "deterministic": self.first_difference.is_none(),
+            "make_task_ms": ms(self.making),
+            "schedule": {
+                "enforced": plan.enforced,
+                "answer_ms": plan.times.answer_ms,
+                "answer_needed_ms": self.needed.map(ms),
+                "miner_fits": self.miner_fits(plan),
+                "scoring_ms": plan.times.scoring_ms,
+                "scoring_needed_ms": ms(self.scoring),
+                "scorer_fits": self.scorer_fits(plan),
+            },
+        })
+    }
+}

@@ -1,0 +1,60 @@
+//! Relative paths in worker commands.
+
+use std::path::Path;
+
+/// Makes every word absolute that names something in `dir`. Other words stay as they are, so they are
+/// looked up in `PATH` or in the working directory when the worker starts.
+#[must_use]
+pub fn resolve(command: &[String], dir: &Path) -> Vec<String> {
+    let word = |(index, word): (usize, &String)| {
+        // A bare program name is looked up in PATH, as in a shell; a bare argument may be a script.
+        let is_script = index > 0 && dir.join(word).is_file();
+        let whole = absolute(word, dir).filter(|_| is_script || looks_like_path(word));
+        let value = || {
+            let (name, value) = word.split_once('=').filter(|(_, value)| looks_like_path(value))?;
+            Some(format!("{name}={}", absolute(value, dir)?))
+        };
+        whole.or_else(value).unwrap_or_else(|| word.clone())
+    };
+    command.iter().enumerate().map(word).collect()
+}
+
+fn looks_like_path(word: &str) -> bool {
+    word.contains(['.', '/']) && word.contains(|c| c != '.')
+}
+
+/// Symbolic links are kept: the interpreter of a virtual environment is one.
+fn absolute(word: &str, dir: &Path) -> Option<String> {
+    let path = dir.join(word);
+    if Path::new(word).is_absolute() || !path.exists() {
+        return None;
+    }
+    std::path::absolute(path).ok()?.into_os_string().into_string().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_words_that_name_something_in_the_directory_are_changed() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("model")).unwrap();
+        for name in ["miner.py", "run", "model/w.bin"] {
+            std::fs::write(dir.path().join(name), "").unwrap();
+        }
+        for (command, resolved) in [
+            ("python3 miner.py other.py", "python3 DIR/miner.py other.py"),
+            ("run run", "run DIR/run"),
+            ("./run --model model . /bin/sh", "DIR/run --model model . /bin/sh"),
+            (
+                "env W=model/w.bin N=run x --w=./model",
+                "env W=DIR/model/w.bin N=run x --w=DIR/model",
+            ),
+        ] {
+            let words: Vec<String> = command.split(' ').map(Into::into).collect();
+            let found = resolve(&words, dir.path()).join(" ");
+            assert_eq!(found.replace(dir.path().to_str().unwrap(), "DIR"), resolved);
+        }
+    }
+}
