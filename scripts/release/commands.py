@@ -13,6 +13,7 @@ SNAPSHOT_EPOCH = 8
 PASSWORD = "--password-file password"
 NEW_NODE = "init --manifest subnet.toml --hotkey v --node"
 SIGN = f"--node v --coldkey c {PASSWORD}"
+SMALL_TESTNET = "--validators 1 --miners 1 --epoch-length 2s --genesis-in 3s"
 # Sentences, paths, titles, socket addresses and versions.
 UNSTABLE = re.compile(r"[ /]|^[A-Z][a-z]+$|127\.0\.0\.1|^\d+\.\d+\.\d+$")
 
@@ -64,7 +65,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", "testnet keys --out net --validators 1 --miners 1"),
     ],
     "testnet": [
-        ("fields", "testnet up --validators 1 --miners 1 --epoch-length 2s --epochs 2"),
+        ("fields", f"testnet up {SMALL_TESTNET} --epochs 2"),
     ],
     # With the validator and the miner running again. A command may be repeated until it matches.
     "running": [

@@ -52,7 +52,7 @@ fn defaults_error_codes_and_worker_checks_are_unchanged() {
 
 #[test]
 fn the_testnet_report_keeps_its_fields() {
-    // On a busy machine a run with epochs this short may fail, and then reports less.
+    // The verdict is not compared. A run that a busy machine cuts short reports less: repeat it.
     let mut found = Vec::new();
     for _ in 0..3 {
         found = Files::unpack().differences(&steps("testnet")[0]);

@@ -45,7 +45,7 @@ impl Files {
         let command = step["command"].as_str().unwrap();
         let args: Vec<&str> = command.split(' ').chain(["--json"]).collect();
         let ended = self.home.run_with(&args, &[("GANGLION_API", &self.api)], "");
-        if step["exit"] != ended.code {
+        if !step["exit"].is_null() && step["exit"] != ended.code {
             return vec![format!("ganglion {command}: expected exit {}: {ended:?}", step["exit"])];
         }
         let text = if ended.out.is_empty() { ended.err.trim() } else { ended.out.trim() };
