@@ -66,6 +66,12 @@ pub enum WorkerError {
         /// Which payload.
         what: &'static str,
     },
+    /// An earlier outside call of this caller crashed or blocked the worker.
+    #[error("this caller is throttled for another {} s", wait.as_secs() + 1)]
+    Throttled {
+        /// Until it is served again.
+        wait: Duration,
+    },
     /// The worker was stopped for good.
     #[error("the worker is stopped")]
     Stopped,
@@ -78,12 +84,21 @@ impl WorkerError {
             Self::Busy { .. }
             | Self::Timeout { .. }
             | Self::NotReady { .. }
+            | Self::Throttled { .. }
             | Self::WentDown { .. } => true,
             Self::Refused { .. }
             | Self::Malformed { .. }
             | Self::TooLarge { .. }
             | Self::NotJson { .. }
             | Self::Stopped => false,
+        }
+    }
+
+    /// The error with the worker's own message, if it gave one. For the worker's operator only.
+    pub fn detail(&self) -> String {
+        match self {
+            Self::Refused { error, .. } => error.message.clone(),
+            other => other.to_string(),
         }
     }
 
@@ -98,6 +113,7 @@ impl WorkerError {
             Self::Malformed { .. } => "malformed",
             Self::TooLarge { .. } => "too_large",
             Self::NotJson { .. } => "not_json",
+            Self::Throttled { .. } => "throttled",
             Self::Stopped => "stopped",
         }
     }

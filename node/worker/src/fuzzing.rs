@@ -2,11 +2,15 @@
 
 use serde_json::value::RawValue;
 
-use crate::handle;
-use crate::protocol::{ForwardReply, Health, Line, Log, MakeTaskReply, ScoreReply, WorkerInfo};
+use crate::protocol::{
+    Features, ForwardReply, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply,
+    WorkerInfo,
+};
+use crate::values;
 
 /// A line of a worker's output and, if it is an answer, what it would mean to each call.
 pub fn worker_line(line: &[u8]) {
+    let _ = crate::lines::Overflow { head: line.to_vec(), tail: line.to_vec(), bytes: 0 }.id();
     let Some(line) = Line::read(line) else { return };
     if let Some(params) = &line.params {
         let _ = serde_json::from_str::<Log>(params.get());
@@ -17,14 +21,15 @@ pub fn worker_line(line: &[u8]) {
     let _ = serde_json::from_str::<ForwardReply>(text);
     let _ = serde_json::from_str::<MakeTaskReply>(text);
     if let Ok(reply) = serde_json::from_str::<ScoreReply>(text) {
-        let mut scores = reply.scores.iter().filter_map(|one| handle::millionths(one.get()));
-        assert!(scores.all(|score| (0..=handle::SCORE_ONE).contains(&score)));
+        let mut scores = reply.scores.iter().filter_map(|one| values::millionths(one.get()));
+        assert!(scores.all(|score| (0..=crate::SCORE_ONE).contains(&score)));
     }
+    let _ = serde_json::from_str::<Features>(text);
     let _ = serde_json::from_str::<Health>(text);
 }
 
 /// A stranger's JSON as it would stand in a line for a worker; `None` if it may not.
 #[must_use]
 pub fn payload(bytes: Vec<u8>) -> Option<String> {
-    handle::payload("the input", bytes).ok().map(|value| value.get().to_owned())
+    values::payload("the input", bytes, PAYLOAD_BYTES_MAX).ok().map(|value| value.get().to_owned())
 }

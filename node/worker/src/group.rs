@@ -8,6 +8,19 @@
 pub(super) struct Group {
     #[cfg(unix)]
     leader: Option<rustix::process::Pid>,
+    #[cfg(unix)]
+    _watchdog: Option<tokio::process::Child>,
+}
+
+/// Starts a shell in the group that kills all of it once its stdin ends. Only this process holds the
+/// other end of that pipe, so the worker dies with the node even if the node is killed outright.
+/// Without a shell, as in a minimal container, the worker still sees its own stdin end.
+#[cfg(unix)]
+fn watchdog(group: i32) -> Option<tokio::process::Child> {
+    use std::process::Stdio;
+    let mut command = tokio::process::Command::new("/bin/sh");
+    command.args(["-c", "read -r _; kill -s KILL 0"]).env_clear().process_group(group);
+    command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()
 }
 
 impl Group {
@@ -15,7 +28,8 @@ impl Group {
     #[cfg(unix)]
     pub(super) fn of(child: &tokio::process::Child) -> Self {
         let leader = child.id().and_then(|id| i32::try_from(id).ok());
-        Self { leader: leader.and_then(rustix::process::Pid::from_raw) }
+        let _watchdog = leader.and_then(watchdog);
+        Self { leader: leader.and_then(rustix::process::Pid::from_raw), _watchdog }
     }
 
     /// There are none: the child is killed alone.

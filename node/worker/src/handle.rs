@@ -1,111 +1,31 @@
 //! What the node holds of a worker: a cheap handle with one async method per call.
 
-use std::path::{Path, PathBuf};
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
-use serde_json::value::RawValue;
-use tokio::sync::{oneshot, watch};
+use serde_json::Value;
+use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::error::WorkerError;
-use super::lines::printable;
-use super::process;
-use super::protocol::{
-    Caller, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply, Health, LINE_BYTES_MAX,
-    METHOD_NOT_FOUND, MakeTask, MakeTaskReply, PAYLOAD_BYTES_MAX, Request, Response, Role, Score,
-    ScoreReply, TASKS_PER_CALL_MAX, WorkerInfo,
+use crate::error::WorkerError;
+use crate::isolation::NextRound;
+use crate::lines::printable;
+use crate::process::{self, Assignment, Link};
+use crate::protocol::{
+    CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply, Health,
+    MakeTask, MakeTaskReply, Request, Role, Score, ScoreReply, TASK_RANGES, TASKS_PER_CALL_MAX,
+    WorkerInfo,
 };
-use super::queue::{Call, CallQueue, CallResult};
+use crate::queue::{Call, CallResult, Class};
+use crate::spec::{Limits, PayloadLimits, WorkerSpec};
+use crate::values::{
+    ERROR_CHARS_MAX, bytes, line_bytes, millionths, payload, read, response, unknown_method,
+};
 
 /// Fixed point of one: scores are whole millionths.
 pub const SCORE_ONE: i64 = 1_000_000;
-
-/// Characters kept of a miner's error when it is passed to the scorer.
-const ERROR_CHARS_MAX: usize = 200;
-
-/// Times after which a worker is no longer waited for.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Limits {
-    /// From start to the reply to `hello`; loading and training count.
-    pub hello: Duration,
-    /// For one `make_task`.
-    pub make_task: Duration,
-    /// For one `score`.
-    pub score: Duration,
-    /// For one `feedback`; learning from it counts.
-    pub feedback: Duration,
-    /// For one `health`.
-    pub health: Duration,
-    /// A call without a reply this long after its own limit means the worker hung: it is killed.
-    pub hung: Duration,
-    /// Pause before the first restart; doubles from one to the next.
-    pub back_off_min: Duration,
-    /// Longest pause before a restart.
-    pub back_off_max: Duration,
-    /// What a worker gets to leave by itself once its stdin ends.
-    pub stop: Duration,
-}
-
-impl Default for Limits {
-    fn default() -> Self {
-        Self {
-            hello: Duration::from_secs(30),
-            make_task: Duration::from_secs(20),
-            score: Duration::from_secs(20),
-            feedback: Duration::from_secs(30),
-            health: Duration::from_secs(5),
-            hung: Duration::from_secs(30),
-            back_off_min: Duration::from_millis(500),
-            back_off_max: Duration::from_secs(30),
-            stop: Duration::from_secs(2),
-        }
-    }
-}
-
-/// How to run a worker.
-#[derive(Clone, Debug)]
-pub struct WorkerSpec {
-    /// Program and arguments.
-    pub command: Vec<String>,
-    /// Added to the environment the node itself has.
-    pub env: Vec<(String, String)>,
-    /// What it is wanted for.
-    pub role: Role,
-    /// Id of the subnet, in hex.
-    pub subnet: String,
-    /// Task type of the subnet.
-    pub task: String,
-    /// Where it may keep state; created if missing. `None`: it keeps nothing.
-    pub dir: Option<PathBuf>,
-    /// Calls that may wait; at least 1.
-    pub queue_max: usize,
-    /// Time limits.
-    pub limits: Limits,
-}
-
-impl WorkerSpec {
-    /// A worker with default limits, a queue of 256 calls and no state folder.
-    pub fn new(command: Vec<String>, role: Role, subnet: &str, task: &str) -> Self {
-        Self {
-            command,
-            env: Vec::new(),
-            role,
-            subnet: subnet.to_owned(),
-            task: task.to_owned(),
-            dir: None,
-            queue_max: 256,
-            limits: Limits::default(),
-        }
-    }
-
-    /// The word of the command that tells workers apart in a log: its last.
-    pub(crate) fn label(&self) -> &str {
-        let word = self.command.last().map_or("", String::as_str);
-        Path::new(word).file_name().and_then(|name| name.to_str()).unwrap_or(word)
-    }
-}
 
 /// Where a worker is in its life.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,8 +79,10 @@ pub struct WorkerHandle {
 
 #[derive(Debug)]
 struct Shared {
-    spec: Arc<WorkerSpec>,
-    queue: Arc<CallQueue>,
+    link: Arc<Link>,
+    /// Calls of a round that are queued or with the worker; further ones wait here.
+    round_calls: Semaphore,
+    assignment: watch::Sender<Assignment>,
     state: watch::Receiver<WorkerState>,
     stop: watch::Sender<bool>,
 }
@@ -170,17 +92,71 @@ impl WorkerHandle {
     ///
     /// Never fails: a command that cannot be started shows as [`WorkerState::BackOff`].
     pub fn spawn(spec: WorkerSpec) -> Self {
-        let spec = Arc::new(spec);
-        let queue = Arc::new(CallQueue::new(spec.queue_max));
+        let round_calls = Semaphore::new(spec.queue_max + CONCURRENCY_MAX as usize);
+        let (assignment, assigned) =
+            watch::channel(Assignment { role: spec.role, params: spec.params.clone() });
+        let link = Arc::new(Link::new(spec));
         let (state_in, state) = watch::channel(WorkerState::Starting);
         let (stop, stop_out) = watch::channel(false);
-        tokio::spawn(process::supervise(Arc::clone(&spec), Arc::clone(&queue), state_in, stop_out));
-        Self { shared: Arc::new(Shared { spec, queue, state, stop }) }
+        tokio::spawn(process::supervise(Arc::clone(&link), assigned, state_in, stop_out));
+        Self { shared: Arc::new(Shared { link, round_calls, assignment, state, stop }) }
+    }
+
+    fn spec(&self) -> &WorkerSpec {
+        &self.shared.link.spec
     }
 
     /// The time limits it was spawned with.
     pub fn limits(&self) -> &Limits {
-        &self.shared.spec.limits
+        &self.spec().limits
+    }
+
+    /// The size limits it was spawned with.
+    pub fn payloads(&self) -> PayloadLimits {
+        self.spec().payloads
+    }
+
+    /// The last line that the running process logged, such as a download's progress.
+    pub fn last_line(&self) -> Option<String> {
+        self.shared.link.facts().last_line.clone()
+    }
+
+    /// How the task types in the worker's last `hello` differ from the subnet's, if they do.
+    pub fn task_mismatch(&self) -> Option<String> {
+        self.shared.link.facts().task_mismatch.clone()
+    }
+
+    /// Why the worker went down, while it is being restarted without having done any work.
+    pub fn start_failure(&self) -> Option<String> {
+        self.shared.link.facts().start_failure.clone()
+    }
+
+    /// Whether the worker can make a round's tasks in several calls.
+    pub fn makes_task_ranges(&self) -> bool {
+        self.shared.link.facts().features.has(TASK_RANGES)
+    }
+
+    /// Replaces the task's parameters before any later call. A worker that cannot be told is
+    /// restarted. Does nothing if they are the same.
+    pub fn configure(&self, params: Option<Value>) {
+        self.shared.assignment.send_if_modified(|held| {
+            let changed = held.params != params;
+            held.params = params;
+            changed
+        });
+    }
+
+    /// Restarts the worker in another role. Does nothing if it has this one.
+    pub fn set_role(&self, role: Role) {
+        self.shared
+            .assignment
+            .send_if_modified(|held| std::mem::replace(&mut held.role, role) != role);
+    }
+
+    /// Says when the worker is needed for a round next, so that outside calls keep out of its way.
+    pub fn reserve(&self, round: NextRound) {
+        self.shared.link.isolation().reserve(round);
+        self.shared.link.queue.wake();
     }
 
     /// The current state, and its changes.
@@ -216,36 +192,52 @@ impl WorkerHandle {
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_for(false, input, caller, limit).await
+        self.forward_as(Class::Plain, input, caller, limit).await
     }
 
-    /// As [`Self::forward`], for a task that belongs to no round: it waits until no other call does, and holds
-    /// at most half of the worker's places together with its like.
+    /// As [`Self::forward`], for a task of a round: a full queue makes it wait instead of fail, and
+    /// it is sent again if another call crashes the worker.
     ///
     /// # Errors
-    /// Any [`WorkerError`].
+    /// Any [`WorkerError`] but `Busy`.
+    pub async fn forward_until(
+        &self,
+        input: Vec<u8>,
+        caller: Option<Caller>,
+        deadline: Instant,
+    ) -> Result<Vec<u8>, WorkerError> {
+        self.forward_as(Class::Round, input, caller, left(deadline)).await
+    }
+
+    /// As [`Self::forward`], for a task that belongs to no round. Such calls go last, hold at most
+    /// half of the worker's slots, and yield to a round given to [`Self::reserve`].
+    ///
+    /// # Errors
+    /// Any [`WorkerError`]; `Throttled` if an earlier call of this caller took the worker down.
     pub async fn forward_outside(
         &self,
         input: Vec<u8>,
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_for(true, input, caller, limit).await
+        if let Some(wait) = self.shared.link.isolation().throttled(caller.as_ref(), Instant::now())
+        {
+            return Err(WorkerError::Throttled { wait });
+        }
+        self.forward_as(Class::Outside, input, caller, limit).await
     }
 
-    async fn forward_for(
+    async fn forward_as(
         &self,
-        outside: bool,
+        class: Class,
         input: Vec<u8>,
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        let input = payload("the input", input)?;
-        let task = self.shared.spec.task.clone();
-        let call = Forward { task, input, caller, deadline_ms: 0 };
-        let result = self.call(Request::Forward(call), limit, outside).await?;
-        let reply: ForwardReply = read("forward", &result)?;
-        bytes("the output", &reply.output)
+        let input = payload("the input", input, self.payloads().input)?;
+        let call = Forward { task: String::new(), input, caller, deadline_ms: 0 };
+        let reply: ForwardReply = self.ask(Request::Forward(call), limit, class).await?;
+        bytes("the output", reply.output, self.payloads().output)
     }
 
     /// Draws the `n` tasks of a round from `seed`.
@@ -258,18 +250,45 @@ impl WorkerHandle {
         round: u64,
         n: u32,
     ) -> Result<Vec<MadeTask>, WorkerError> {
-        let n = n.min(TASKS_PER_CALL_MAX);
-        let request = Request::MakeTask(MakeTask { seed: hex::encode(seed), round, n });
-        let reply: MakeTaskReply = self.ask(request, self.shared.spec.limits.make_task).await?;
+        self.make_tasks_as(Class::Plain, (seed, round), 0..n, self.limits().make_task).await
+    }
+
+    /// Draws some tasks of a round by `deadline`. The range must begin at 0 unless
+    /// [`Self::makes_task_ranges`].
+    ///
+    /// # Errors
+    /// As [`Self::make_tasks`], but never `Busy`.
+    pub async fn make_tasks_until(
+        &self,
+        seed: [u8; 32],
+        round: u64,
+        tasks: Range<u32>,
+        deadline: Instant,
+    ) -> Result<Vec<MadeTask>, WorkerError> {
+        self.make_tasks_as(Class::Round, (seed, round), tasks, left(deadline)).await
+    }
+
+    async fn make_tasks_as(
+        &self,
+        class: Class,
+        (seed, round): ([u8; 32], u64),
+        tasks: Range<u32>,
+        limit: Duration,
+    ) -> Result<Vec<MadeTask>, WorkerError> {
+        let n = tasks.end.saturating_sub(tasks.start).min(TASKS_PER_CALL_MAX);
+        let call = MakeTask { seed: hex::encode(seed), round, n };
+        let request = Request::MakeTask { call, start: (tasks.start > 0).then_some(tasks.start) };
+        let reply: MakeTaskReply = self.ask(request, limit, class).await?;
         if u32::try_from(reply.tasks.len()) != Ok(n) {
             let what = format!("{} tasks instead of {n}", reply.tasks.len());
             return Err(WorkerError::Malformed { method: "make_task", what });
         }
-        let drawn = |task: &super::protocol::DrawnTask| {
-            let input = bytes("a task's input", &task.input)?;
-            Ok(MadeTask { input, secret: bytes("a task's secret", &task.secret)? })
+        let limits = self.payloads();
+        let drawn = |task: DrawnTask| {
+            let input = bytes("a task's input", task.input, limits.input)?;
+            Ok(MadeTask { input, secret: bytes("a task's secret", task.secret, limits.secret())? })
         };
-        reply.tasks.iter().map(drawn).collect()
+        reply.tasks.into_iter().map(drawn).collect()
     }
 
     /// Judges the answers to one task: millionths from 0 to [`SCORE_ONE`] in the order of
@@ -286,12 +305,38 @@ impl WorkerHandle {
         secret: Vec<u8>,
         answers: Vec<Answer>,
     ) -> Result<Vec<Option<i64>>, WorkerError> {
-        let input = payload("the input", input)?;
-        let secret = payload("the secret", secret)?;
-        // 4 KiB for the frame of the call; both payloads are far below the rest.
-        let room = LINE_BYTES_MAX - 4_096 - input.get().len() - secret.get().len();
+        let answers = answers.into_iter().map(|answer| (None, answer)).collect();
+        self.score_as(None, MadeTask { input, secret }, answers).await
+    }
+
+    /// As [`Self::score`] by `deadline`, with the hotkey of each answer's miner.
+    ///
+    /// # Errors
+    /// Any [`WorkerError`] but `Busy`.
+    pub async fn score_until(
+        &self,
+        task: MadeTask,
+        answers: Vec<(String, Answer)>,
+        deadline: Instant,
+    ) -> Result<Vec<Option<i64>>, WorkerError> {
+        let answers = answers.into_iter().map(|(hotkey, answer)| (Some(hotkey), answer)).collect();
+        self.score_as(Some(deadline), task, answers).await
+    }
+
+    async fn score_as(
+        &self,
+        deadline: Option<Instant>,
+        task: MadeTask,
+        answers: Vec<(Option<String>, Answer)>,
+    ) -> Result<Vec<Option<i64>>, WorkerError> {
+        let limits = self.payloads();
+        let input = payload("the input", task.input, limits.input)?;
+        let secret = payload("the secret", task.secret, limits.secret())?;
+        // 4 KiB for the frame of the call; the rest always holds one answer.
+        let room = limits.line() - 4_096 - input.get().len() - secret.get().len();
         let mut scores = Vec::with_capacity(answers.len());
-        let mut answers = answers.into_iter().map(response).peekable();
+        let answers = answers.into_iter();
+        let mut answers = answers.map(|(key, one)| response(key, one, limits.output)).peekable();
         while answers.peek().is_some() {
             let mut responses = Vec::new();
             let mut used = 0;
@@ -300,8 +345,8 @@ impl WorkerHandle {
                 responses.push(next);
             }
             let (input, secret) = (input.clone(), secret.clone());
-            let task = self.shared.spec.task.clone();
-            self.score_once(Score { task, input, secret, responses }, &mut scores).await?;
+            let call = Score { task: String::new(), input, secret, responses };
+            scores.extend(self.score_once(call, deadline).await?);
         }
         Ok(scores)
     }
@@ -309,21 +354,22 @@ impl WorkerHandle {
     async fn score_once(
         &self,
         call: Score,
-        scores: &mut Vec<Option<i64>>,
-    ) -> Result<(), WorkerError> {
+        deadline: Option<Instant>,
+    ) -> Result<Vec<Option<i64>>, WorkerError> {
         let asked = call.responses.len();
-        let limit = self.shared.spec.limits.score;
-        let reply: ScoreReply = self.ask(Request::Score(call), limit).await?;
+        let (limit, class) = deadline
+            .map_or((self.limits().score, Class::Plain), |deadline| (left(deadline), Class::Round));
+        let reply: ScoreReply = self.ask(Request::Score(call), limit, class).await?;
         if reply.scores.len() != asked {
             let what = format!("{} scores for {asked} responses", reply.scores.len());
             return Err(WorkerError::Malformed { method: "score", what });
         }
         if let Some(notes) = reply.notes {
             let notes = printable(notes.as_bytes(), ERROR_CHARS_MAX);
-            tracing::debug!(target: "ganglion::worker::handle", worker = self.shared.spec.label(), notes, "scored");
+            let worker = self.spec().label();
+            tracing::debug!(target: "ganglion::worker::handle", worker, notes, "scored");
         }
-        scores.extend(reply.scores.iter().map(|score| millionths(score.get())));
-        Ok(())
+        Ok(reply.scores.iter().map(|score| millionths(score.get())).collect())
     }
 
     /// Tells the worker how its epoch went. A worker without `feedback` is content not to know.
@@ -335,8 +381,8 @@ impl WorkerHandle {
             feedback.field.sort_by_key(|row| (row.rank, row.uid));
             feedback.field.truncate(FIELD_ROWS_MAX);
         }
-        let limit = self.shared.spec.limits.feedback;
-        match self.call(Request::Feedback(feedback), limit, false).await {
+        let limit = self.limits().feedback;
+        match self.call(Request::Feedback(feedback), limit, Class::Plain).await {
             Ok(_) => Ok(()),
             Err(error) if unknown_method(&error) => Ok(()),
             Err(error) => Err(error),
@@ -348,7 +394,7 @@ impl WorkerHandle {
     /// # Errors
     /// Any [`WorkerError`].
     pub async fn health(&self) -> Result<Health, WorkerError> {
-        match self.ask(Request::Health {}, self.shared.spec.limits.health).await {
+        match self.ask(Request::Health {}, self.limits().health, Class::Plain).await {
             Err(error) if unknown_method(&error) => Ok(Health { ok: true, message: None }),
             other => other,
         }
@@ -366,15 +412,16 @@ impl WorkerHandle {
         &self,
         request: Request,
         limit: Duration,
+        class: Class,
     ) -> Result<T, WorkerError> {
         let method = request.method();
-        read(method, &self.call(request, limit, false).await?)
+        read(method, &self.call(request, limit, class).await?)
     }
 
-    async fn call(&self, request: Request, limit: Duration, outside: bool) -> CallResult {
+    async fn call(&self, request: Request, limit: Duration, class: Class) -> CallResult {
         let method = request.method();
         let started = Instant::now();
-        let result = self.call_unmeasured(request, started + limit, limit, outside).await;
+        let result = self.call_unmeasured(request, started + limit, limit, class).await;
         let label = result.as_ref().map_or_else(WorkerError::label, |_| "ok");
         metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => label)
             .increment(1);
@@ -388,15 +435,21 @@ impl WorkerHandle {
         request: Request,
         deadline: Instant,
         limit: Duration,
-        outside: bool,
+        class: Class,
     ) -> CallResult {
         let method = request.method();
-        let (reply, result) = oneshot::channel();
-        self.shared.queue.push(Call { request, deadline, outside, reply })?;
-        match timeout_at(deadline, result).await {
-            Ok(Ok(result)) => result,
-            // The owning task is gone.
-            Ok(Err(_)) => Err(WorkerError::Stopped),
+        let answered = async {
+            let _permit = match class {
+                Class::Round => self.shared.round_calls.acquire().await.ok(),
+                Class::Plain | Class::Outside => None,
+            };
+            let (reply, result) = oneshot::channel();
+            self.shared.link.queue.push(Call::new(request, deadline, class, reply))?;
+            // An error means that the owning task is gone.
+            result.await.unwrap_or(Err(WorkerError::Stopped))
+        };
+        match timeout_at(deadline, answered).await {
+            Ok(result) => result,
             Err(_) => Err(self.not_ready().unwrap_or(WorkerError::Timeout { method, limit })),
         }
     }
@@ -413,6 +466,10 @@ impl WorkerHandle {
     }
 }
 
+fn left(deadline: Instant) -> Duration {
+    deadline.saturating_duration_since(Instant::now())
+}
+
 /// Shows as 0 what has not happened yet. Call once, after the recorder is installed.
 pub fn begin_metrics() {
     // The first time is an increase only if there was a 0 before it.
@@ -422,116 +479,5 @@ pub fn begin_metrics() {
             metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => result)
                 .increment(0);
         }
-    }
-}
-
-fn read<T: DeserializeOwned>(method: &'static str, result: &RawValue) -> Result<T, WorkerError> {
-    serde_json::from_str(result.get())
-        .map_err(|source| WorkerError::Malformed { method, what: source.to_string() })
-}
-
-fn unknown_method(error: &WorkerError) -> bool {
-    matches!(error, WorkerError::Refused { error, .. } if error.code == METHOD_NOT_FOUND)
-}
-
-/// Checks bytes that are to stand inside a line.
-pub(crate) fn payload(what: &'static str, bytes: Vec<u8>) -> Result<Box<RawValue>, WorkerError> {
-    if bytes.len() > PAYLOAD_BYTES_MAX {
-        let bytes_max = PAYLOAD_BYTES_MAX;
-        return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
-    }
-    let not_json = |_| WorkerError::NotJson { what };
-    let mut text = String::from_utf8(bytes).map_err(|_| WorkerError::NotJson { what })?;
-    if text.contains(['\n', '\r']) {
-        serde_json::from_str::<&RawValue>(&text).map_err(not_json)?;
-        // Valid JSON holds line breaks only between its tokens, where a space means the same.
-        text = text.replace(['\n', '\r'], " ");
-    }
-    RawValue::from_string(text).map_err(not_json)
-}
-
-fn bytes(what: &'static str, value: &RawValue) -> Result<Vec<u8>, WorkerError> {
-    let bytes = value.get().as_bytes();
-    if bytes.len() > PAYLOAD_BYTES_MAX {
-        let bytes_max = PAYLOAD_BYTES_MAX;
-        return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
-    }
-    Ok(bytes.to_vec())
-}
-
-fn response(answer: Answer) -> Response {
-    let Answer { uid, output, latency_ms, error } = answer;
-    let mut error = error.map(|error| printable(error.as_bytes(), ERROR_CHARS_MAX));
-    let output = output
-        .map(|output| payload("the output", output))
-        .and_then(|checked| checked.map_err(|bad| error = Some(bad.to_string())).ok());
-    Response { uid, output, latency_ms, error }
-}
-
-/// Upper bound of what a response takes on the line: escaping at most doubles printable text.
-fn line_bytes(response: &Response) -> usize {
-    let output = response.output.as_ref().map_or(4, |output| output.get().len());
-    output + 2 * response.error.as_ref().map_or(0, String::len) + 128
-}
-
-/// The one place where a worker's number becomes fixed point: whole millionths, rounded to the
-/// nearest, or `None` for anything but a number from 0 to 1.
-pub(crate) fn millionths(score: &str) -> Option<i64> {
-    let score: f64 = serde_json::from_str(score).ok()?;
-    #[allow(clippy::cast_possible_truncation, reason = "0 to 1,000,000 fits")]
-    (0.0..=1.0).contains(&score).then(|| (score * 1e6).round() as i64)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_numbers_from_zero_to_one_become_scores() {
-        let table = [
-            ("0", Some(0)),
-            ("1", Some(SCORE_ONE)),
-            ("1.0", Some(SCORE_ONE)),
-            ("0.5", Some(500_000)),
-            ("0.1234567", Some(123_457)),
-            ("1e-9", Some(0)),
-            ("-0.0", Some(0)),
-            ("1.0000001", None),
-            ("-0.1", None),
-            ("1e999", None),
-            ("null", None),
-            ("true", None),
-            ("\"1\"", None),
-            ("[1]", None),
-        ];
-        for (text, expected) in table {
-            assert_eq!(millionths(text), expected, "{text}");
-        }
-    }
-
-    #[test]
-    fn payloads_must_be_json_within_the_bound_and_keep_their_bytes() {
-        let ok = payload("x", br#"{"a": 1.50}"#.to_vec()).expect("JSON");
-        assert_eq!(ok.get(), r#"{"a": 1.50}"#);
-        let spread = payload("x", b"{\n\"a\":\r\n1}".to_vec()).expect("JSON over several lines");
-        assert!(!spread.get().contains(['\n', '\r']));
-        for bad in [&b"{"[..], b"", b"\xff", b"1 2", b"\"a\nb\""] {
-            assert_eq!(
-                payload("x", bad.to_vec()).expect_err("not JSON"),
-                WorkerError::NotJson { what: "x" }
-            );
-        }
-        let fits = vec![b'1'; PAYLOAD_BYTES_MAX];
-        assert!(payload("x", fits).is_ok());
-        let long = vec![b'1'; PAYLOAD_BYTES_MAX + 1];
-        assert!(matches!(payload("x", long), Err(WorkerError::TooLarge { .. })));
-    }
-
-    #[test]
-    fn a_bad_output_becomes_no_output_with_a_reason() {
-        let answer = Answer { uid: 3, output: Some(b"{".to_vec()), latency_ms: 1, error: None };
-        let seen = response(answer);
-        assert!(seen.output.is_none());
-        assert_eq!(seen.error.as_deref(), Some("the output is not JSON"));
     }
 }

@@ -13,22 +13,30 @@
 //! ```
 //! Read [`WorkerHandle`] first, then [`serve::Worker`] for the other side.
 //!
-//! Bounds: 256 waiting calls, as many in flight as the worker asked for (64 at most), 1 MiB per
-//! line, 64 KiB per payload, one line and 16 KiB of unread output, 8 KiB of unread stderr.
+//! Bounds: 256 waiting calls, as many in flight as the worker asked for (1,024 at most), payloads and
+//! lines by [`PayloadLimits`], one line and 64 KiB of unread output, 8 KiB of unread stderr.
 
+mod child;
 mod error;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod group;
 mod handle;
+mod isolation;
 mod lines;
 mod noise;
 mod process;
 pub mod protocol;
 mod queue;
 pub mod serve;
+mod session;
+mod spec;
+mod values;
 
+pub use child::search_path;
 pub use error::WorkerError;
-pub use handle::begin_metrics;
-pub use handle::{Answer, Limits, MadeTask, SCORE_ONE, WorkerHandle, WorkerSpec, WorkerState};
+pub use handle::{Answer, MadeTask, SCORE_ONE, WorkerHandle, WorkerState, begin_metrics};
+pub use isolation::NextRound;
+pub use lines::printable;
 pub use protocol::{Caller, Feedback, FieldRow, Health, Role, WorkerInfo};
+pub use spec::{Limits, PayloadLimits, WorkerSpec};

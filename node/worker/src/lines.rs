@@ -2,13 +2,50 @@
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// Why no further line can be read.
+/// Bytes kept of each end of a line that is too long.
+const END_BYTES: usize = 512;
+/// A line is given up after so many bytes over the limit, even without a newline.
+const SKIP_BYTES_MAX: usize = 1 << 30;
+const READ_BYTES: usize = 64 * 1024;
+
+/// Why a line could not be read.
 #[derive(Debug)]
 pub(crate) enum LineError {
-    /// The line is longer than the reader's bound.
-    TooLong,
+    /// The line is longer than the reader's bound. It was skipped, and reading can go on.
+    TooLong(Overflow),
     /// The pipe broke.
     Io(std::io::Error),
+}
+
+/// What is kept of a line that is too long.
+#[derive(Debug, Default)]
+pub(crate) struct Overflow {
+    pub(crate) head: Vec<u8>,
+    pub(crate) tail: Vec<u8>,
+    pub(crate) bytes: usize,
+}
+
+impl Overflow {
+    fn add(&mut self, bytes: &[u8]) {
+        self.bytes += bytes.len();
+        self.head.extend(bytes.iter().take(END_BYTES - self.head.len()));
+        self.tail.extend(&bytes[bytes.len().saturating_sub(END_BYTES)..]);
+        self.tail.drain(..self.tail.len().saturating_sub(END_BYTES));
+    }
+
+    /// The id of the call that the line answers: it stands before the result or after it.
+    pub(crate) fn id(&self) -> Option<u64> {
+        let number = |text: &str| {
+            let text = text.trim_start().strip_prefix(':')?.trim_start();
+            text.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+        };
+        let (head, tail) =
+            (String::from_utf8_lossy(&self.head), String::from_utf8_lossy(&self.tail));
+        let members = head.trim_start().strip_prefix('{')?.split('{').next()?;
+        let after = || tail.trim_end().strip_suffix('}')?.rsplit('}').next();
+        let id = |members: &str| number(members.split_once("\"id\"")?.1);
+        id(members).or_else(|| id(after()?))
+    }
 }
 
 /// Splits a byte stream at newlines and holds at most one line and one read.
@@ -18,54 +55,70 @@ pub(crate) struct LineReader<R> {
     held: Vec<u8>,
     /// Bytes of `held` known to hold no newline.
     scanned: usize,
-    bytes_max: usize,
+    pub(crate) bytes_max: usize,
+    /// Whether a carriage return ends a line too, as progress bars use it. It stays in the line.
+    returns: bool,
+    overflow: Option<Overflow>,
 }
-
-const READ_BYTES: usize = 16 * 1024;
 
 impl<R: AsyncRead + Unpin> LineReader<R> {
     pub(crate) fn new(source: R, bytes_max: usize) -> Self {
-        Self { source, held: Vec::new(), scanned: 0, bytes_max }
+        Self { source, held: Vec::new(), scanned: 0, bytes_max, returns: false, overflow: None }
+    }
+
+    /// A reader for text that was meant for a terminal.
+    pub(crate) fn of_terminal(source: R, bytes_max: usize) -> Self {
+        Self { returns: true, ..Self::new(source, bytes_max) }
     }
 
     /// The next line without its newline, `None` at the end of the stream. A last line without a
     /// newline counts. Cancel safe: a dropped call loses nothing.
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<u8>>, LineError> {
         loop {
-            let newline = self.held[self.scanned..].iter().position(|b| *b == b'\n');
-            if let Some(at) = newline.map(|at| at + self.scanned) {
-                self.scanned = 0;
-                if at > self.bytes_max {
-                    return Err(LineError::TooLong);
-                }
+            if let Some(at) = self.line_end() {
                 let rest = self.held.split_off(at + 1);
                 let mut line = std::mem::replace(&mut self.held, rest);
-                line.pop();
-                return Ok(Some(line));
+                if line.pop_if(|last| *last == b'\n').is_some() && self.returns {
+                    line.pop_if(|last| *last == b'\r');
+                }
+                return self.finish(line).map(Some);
+            }
+            if self.overflow.is_some() || self.held.len() > self.bytes_max {
+                self.overflow.get_or_insert_default().add(&std::mem::take(&mut self.held));
+                if let Some(endless) = self.overflow.take_if(|line| line.bytes > SKIP_BYTES_MAX) {
+                    self.scanned = 0;
+                    return Err(LineError::TooLong(endless));
+                }
             }
             self.scanned = self.held.len();
-            if self.held.len() > self.bytes_max {
-                return Err(LineError::TooLong);
-            }
             self.held.reserve(READ_BYTES);
             let read = self.source.read_buf(&mut self.held).await.map_err(LineError::Io)?;
             if read == 0 {
-                self.scanned = 0;
                 let last = std::mem::take(&mut self.held);
-                return Ok((!last.is_empty()).then_some(last));
+                return self.finish(last).map(|last| (!last.is_empty()).then_some(last));
             }
         }
     }
 
-    /// Throws away the line that was too long up to here, so that reading can go on.
-    pub(crate) fn discard(&mut self) -> Vec<u8> {
+    fn line_end(&self) -> Option<usize> {
+        let ends = |byte: &u8| *byte == b'\n' || (self.returns && *byte == b'\r');
+        let at = self.scanned + self.held[self.scanned..].iter().position(ends)?;
+        Some(at + usize::from(self.held[at..].starts_with(b"\r\n")))
+    }
+
+    fn finish(&mut self, line: Vec<u8>) -> Result<Vec<u8>, LineError> {
         self.scanned = 0;
-        std::mem::take(&mut self.held)
+        if self.overflow.is_none() && line.len() <= self.bytes_max {
+            return Ok(line);
+        }
+        let mut overflow = self.overflow.take().unwrap_or_default();
+        overflow.add(&line);
+        Err(LineError::TooLong(overflow))
     }
 }
 
 /// The text of a line for a log: lossy UTF-8 without control characters, cut at `chars_max`.
-pub(crate) fn printable(line: &[u8], chars_max: usize) -> String {
+pub fn printable(line: &[u8], chars_max: usize) -> String {
     // Four bytes a character at most: a long line is not decoded in full.
     let head = &line[..line.len().min(chars_max.saturating_mul(4))];
     let text = String::from_utf8_lossy(head);
@@ -105,6 +158,40 @@ mod tests {
         assert_eq!(all(b"12345\n", 5).await, (vec![b"12345".to_vec()], true));
         assert_eq!(all(b"123456\n", 5).await, (vec![], false));
         assert_eq!(all(b"1234567890", 5).await, (vec![], false), "no newline ever comes");
+    }
+
+    #[tokio::test]
+    async fn a_line_that_is_too_long_is_skipped_and_its_id_found() {
+        let long = "x".repeat(200_000);
+        let cases = [
+            (
+                format!(
+                    r#"{{"jsonrpc": "2.0", "id": 12, "result": {{"id": 3, "output": "{long}"}}}}"#
+                ),
+                Some(12),
+            ),
+            (
+                format!(r#"{{"result":{{"output":{{"id":3,"a":"{long}","id":4}}}},"id":13}}"#),
+                Some(13),
+            ),
+            (format!(r#"{{"result":{{"output":"{long}","id":4}}}}"#), None),
+            (long, None),
+        ];
+        for (line, id) in cases {
+            let text = format!("{line}\nnext\n");
+            let mut reader = LineReader::new(text.as_bytes(), 1_000);
+            let Err(LineError::TooLong(overflow)) = reader.next().await else { panic!("passed") };
+            assert_eq!((overflow.id(), overflow.bytes), (id, line.len()));
+            assert_eq!(reader.next().await.expect("goes on"), Some(b"next".to_vec()));
+        }
+    }
+
+    #[tokio::test]
+    async fn each_state_of_a_progress_bar_is_a_line() {
+        let mut reader = LineReader::of_terminal(&b"10%\r20%\rdone\r\n"[..], 100);
+        for line in [&b"10%\r"[..], b"20%\r", b"done"] {
+            assert_eq!(reader.next().await.expect("reads").as_deref(), Some(line));
+        }
     }
 
     #[test]

@@ -7,13 +7,16 @@ use tokio::process::ChildStderr;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use super::lines::{LineError, LineReader, printable};
+use crate::lines::{LineError, LineReader, printable};
+use crate::process::Link;
 use ganglion_base::bucket::Bucket;
 
 /// Lines a quiet worker may write at once.
 const BURST: u32 = 20;
 /// One more line per this time.
 const REFILL: Duration = Duration::from_millis(100);
+/// A progress bar, which redraws its line, is logged at most this often.
+const PROGRESS_PAUSE: Duration = Duration::from_secs(5);
 /// Characters of a line that are shown.
 const LINE_CHARS_MAX: usize = 400;
 /// Bytes of stderr held without a newline.
@@ -62,36 +65,38 @@ impl LogGate {
 #[derive(Debug)]
 pub(crate) struct StderrForward {
     task: JoinHandle<()>,
-    last: Arc<Mutex<Option<String>>>,
 }
 
 impl StderrForward {
-    pub(crate) fn spawn(stderr: ChildStderr, gate: Arc<LogGate>) -> Self {
-        let last = Arc::new(Mutex::new(None));
-        let keep = Arc::clone(&last);
+    pub(crate) fn spawn(stderr: ChildStderr, gate: Arc<LogGate>, link: Arc<Link>) -> Self {
         let task = tokio::spawn(async move {
-            let mut lines = LineReader::new(stderr, STDERR_LINE_BYTES_MAX);
+            let mut lines = LineReader::of_terminal(stderr, STDERR_LINE_BYTES_MAX);
+            let mut progress_logged: Option<Instant> = None;
             loop {
                 let line = match lines.next().await {
                     Ok(Some(line)) => line,
-                    Err(LineError::TooLong) => lines.discard(),
+                    Err(LineError::TooLong(overflow)) => overflow.head,
                     Ok(None) | Err(LineError::Io(_)) => return,
                 };
                 let text = printable(&line, LINE_CHARS_MAX);
-                if !text.is_empty() {
-                    gate.log("info", &text);
-                    *keep.lock().unwrap_or_else(PoisonError::into_inner) = Some(text);
+                if text.is_empty() {
+                    continue;
                 }
+                if !line.ends_with(b"\r") {
+                    gate.log("info", &text);
+                } else if progress_logged.is_none_or(|at| at.elapsed() >= PROGRESS_PAUSE) {
+                    progress_logged = Some(Instant::now());
+                    gate.log("info", &text);
+                }
+                link.facts().last_line = Some(text);
             }
         });
-        Self { task, last }
+        Self { task }
     }
 
-    /// The last line, after a short wait for stderr to end.
-    pub(crate) async fn last_words(&mut self) -> Option<String> {
-        // Somebody else may hold the pipe open; then what came so far is what there is.
+    /// Waits a moment for stderr to end. Another process may hold the pipe open for longer.
+    pub(crate) async fn drain(&mut self) {
         let _ = timeout(Duration::from_millis(300), &mut self.task).await;
-        self.last.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }
 

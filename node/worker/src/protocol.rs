@@ -10,16 +10,21 @@ use serde_json::value::RawValue;
 
 /// The version both sides name in `hello`.
 pub const PROTOCOL: u32 = 1;
-/// Longest line in either direction, newline not counted.
+/// Longest line in either direction, newline not counted, unless `hello` names another limit.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
-/// Longest task input, secret or output.
+/// Longest task input, secret or output, unless `hello` names other limits.
 pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
 /// Most calls a worker may ask to hold at once.
-pub const CONCURRENCY_MAX: u32 = 64;
+pub const CONCURRENCY_MAX: u32 = 1_024;
 /// Most tasks one `make_task` may ask for.
 pub const TASKS_PER_CALL_MAX: u32 = 1_024;
 /// Most rows of `field` in one `feedback`; the best by rank stay.
 pub const FIELD_ROWS_MAX: usize = 1_024;
+
+/// Feature: the worker takes new parameters by `configure`.
+pub const CONFIGURE: &str = "configure";
+/// Feature: `make_task` takes `start`.
+pub const TASK_RANGES: &str = "task_ranges";
 
 /// JSON-RPC: the line is not JSON.
 pub const PARSE_ERROR: i64 = -32_700;
@@ -95,7 +100,15 @@ impl RpcError {
 pub(crate) enum Request {
     Hello(Hello),
     Forward(Forward),
-    MakeTask(MakeTask),
+    Configure {
+        params: Option<serde_json::Value>,
+    },
+    MakeTask {
+        #[serde(flatten)]
+        call: MakeTask,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        start: Option<u32>,
+    },
     Score(Score),
     Feedback(Feedback),
     Health {},
@@ -106,7 +119,8 @@ impl Request {
         match self {
             Self::Hello(_) => "hello",
             Self::Forward(_) => "forward",
-            Self::MakeTask(_) => "make_task",
+            Self::Configure { .. } => "configure",
+            Self::MakeTask { .. } => "make_task",
             Self::Score(_) => "score",
             Self::Feedback(_) => "feedback",
             Self::Health {} => "health",
@@ -138,6 +152,33 @@ pub struct Hello {
     /// A folder the worker may keep state in. It exists. Absent: keep nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dir: Option<PathBuf>,
+    /// The node's hotkey, SS58.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hotkey: Option<String>,
+    /// The task's parameters, if the subnet has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub params: Option<serde_json::Value>,
+    /// Bytes of one task's input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_input_bytes: Option<usize>,
+    /// Bytes of one answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_output_bytes: Option<usize>,
+    /// Bytes of one line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_line_bytes: Option<usize>,
+}
+
+/// What the reply to `hello` offers beyond the methods that every worker has.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub(crate) struct Features {
+    features: Vec<String>,
+}
+
+impl Features {
+    pub(crate) fn has(&self, feature: &str) -> bool {
+        self.features.iter().any(|offered| offered == feature)
+    }
 }
 
 /// Reply to `hello`.
@@ -224,6 +265,9 @@ pub struct MakeTaskReply {
 pub struct Response {
     /// Who answered.
     pub uid: u16,
+    /// Its hotkey, SS58.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hotkey: Option<String>,
     /// The answer; `None` if there is none.
     pub output: Option<Box<RawValue>>,
     /// Time from asking to the answer.
@@ -379,6 +423,11 @@ mod tests {
             subnet: "ab".into(),
             task: "digits".into(),
             dir: None,
+            hotkey: None,
+            params: None,
+            max_input_bytes: None,
+            max_output_bytes: None,
+            max_line_bytes: None,
         });
         let line = RequestLine { jsonrpc: "2.0", id: 7, method: hello.method(), params: &hello };
         assert_eq!(

@@ -8,10 +8,21 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
 use super::error::WorkerError;
-use super::protocol::Request;
+use super::protocol::{Caller, Request};
 
 /// What a caller gets back.
 pub(crate) type CallResult = Result<Box<RawValue>, WorkerError>;
+
+/// Whom a call serves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Class {
+    /// The node itself; refused when the queue is full.
+    Plain,
+    /// A round of the subnet; never refused, since the handle bounds their number.
+    Round,
+    /// Anybody on the network.
+    Outside,
+}
 
 /// One call that waits to be sent.
 #[derive(Debug)]
@@ -19,9 +30,28 @@ pub(crate) struct Call {
     pub(crate) request: Request,
     /// When the caller stops waiting.
     pub(crate) deadline: Instant,
-    /// Whether it belongs to no round of the subnet: anybody may ask.
-    pub(crate) outside: bool,
+    pub(crate) class: Class,
+    /// Whether it may have crashed the worker, and therefore must not share it with other calls.
+    pub(crate) suspect: bool,
     pub(crate) reply: oneshot::Sender<CallResult>,
+}
+
+impl Call {
+    pub(crate) fn new(
+        request: Request,
+        deadline: Instant,
+        class: Class,
+        reply: oneshot::Sender<CallResult>,
+    ) -> Self {
+        Self { request, deadline, class, suspect: false, reply }
+    }
+
+    pub(crate) fn caller(&self) -> Option<&Caller> {
+        match &self.request {
+            Request::Forward(forward) => forward.caller.as_ref(),
+            _ => None,
+        }
+    }
 }
 
 /// First in, first out, but calls from outside after all others. Calls whose caller gave up take no place and
@@ -46,14 +76,9 @@ impl Waiting {
     }
 }
 
-/// The oldest call somebody still waits for.
-fn oldest(calls: &mut VecDeque<Call>) -> Option<Call> {
-    while let Some(call) = calls.pop_front() {
-        if !call.reply.is_closed() {
-            return Some(call);
-        }
-    }
-    None
+/// Drops the calls at the front that nobody waits for.
+fn skip_abandoned(calls: &mut VecDeque<Call>) {
+    while calls.pop_front_if(|call| call.reply.is_closed()).is_some() {}
 }
 
 impl CallQueue {
@@ -71,14 +96,13 @@ impl CallQueue {
         if waiting.closed {
             return Err(WorkerError::Stopped);
         }
-        if waiting.len() >= self.calls_max {
-            waiting.calls.retain(|call| !call.reply.is_closed());
-            waiting.outside.retain(|call| !call.reply.is_closed());
-        }
-        if waiting.len() >= self.calls_max {
+        // Abandoned calls hold their payloads, and a worker that is loading takes none of them.
+        waiting.calls.retain(|call| !call.reply.is_closed());
+        waiting.outside.retain(|call| !call.reply.is_closed());
+        if call.class != Class::Round && waiting.len() >= self.calls_max {
             return Err(WorkerError::Busy { queue_max: self.calls_max });
         }
-        if call.outside {
+        if call.class == Class::Outside {
             waiting.outside.push_back(call);
         } else {
             waiting.calls.push_back(call);
@@ -88,11 +112,37 @@ impl CallQueue {
         Ok(())
     }
 
-    /// The next call somebody still waits for; one from outside only if `outside` and there is no other.
-    pub(crate) fn pop(&self, outside: bool) -> Option<Call> {
+    /// Puts back a call that a worker went down with; it goes first.
+    pub(crate) fn push_front(&self, call: Call) {
+        self.waiting().calls.push_front(call);
+    }
+
+    /// The next call that somebody still waits for. A suspect is given only to an `idle` worker, and an
+    /// outside call only if `outside` allows it and no other call waits.
+    pub(crate) fn pop(&self, idle: bool, outside: bool) -> Option<Call> {
         let mut waiting = self.waiting();
-        let call = oldest(&mut waiting.calls);
-        if call.is_none() && outside { oldest(&mut waiting.outside) } else { call }
+        skip_abandoned(&mut waiting.calls);
+        skip_abandoned(&mut waiting.outside);
+        if waiting.calls.is_empty() && outside {
+            return waiting.outside.pop_front();
+        }
+        waiting.calls.pop_front_if(|call| idle || !call.suspect)
+    }
+
+    /// Fails the waiting outside calls for which `refusal` gives an error.
+    pub(crate) fn refuse_outside(&self, refusal: impl Fn(&Call) -> Option<WorkerError>) {
+        let mut waiting = self.waiting();
+        for call in std::mem::take(&mut waiting.outside) {
+            match refusal(&call) {
+                Some(error) => drop(call.reply.send(Err(error))),
+                None => waiting.outside.push_back(call),
+            }
+        }
+    }
+
+    /// Has the worker's task look at the queue again.
+    pub(crate) fn wake(&self) {
+        self.added.notify_one();
     }
 
     /// Waits until something may have been added since the last [`Self::pop`]. One waiter only.
@@ -122,7 +172,7 @@ mod tests {
     fn call() -> (Call, oneshot::Receiver<CallResult>) {
         let (reply, result) = oneshot::channel();
         let (request, deadline) = (Request::Health {}, Instant::now());
-        (Call { request, deadline, outside: false, reply }, result)
+        (Call::new(request, deadline, Class::Plain, reply), result)
     }
 
     #[tokio::test]
@@ -130,10 +180,12 @@ mod tests {
         let queue = CallQueue::new(4);
         let calls = [true, false, true].map(|outside| {
             let (call, result) = call();
-            queue.push(Call { outside, ..call }).expect("room");
+            let class = if outside { Class::Outside } else { Class::Plain };
+            queue.push(Call { class, ..call }).expect("room");
             result
         });
-        let next = |outside: bool| queue.pop(outside).map(|call| call.outside);
+        let next =
+            |outside: bool| queue.pop(true, outside).map(|call| call.class == Class::Outside);
         assert_eq!([next(true), next(false), next(true)], [Some(false), None, Some(true)]);
         drop(calls);
         assert_eq!(next(true), None, "nobody waits for it any more");
@@ -150,9 +202,9 @@ mod tests {
         drop(first_result);
         let (third, _third_result) = call();
         queue.push(third).expect("the abandoned call made room");
-        assert!(queue.pop(true).is_some());
-        assert!(queue.pop(true).is_some());
-        assert!(queue.pop(true).is_none());
+        assert!(queue.pop(true, true).is_some());
+        assert!(queue.pop(true, true).is_some());
+        assert!(queue.pop(true, true).is_none());
     }
 
     #[tokio::test]

@@ -54,17 +54,19 @@ pub fn serve(
     mut input: impl BufRead,
     mut output: impl Write,
 ) -> std::io::Result<()> {
-    let mut greeted = false;
+    // The line limit, once `hello` was answered.
+    let mut greeted = None;
     let mut line = Vec::new();
     loop {
         line.clear();
+        let limit = greeted.unwrap_or(LINE_BYTES_MAX);
         // Two more than the limit: one for the newline, one to see that it is exceeded.
-        let bytes_max = u64::try_from(LINE_BYTES_MAX).unwrap_or(u64::MAX) + 2;
+        let bytes_max = (limit as u64).saturating_add(2);
         let read = input.by_ref().take(bytes_max).read_until(b'\n', &mut line)?;
         if read == 0 {
             return Ok(());
         }
-        if line.strip_suffix(b"\n").unwrap_or(&line).len() > LINE_BYTES_MAX {
+        if line.strip_suffix(b"\n").unwrap_or(&line).len() > limit {
             return Err(std::io::Error::new(
                 std::io::ErrorKind::InvalidData,
                 "the line is too long",
@@ -97,7 +99,7 @@ enum ReplyBody {
 }
 
 /// `None` for a notification, which gets no reply.
-fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut bool) -> Option<ReplyLine> {
+fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut Option<usize>) -> Option<ReplyLine> {
     let failed = |id, error| Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Error(error) });
     let Ok(call) = serde_json::from_slice::<Line>(line) else {
         return failed(None, RpcError::new(PARSE_ERROR, "the line is not JSON-RPC"));
@@ -117,7 +119,7 @@ fn dispatch(
     worker: &mut dyn Worker,
     method: &str,
     params: Option<&RawValue>,
-    greeted: &mut bool,
+    greeted: &mut Option<usize>,
 ) -> Result<Box<RawValue>, RpcError> {
     if method == "hello" {
         let hello: Hello = parse(params)?;
@@ -126,10 +128,10 @@ fn dispatch(
             return Err(RpcError::new(INVALID_PARAMS, message));
         }
         let info = worker.hello(&hello)?;
-        *greeted = true;
+        *greeted = Some(hello.max_line_bytes.unwrap_or(LINE_BYTES_MAX));
         return raw(&info);
     }
-    if !*greeted {
+    if greeted.is_none() {
         return Err(RpcError::new(INVALID_REQUEST, "the first call must be hello"));
     }
     match method {

@@ -60,7 +60,7 @@ mod tests {
 
     fn response(uid: u16, output: Option<&str>) -> Response {
         let output = output.map(|text| RawValue::from_string(text.to_owned()).expect("JSON"));
-        Response { uid, output, latency_ms: 1, error: None }
+        Response { uid, hotkey: None, output, latency_ms: 1, error: None }
     }
 
     #[test]

@@ -1,0 +1,180 @@
+//! A worker's process: its environment, its pipes and its end.
+
+use std::ffi::{OsStr, OsString};
+use std::io;
+use std::process::{ExitStatus, Stdio};
+use std::sync::Arc;
+
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::{ChildStdin, ChildStdout, Command};
+use tokio::time::timeout;
+
+use crate::group::Group;
+use crate::lines::{LineError, LineReader};
+use crate::noise::{LogGate, StderrForward};
+use crate::process::Link;
+
+/// The node's variables with one of these words in their name hold or point to secrets.
+const SECRET_WORDS: [&str; 4] = ["KEY", "PASSWORD", "RPC", "TOKEN"];
+
+/// A running worker.
+pub(crate) struct Child {
+    link: Arc<Link>,
+    /// Before the process, so that on drop it is killed before the process is waited for.
+    group: Group,
+    process: tokio::process::Child,
+    stdin: ChildStdin,
+    pub(crate) stdout: LineReader<ChildStdout>,
+    stderr: StderrForward,
+    pub(crate) gate: Arc<LogGate>,
+    /// Lines to be written, and how much of them the pipe has taken.
+    out: Vec<u8>,
+    written: usize,
+}
+
+/// What happened on a worker's pipes.
+pub(crate) enum Pipes {
+    /// Something came out of stdout; `None` is its end.
+    Read(Result<Option<Vec<u8>>, LineError>),
+    /// Some input was written.
+    Wrote,
+    /// Stdin takes nothing any more.
+    StdinClosed,
+}
+
+impl Child {
+    pub(crate) fn spawn(link: &Arc<Link>) -> io::Result<Self> {
+        let spec = &link.spec;
+        let (program, arguments) = spec.command.split_first().ok_or_else(|| {
+            io::Error::new(io::ErrorKind::InvalidInput, "the worker command is empty")
+        })?;
+        if let Some(dir) = &spec.dir {
+            std::fs::create_dir_all(dir)?;
+        }
+        let mut command = Command::new(program);
+        for (name, _) in std::env::vars_os().filter(|(name, _)| is_secret(name)) {
+            command.env_remove(name);
+        }
+        command
+            .args(arguments)
+            .env("GANGLION_WORKER_PROTOCOL", "1")
+            .envs(search_path().map(|path| ("PATH", path)))
+            .envs(spec.env.iter().map(|(name, value)| (name, value)))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .kill_on_drop(true);
+        // A Ctrl-C in the node's terminal is for the node, which then ends its workers in order.
+        #[cfg(unix)]
+        command.process_group(0);
+        let mut process = command.spawn()?;
+        let group = Group::of(&process);
+        let pipe = || io::Error::other("the child has no pipe");
+        let stdin = process.stdin.take().ok_or_else(pipe)?;
+        let stdout = process.stdout.take().ok_or_else(pipe)?;
+        let stderr = process.stderr.take().ok_or_else(pipe)?;
+        let gate = Arc::new(LogGate::new(spec.label()));
+        Ok(Self {
+            link: Arc::clone(link),
+            group,
+            process,
+            stdin,
+            stdout: LineReader::new(stdout, spec.payloads.line()),
+            stderr: StderrForward::spawn(stderr, Arc::clone(&gate), Arc::clone(link)),
+            gate,
+            out: Vec::new(),
+            written: 0,
+        })
+    }
+
+    /// Queues a line for stdin; [`Self::pump`] writes it.
+    pub(crate) fn write(&mut self, mut line: Vec<u8>) {
+        line.push(b'\n');
+        if self.out.is_empty() {
+            self.out = line;
+        } else {
+            self.out.append(&mut line);
+        }
+    }
+
+    pub(crate) fn is_writing(&self) -> bool {
+        !self.out.is_empty()
+    }
+
+    /// Reads a line or writes some input, whichever can be done first. Cancel safe.
+    pub(crate) async fn pump(&mut self) -> Pipes {
+        let written = tokio::select! {
+            line = self.stdout.next() => return Pipes::Read(line),
+            written = self.stdin.write(&self.out[self.written..]), if !self.out.is_empty() => written,
+        };
+        let Ok(bytes @ 1..) = written else { return Pipes::StdinClosed };
+        self.written += bytes;
+        if self.written == self.out.len() {
+            (self.out, self.written) = (Vec::new(), 0);
+        }
+        Pipes::Wrote
+    }
+
+    /// Waits a moment for the end of a process that closed a pipe, and says how it ended.
+    pub(crate) async fn exit_reason(&mut self, what: &str) -> String {
+        let how = match timeout(self.link.spec.limits.stop, self.process.wait()).await {
+            Ok(Ok(status)) => ended(status),
+            Ok(Err(_)) | Err(_) => what.to_owned(),
+        };
+        self.stderr.drain().await;
+        match &self.link.facts().last_line {
+            Some(line) => format!("{how}; its last line: {line}"),
+            None => how,
+        }
+    }
+
+    /// Kills the process and what it started. If `gently`, the end of stdin first asks it to leave.
+    pub(crate) async fn end(mut self, gently: bool) {
+        if gently {
+            drop(self.stdin);
+            let _ = timeout(self.link.spec.limits.stop, self.process.wait()).await;
+        }
+        self.group.kill();
+        let _ = self.process.kill().await;
+    }
+}
+
+fn ended(status: ExitStatus) -> String {
+    match status.code() {
+        Some(code) => format!("it exited with code {code}"),
+        None => format!("it was killed ({status})"),
+    }
+}
+
+/// Whether a variable is one of the node's secrets. Others, such as a model hub's token, are the worker's.
+fn is_secret(name: &OsStr) -> bool {
+    let name = name.to_string_lossy();
+    let setting = name.strip_prefix("GANGLION_").unwrap_or_default();
+    name == "CREDENTIALS_DIRECTORY" || SECRET_WORDS.iter().any(|word| setting.contains(word))
+}
+
+/// The `PATH` of workers if this binary was installed into a Python virtual environment that is not
+/// activated: `python3` then means that environment's, which has the SDK.
+pub fn search_path() -> Option<OsString> {
+    let binary = std::env::current_exe().ok()?;
+    let bin = binary.parent().filter(|bin| bin.with_file_name("pyvenv.cfg").is_file())?;
+    if std::env::var_os("VIRTUAL_ENV").is_some() {
+        return None;
+    }
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    std::env::join_paths([bin.to_owned()].into_iter().chain(std::env::split_paths(&path))).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_nodes_own_secrets_are_withheld() {
+        let secret = |name: &str| is_secret(OsStr::new(name));
+        for name in ["ANCHOR_RPC", "ANCHOR_KEY_FILE", "API_TOKEN_FILE", "HOTKEY", "PASSWORD_FILE"] {
+            assert!(secret(&format!("GANGLION_{name}")), "{name}");
+        }
+        assert!(!["HF_TOKEN", "OPENAI_API_KEY", "GANGLION_LOG", "PATH"].into_iter().any(secret));
+    }
+}

@@ -1,0 +1,189 @@
+//! Keeps outside calls from costing a miner its round.
+//!
+//! A call cannot be taken back from a worker; only a restart ends it. So:
+//!
+//! * a worker with one slot gets an outside call only if, going by its recent calls, that ends before
+//!   a *cutoff*, which leaves time for a restart and the round's work;
+//! * a worker with more slots keeps half of them for the round, and counts as *stalled* if it answers
+//!   no round task while an older outside call runs;
+//! * the caller of a call that crashes, overruns or stalls the worker is throttled for twenty times
+//!   what that cost, which bounds the miner's loss to 5 %.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::protocol::Caller;
+
+/// Allowance for a busy machine in every estimate.
+const JITTER: Duration = Duration::from_millis(250);
+const THROTTLE_MIN: Duration = Duration::from_secs(5);
+/// Also the time after which a caller's offences are forgotten.
+const THROTTLE_MAX: Duration = Duration::from_secs(3_600);
+
+/// When a miner's worker is needed next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NextRound {
+    /// Number of its epoch.
+    pub epoch: u64,
+    /// When its tasks can first arrive.
+    pub opens: Instant,
+    /// When its answers are due.
+    pub due: Instant,
+    /// Time from one round to the next.
+    pub period: Duration,
+}
+
+/// What is known of the worker's timing, and who is throttled.
+#[derive(Debug, Default)]
+pub(crate) struct Isolation {
+    round: Option<NextRound>,
+    /// From the start of the process to its `hello`.
+    pub(crate) startup: Duration,
+    /// Time of a round task: follows a slower one at once and faster ones gradually.
+    typical: Option<Duration>,
+    /// Time spent on tasks in this round, and in the last one that had any.
+    work: Duration,
+    last_work: Option<Duration>,
+    /// By hotkey; unregistered callers share the entry `None`, since keys are free. Bounded by the uids.
+    offenders: BTreeMap<Option<String>, Offender>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Offender {
+    until: Instant,
+    offences: u32,
+}
+
+fn key(caller: Option<&Caller>) -> Option<String> {
+    caller.filter(|caller| caller.uid.is_some()).map(|caller| caller.hotkey.clone())
+}
+
+impl Isolation {
+    pub(crate) fn reserve(&mut self, round: NextRound) {
+        let moved_on = self.round.replace(round).is_some_and(|last| last.epoch != round.epoch);
+        if moved_on && !self.work.is_zero() {
+            self.last_work = Some(std::mem::take(&mut self.work));
+        }
+    }
+
+    /// Notes how long a round task took while no outside call was in its way.
+    pub(crate) fn answered(&mut self, took: Duration) {
+        self.work += took;
+        self.typical = Some(self.typical.map_or(took, |old| took.max((old * 7 + took) / 8)));
+    }
+
+    /// When a worker with one slot must be free; `None` if no round is ahead.
+    pub(crate) fn cutoff(&self, now: Instant) -> Option<Instant> {
+        let round = self.round.filter(|round| now < round.due)?;
+        let span = round.due - round.opens;
+        let slack = self.last_work.map_or(Duration::ZERO, |work| span.saturating_sub(work * 2) / 2);
+        // Time for a restart is not worth more than half of every epoch.
+        let restart = Some(self.startup * 5 / 4).filter(|restart| *restart <= round.period / 2);
+        Some((round.opens + slack).checked_sub(restart.unwrap_or_default()).unwrap_or(now))
+    }
+
+    /// When a worker with one slot can take an outside call again; `None` if it can now. It can earlier
+    /// once the round is done.
+    pub(crate) fn closed_until(&self, now: Instant) -> Option<Instant> {
+        let ends = now + self.typical.unwrap_or_default() * 5 / 4 + JITTER;
+        self.round.filter(|_| self.cutoff(now).is_some_and(|at| ends > at)).map(|round| round.due)
+    }
+
+    /// When a worker that has answered no round task since `since` counts as stalled.
+    pub(crate) fn stalled_at(&self, since: Instant, deadline: Instant) -> Instant {
+        let left = deadline.saturating_duration_since(since);
+        since + self.typical.map_or(left / 2, |typical| (typical * 2 + JITTER).max(left / 4))
+    }
+
+    /// Whether a worker that is restarted now is back before the answers of the next round are due.
+    pub(crate) fn restart_helps(&self, now: Instant) -> bool {
+        self.round.is_none_or(|round| now + self.startup < round.due)
+    }
+
+    /// Throttles the callers of the outside calls that a worker went down with or was blocked by.
+    pub(crate) fn punish<'a>(
+        &mut self,
+        callers: impl Iterator<Item = Option<&'a Caller>>,
+        now: Instant,
+    ) {
+        let lost = self.round.filter(|round| now + self.startup * 2 > round.due);
+        let cost = self.startup.max(lost.map_or(Duration::ZERO, |round| round.period));
+        self.offenders.retain(|_, offender| now < offender.until + THROTTLE_MAX);
+        for caller in callers {
+            let fresh = Offender { until: now, offences: 0 };
+            let offender = self.offenders.entry(key(caller)).or_insert(fresh);
+            // Several calls of one caller are one offence.
+            if offender.until <= now {
+                let time = (cost * 20).max(THROTTLE_MIN) * (1 << offender.offences.min(10));
+                offender.until = now + time.min(THROTTLE_MAX);
+                offender.offences += 1;
+            }
+        }
+    }
+
+    /// How much longer a caller is throttled.
+    pub(crate) fn throttled(&self, caller: Option<&Caller>, now: Instant) -> Option<Duration> {
+        let until = self.offenders.get(&key(caller))?.until;
+        (now < until).then(|| until - now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn secs(seconds: u64) -> Duration {
+        Duration::from_secs(seconds)
+    }
+
+    /// Epochs of 100 s, of which the first 30 are for answers.
+    fn round(start: Instant, epoch: u64) -> NextRound {
+        let opens = start + secs(100 * epoch);
+        NextRound { epoch, opens, due: opens + secs(30), period: secs(100) }
+    }
+
+    #[test]
+    fn the_cutoff_leaves_time_for_a_restart_and_the_rounds_work() {
+        let start = Instant::now();
+        let mut isolation = Isolation { startup: secs(8), ..Isolation::default() };
+        assert_eq!(isolation.cutoff(start), None);
+        isolation.reserve(round(start, 1));
+        assert_eq!(isolation.cutoff(start), Some(start + secs(90)));
+        isolation.answered(secs(4));
+        isolation.reserve(round(start, 2));
+        // Half of what twice the work leaves of 30 s is lent to outside calls.
+        assert_eq!(isolation.cutoff(start), Some(start + secs(201)));
+        assert_eq!(isolation.closed_until(start + secs(195)), None);
+        assert_eq!(isolation.closed_until(start + secs(196)), Some(start + secs(230)));
+        assert_eq!(isolation.closed_until(start + secs(230)), None, "that round never came");
+    }
+
+    #[test]
+    fn unregistered_callers_are_throttled_together_and_longer_each_time() {
+        let now = Instant::now();
+        let caller =
+            |hotkey: &str, uid| Caller { hotkey: hotkey.into(), uid, stake: 0, permit: false };
+        let (one, other, registered) = (caller("a", None), caller("b", None), caller("c", Some(3)));
+        let mut isolation = Isolation { startup: secs(1), ..Isolation::default() };
+        isolation.punish([Some(&one), Some(&one)].into_iter(), now);
+        assert_eq!(isolation.throttled(Some(&other), now), Some(secs(20)));
+        assert_eq!(isolation.throttled(Some(&registered), now), None);
+        let later = now + secs(20);
+        assert_eq!(isolation.throttled(Some(&one), later), None);
+        isolation.punish([Some(&other)].into_iter(), later);
+        assert_eq!(isolation.throttled(Some(&one), later), Some(secs(40)));
+    }
+
+    #[test]
+    fn a_lost_round_costs_its_caller_twenty_epochs() {
+        let start = Instant::now();
+        let mut isolation = Isolation { startup: secs(8), ..Isolation::default() };
+        isolation.reserve(round(start, 0));
+        let now = start + secs(25);
+        assert!(!isolation.restart_helps(now));
+        isolation.punish([None].into_iter(), now);
+        assert_eq!(isolation.throttled(None, now), Some(secs(2_000)));
+    }
+}

@@ -1,0 +1,474 @@
+//! One life of a worker's process: sends it calls, and gives each reply to its caller.
+//!
+//! A call that ran out of time frees its caller at once, but holds its slot until the worker answers
+//! it or counts as hung: a worker is never given more than it asked for.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::value::RawValue;
+use tokio::sync::{oneshot, watch};
+use tokio::time::{Instant, sleep_until, timeout};
+
+use crate::child::{Child, Pipes};
+use crate::error::WorkerError;
+use crate::handle::WorkerState;
+use crate::lines::{LineError, Overflow, printable};
+use crate::process::{Assignment, Link, stopped};
+use crate::protocol::{
+    CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, PROTOCOL, Request, RequestLine, Role, RpcError,
+    WorkerInfo,
+};
+use crate::queue::{Call, CallResult, Class};
+
+/// Characters of a worker's own words that reach an error or the log.
+const QUOTE_CHARS_MAX: usize = 300;
+/// The task type in `hello` where any is accepted.
+const ANY_TASK: &str = "any";
+
+/// Why a process was ended.
+pub(crate) struct Down {
+    pub(crate) reason: String,
+    pub(crate) blame: Blame,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Blame {
+    /// The worker failed; `served` if it had worked before, so that this is no crash loop.
+    Worker { served: bool },
+    /// It failed with an outside call, or was blocked by one.
+    Outside,
+    /// It has to start with other parameters, or in another role.
+    Nobody,
+}
+
+/// A call that the worker has and has not answered.
+struct Flight {
+    call: Call,
+    sent: Instant,
+    /// For an outside call: when it is in the way of a round.
+    cutoff: Option<Instant>,
+    /// Whether it was found to be in the way, and a restart would not have helped.
+    tolerated: bool,
+}
+
+pub(crate) struct Session {
+    link: Arc<Link>,
+    child: Child,
+    assignment: watch::Receiver<Assignment>,
+    role: Role,
+    task: String,
+    flights: BTreeMap<u64, Flight>,
+    next_id: u64,
+    concurrency: usize,
+    ready_at: Option<Instant>,
+    /// When it last answered a call of a round.
+    served_at: Option<Instant>,
+    reconfiguring: bool,
+}
+
+impl Session {
+    pub(crate) fn start(
+        link: &Arc<Link>,
+        assignment: watch::Receiver<Assignment>,
+    ) -> std::io::Result<Self> {
+        Ok(Self {
+            link: Arc::clone(link),
+            child: Child::spawn(link)?,
+            assignment,
+            role: link.spec.role,
+            task: link.spec.task.clone(),
+            flights: BTreeMap::new(),
+            next_id: 1,
+            concurrency: 1,
+            ready_at: None,
+            served_at: None,
+            reconfiguring: false,
+        })
+    }
+
+    /// Works until the process is gone; `None` if it was asked to stop.
+    pub(crate) async fn run(
+        mut self,
+        state: &watch::Sender<WorkerState>,
+        stop: &mut watch::Receiver<bool>,
+    ) -> Option<Down> {
+        let reason = tokio::select! {
+            biased;
+            gently = stopped(stop) => {
+                // Their callers take that for `Stopped`.
+                self.flights.clear();
+                self.child.end(gently).await;
+                return None;
+            }
+            reason = self.drive(state) => reason,
+        };
+        let blame = self.blame();
+        let flights = std::mem::take(&mut self.flights);
+        self.child.end(blame == Blame::Nobody).await;
+        settle(&self.link, flights, &reason, blame);
+        Some(Down { reason, blame })
+    }
+
+    fn outside(&self) -> impl Iterator<Item = &Flight> {
+        self.flights.values().filter(|flight| flight.call.class == Class::Outside)
+    }
+
+    fn blame(&self) -> Blame {
+        if self.reconfiguring {
+            return Blame::Nobody;
+        }
+        if self.outside().next().is_some() {
+            self.throttle_outside();
+            return Blame::Outside;
+        }
+        let calm =
+            self.ready_at.is_some_and(|at| at.elapsed() > self.link.spec.limits.back_off_max);
+        Blame::Worker { served: calm || self.served_at.is_some() }
+    }
+
+    fn throttle_outside(&self) {
+        let (now, mut isolation) = (Instant::now(), self.link.isolation());
+        isolation.punish(self.outside().map(|flight| flight.call.caller()), now);
+        self.link.queue.refuse_outside(|call| {
+            isolation.throttled(call.caller(), now).map(|wait| WorkerError::Throttled { wait })
+        });
+    }
+
+    /// Works until the process must be given up; returns why.
+    async fn drive(&mut self, state: &watch::Sender<WorkerState>) -> String {
+        match self.greet().await {
+            Ok(info) => state.send_replace(WorkerState::Ready(Arc::new(info))),
+            Err(reason) => return reason,
+        };
+        loop {
+            if let Err(reason) = self.step().await {
+                return reason;
+            }
+        }
+    }
+
+    async fn step(&mut self) -> Result<(), String> {
+        if self.assignment.has_changed().unwrap_or(false) {
+            self.configure().await?;
+        }
+        let closed_until = self.load();
+        let hung_at = self.flights.values().map(|flight| flight.call.deadline).min();
+        let hung_at = hung_at.map(|deadline| deadline + self.link.spec.limits.hung);
+        tokio::select! {
+            pipes = self.child.pump() => self.on_pipes(pipes).await?,
+            () = self.link.queue.added() => {}
+            () = until(closed_until) => {}
+            Ok(()) = self.assignment.changed() => self.assignment.mark_changed(),
+            () = until(blocked_at(&self.link, &self.flights, self.served_at)) => self.on_blocked()?,
+            () = until(hung_at) => return Err(self.hung()),
+        }
+        Ok(())
+    }
+
+    async fn greet(&mut self) -> Result<WorkerInfo, String> {
+        let (link, started) = (Arc::clone(&self.link), Instant::now());
+        let spec = &link.spec;
+        let Assignment { role, params } = self.assignment.borrow_and_update().clone();
+        self.role = role;
+        let hello = Hello {
+            protocol: PROTOCOL,
+            role,
+            subnet: spec.subnet.clone(),
+            task: if spec.task.is_empty() { ANY_TASK.into() } else { spec.task.clone() },
+            dir: spec.dir.clone(),
+            hotkey: spec.hotkey.clone(),
+            params,
+            max_input_bytes: Some(spec.payloads.input),
+            max_output_bytes: Some(spec.payloads.output),
+            max_line_bytes: Some(spec.payloads.line()),
+        };
+        let result = self.exchange(Request::Hello(hello)).await?;
+        let info = self.introduced(&result)?;
+        link.isolation().startup = started.elapsed();
+        self.ready_at = Some(Instant::now());
+        self.concurrency = info.max_concurrency as usize;
+        tracing::info!(
+            target: "ganglion::worker::process",
+            worker = spec.label(), model = %info.name, version = %info.version, "worker is ready"
+        );
+        Ok(info)
+    }
+
+    fn introduced(&mut self, result: &RawValue) -> Result<WorkerInfo, String> {
+        let mut info: WorkerInfo = serde_json::from_str(result.get())
+            .map_err(|source| format!("its reply to hello is malformed: {source}"))?;
+        if self.task.is_empty() {
+            self.task = info.tasks.first().cloned().unwrap_or_default();
+        }
+        let mut facts = self.link.facts();
+        facts.features = serde_json::from_str(result.get()).unwrap_or_default();
+        facts.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
+            let named = printable(info.tasks.join(", ").as_bytes(), QUOTE_CHARS_MAX);
+            format!("it serves [{named}], this subnet's task is {}", self.task)
+        });
+        if let Some(mismatch) = &facts.task_mismatch {
+            return Err(mismatch.clone());
+        }
+        facts.start_failure = None;
+        info.name = printable(info.name.as_bytes(), 64);
+        info.version = printable(info.version.as_bytes(), 32);
+        info.max_concurrency = info.max_concurrency.clamp(1, CONCURRENCY_MAX);
+        Ok(info)
+    }
+
+    /// Tells the worker its new parameters; an error has it restarted with them.
+    async fn configure(&mut self) -> Result<(), String> {
+        let Assignment { role, params } = self.assignment.borrow_and_update().clone();
+        self.reconfiguring = true;
+        if role != self.role {
+            return Err("the node's role changed".into());
+        }
+        if !self.link.facts().features.has(CONFIGURE) {
+            return Err("the task's parameters changed, and it does not offer configure".into());
+        }
+        self.exchange(Request::Configure { params }).await?;
+        self.reconfiguring = false;
+        Ok(())
+    }
+
+    /// Makes a call that may load a model, and sends no other until it is answered.
+    async fn exchange(&mut self, request: Request) -> Result<Box<RawValue>, String> {
+        let (method, limit) = (request.method(), self.link.spec.limits.hello);
+        let (reply, mut result) = oneshot::channel();
+        self.send(Call::new(request, Instant::now() + limit, Class::Plain, reply), None);
+        let answered = async {
+            loop {
+                match result.try_recv() {
+                    Ok(result) => return Ok::<_, String>(result),
+                    Err(_) => {
+                        let pipes = self.child.pump().await;
+                        self.on_pipes(pipes).await?;
+                    }
+                }
+            }
+        };
+        let late = |_| format!("it did not answer {method} within {limit:?}");
+        timeout(limit, answered).await.map_err(late)??.map_err(|error| match error {
+            WorkerError::Refused { error, .. } => format!("it refused {method}: {error}"),
+            other => other.to_string(),
+        })
+    }
+
+    /// Takes calls while the pipe is free and the worker has room. Returns when to look again for
+    /// outside calls that were held back for a round.
+    fn load(&mut self) -> Option<Instant> {
+        let now = Instant::now();
+        let (closed_until, cutoff) = match self.concurrency {
+            1 => {
+                let isolation = self.link.isolation();
+                (isolation.closed_until(now), isolation.cutoff(now))
+            }
+            _ => (None, None),
+        };
+        while !self.child.is_writing()
+            && self.flights.len() < self.concurrency
+            && !self.flights.values().any(|flight| flight.call.suspect)
+        {
+            let outside = self.outside().count();
+            let open = closed_until.is_none() && outside < (self.concurrency / 2).max(1);
+            let Some(call) = self.link.queue.pop(self.flights.len() == outside, open) else {
+                break;
+            };
+            let cutoff = cutoff.filter(|_| call.class == Class::Outside);
+            self.send(call, cutoff);
+        }
+        closed_until
+    }
+
+    /// Puts a call on the line.
+    fn send(&mut self, mut call: Call, cutoff: Option<Instant>) {
+        let sent = Instant::now();
+        match &mut call.request {
+            Request::Forward(forward) => {
+                let deadline = cutoff.map_or(call.deadline, |cutoff| cutoff.min(call.deadline));
+                let left = deadline.saturating_duration_since(sent).as_millis();
+                forward.deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
+                forward.task.clone_from(&self.task);
+            }
+            Request::Score(score) => score.task.clone_from(&self.task),
+            _ => {}
+        }
+        let (params, method) = (&call.request, call.request.method());
+        let line = RequestLine { jsonrpc: "2.0", id: self.next_id, method, params };
+        let bytes_max = self.link.spec.payloads.line();
+        let error = match serde_json::to_vec(&line) {
+            Ok(line) if line.len() <= bytes_max => {
+                self.child.write(line);
+                if let Request::Score(score) = &mut call.request {
+                    // A `score` is never sent twice, and its answers are the bulk of a round.
+                    score.responses = Vec::new();
+                }
+                self.flights.insert(self.next_id, Flight { call, sent, cutoff, tolerated: false });
+                self.next_id += 1;
+                return self.fit_line_limit();
+            }
+            Ok(line) => WorkerError::TooLarge { what: "the call", bytes: line.len(), bytes_max },
+            Err(_) => WorkerError::NotJson { what: "the call" },
+        };
+        let _ = call.reply.send(Err(error));
+    }
+
+    /// The reply to `make_task` holds many tasks, and may be longer than other lines.
+    fn fit_line_limit(&mut self) {
+        let tasks = self.flights.values().filter_map(|flight| match &flight.call.request {
+            Request::MakeTask { call, .. } => Some(call.n),
+            _ => None,
+        });
+        self.child.stdout.bytes_max = self.link.spec.payloads.tasks_line(tasks.max().unwrap_or(0));
+    }
+
+    /// An outside call is in the way of a round: restarts the worker if that can still save the round.
+    fn on_blocked(&mut self) -> Result<(), String> {
+        if self.link.isolation().restart_helps(Instant::now()) {
+            return Err("an outside call was in the way of the round's tasks".into());
+        }
+        self.throttle_outside();
+        self.flights.values_mut().for_each(|flight| flight.tolerated = true);
+        Ok(())
+    }
+
+    /// Handles what happened on the pipes; an error is the reason to give the process up.
+    async fn on_pipes(&mut self, pipes: Pipes) -> Result<(), String> {
+        match pipes {
+            Pipes::Wrote => Ok(()),
+            Pipes::Read(Ok(Some(line))) => self.on_line(&line),
+            Pipes::Read(Ok(None)) => Err(self.child.exit_reason("it closed its stdout").await),
+            Pipes::Read(Err(LineError::TooLong(overflow))) => self.on_overflow(&overflow),
+            Pipes::Read(Err(LineError::Io(source))) => Err(format!("its stdout broke: {source}")),
+            Pipes::StdinClosed => Err(self.child.exit_reason("it closed its stdin").await),
+        }
+    }
+
+    /// A reply that is too long fails its own call, if it can be told which that is.
+    fn on_overflow(&mut self, overflow: &Overflow) -> Result<(), String> {
+        let line_max = self.child.stdout.bytes_max;
+        let found = overflow.id().and_then(|id| Some((id, self.flights.get(&id)?)));
+        let Some((id, flight)) = found else {
+            return Err(format!("it wrote a line of more than {line_max} bytes"));
+        };
+        let (what, bytes_max) = match flight.call.request {
+            Request::Forward(_) => ("the output", self.link.spec.payloads.output),
+            _ => ("the reply", line_max),
+        };
+        self.reply(id, |_| Err(WorkerError::TooLarge { what, bytes: overflow.bytes, bytes_max }));
+        Ok(())
+    }
+
+    fn on_line(&mut self, line: &[u8]) -> Result<(), String> {
+        if line.iter().all(u8::is_ascii_whitespace) {
+            return Ok(());
+        }
+        let Some(parsed) = Line::read(line) else {
+            let quote = printable(line, QUOTE_CHARS_MAX);
+            return Err(format!(
+                "it wrote a line to stdout that is not JSON-RPC (print to stderr instead): {quote}"
+            ));
+        };
+        if let Some(method) = parsed.method {
+            self.on_notification(&method, parsed.params.as_deref());
+            return Ok(());
+        }
+        let id = parsed.id.as_ref().map_or("none", |id| id.get());
+        let error = parsed.error.map(|error| {
+            RpcError::new(error.code, printable(error.message.as_bytes(), QUOTE_CHARS_MAX))
+        });
+        let Some(number) = id.parse::<u64>().ok().filter(|number| *number < self.next_id) else {
+            let quote = printable(id.as_bytes(), 40);
+            let why = error.map_or(String::new(), |error| format!(": {}", error.message));
+            return Err(format!("it answered a call that was never made, id {quote}{why}"));
+        };
+        let result = match (parsed.result, error) {
+            (_, Some(error)) => Err(error),
+            (Some(result), None) => Ok(result),
+            (None, None) => return Err(format!("its answer to call {number} holds nothing")),
+        };
+        self.reply(number, |method| result.map_err(|error| WorkerError::Refused { method, error }));
+        Ok(())
+    }
+
+    /// Ends a call. The second answer to one call is ignored.
+    fn reply(&mut self, id: u64, result: impl FnOnce(&'static str) -> CallResult) {
+        let Some(Flight { call, sent, .. }) = self.flights.remove(&id) else { return };
+        let method = call.request.method();
+        if call.class == Class::Round {
+            self.served_at = Some(Instant::now());
+            if self.outside().all(|flight| flight.sent > sent) {
+                self.link.isolation().answered(sent.elapsed());
+            }
+        }
+        if matches!(call.request, Request::MakeTask { .. }) {
+            self.fit_line_limit();
+        }
+        if call.reply.send(result(method)).is_err() {
+            metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => "late")
+                .increment(1);
+        }
+    }
+
+    fn on_notification(&self, method: &str, params: Option<&RawValue>) {
+        // Unknown notifications are left to later versions of the protocol.
+        if method == "log"
+            && let Some(log) =
+                params.and_then(|params| serde_json::from_str::<Log>(params.get()).ok())
+        {
+            let message = printable(log.message.as_bytes(), QUOTE_CHARS_MAX);
+            self.child.gate.log(&log.level, &message);
+            self.link.facts().last_line = Some(message);
+        }
+    }
+
+    /// One call that hangs is reason enough: it holds its slot, and mostly the CPU or GPU, for good.
+    fn hung(&self) -> String {
+        let oldest = self.flights.values().min_by_key(|flight| flight.call.deadline);
+        format!(
+            "it hung: no answer to {} even {:?} after its time was up",
+            oldest.map_or("a call", |flight| flight.call.request.method()),
+            self.link.spec.limits.hung
+        )
+    }
+}
+
+/// Never resolves for `None`.
+async fn until(moment: Option<Instant>) {
+    match moment {
+        Some(moment) => sleep_until(moment).await,
+        None => std::future::pending().await,
+    }
+}
+
+/// When the oldest outside call counts as being in the way of a round, if it is still running then.
+fn blocked_at(
+    link: &Link,
+    flights: &BTreeMap<u64, Flight>,
+    served_at: Option<Instant>,
+) -> Option<Instant> {
+    let oldest = |class| flights.values().find(|flight| flight.call.class == class);
+    let outside = oldest(Class::Outside).filter(|flight| !flight.tolerated)?;
+    outside.cutoff.or_else(|| {
+        let round = oldest(Class::Round).filter(|round| round.sent >= outside.sent)?;
+        let since = served_at.map_or(round.sent, |at| at.max(round.sent));
+        Some(link.isolation().stalled_at(since, round.call.deadline))
+    })
+}
+
+/// Ends the calls that a process went down with. A round's task is sent again unless it is known to
+/// be the cause; if it may be, it is sent alone, so that a second crash fails no other call.
+fn settle(link: &Link, flights: BTreeMap<u64, Flight>, reason: &str, blame: Blame) {
+    let suspect = matches!(blame, Blame::Worker { .. });
+    let guilty = suspect && flights.len() == 1;
+    for Flight { call, .. } in flights.into_values().rev() {
+        let repeatable = call.class == Class::Round && !matches!(call.request, Request::Score(_));
+        if repeatable && !guilty {
+            link.queue.push_front(Call { suspect, ..call });
+        } else {
+            // A caller who gave up is not told.
+            let _ = call.reply.send(Err(WorkerError::WentDown { reason: reason.to_owned() }));
+        }
+    }
+}

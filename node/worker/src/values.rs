@@ -1,0 +1,138 @@
+//! Checks on what crosses the border to a worker: JSON payloads, replies and scores.
+
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use crate::error::WorkerError;
+use crate::handle::Answer;
+use crate::lines::printable;
+use crate::protocol::{METHOD_NOT_FOUND, Response};
+
+/// Characters kept of a miner's error when it is passed to the scorer.
+pub(crate) const ERROR_CHARS_MAX: usize = 200;
+
+pub(crate) fn read<T: DeserializeOwned>(
+    method: &'static str,
+    result: &RawValue,
+) -> Result<T, WorkerError> {
+    serde_json::from_str(result.get())
+        .map_err(|source| WorkerError::Malformed { method, what: source.to_string() })
+}
+
+pub(crate) fn unknown_method(error: &WorkerError) -> bool {
+    matches!(error, WorkerError::Refused { error, .. } if error.code == METHOD_NOT_FOUND)
+}
+
+/// Checks bytes that are to stand inside a line.
+pub(crate) fn payload(
+    what: &'static str,
+    bytes: Vec<u8>,
+    bytes_max: usize,
+) -> Result<Box<RawValue>, WorkerError> {
+    if bytes.len() > bytes_max {
+        return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
+    }
+    let not_json = |_| WorkerError::NotJson { what };
+    let mut text = String::from_utf8(bytes).map_err(|_| WorkerError::NotJson { what })?;
+    if text.contains(['\n', '\r']) {
+        serde_json::from_str::<&RawValue>(&text).map_err(not_json)?;
+        // Valid JSON holds line breaks only between its tokens, where a space means the same.
+        text = text.replace(['\n', '\r'], " ");
+    }
+    RawValue::from_string(text).map_err(not_json)
+}
+
+pub(crate) fn bytes(
+    what: &'static str,
+    value: Box<RawValue>,
+    bytes_max: usize,
+) -> Result<Vec<u8>, WorkerError> {
+    let bytes = String::from(Box::<str>::from(value)).into_bytes();
+    if bytes.len() > bytes_max {
+        return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
+    }
+    Ok(bytes)
+}
+
+pub(crate) fn response(hotkey: Option<String>, answer: Answer, bytes_max: usize) -> Response {
+    let Answer { uid, output, latency_ms, error } = answer;
+    let mut error = error.map(|error| printable(error.as_bytes(), ERROR_CHARS_MAX));
+    let output = output
+        .map(|output| payload("the output", output, bytes_max))
+        .and_then(|checked| checked.map_err(|bad| error = Some(bad.to_string())).ok());
+    Response { uid, hotkey, output, latency_ms, error }
+}
+
+/// Upper bound of what a response takes on the line: escaping at most doubles printable text.
+pub(crate) fn line_bytes(response: &Response) -> usize {
+    let output = response.output.as_ref().map_or(4, |output| output.get().len());
+    output + 2 * response.error.as_ref().map_or(0, String::len) + 192
+}
+
+/// The one place where a worker's number becomes fixed point: whole millionths, rounded to the
+/// nearest, or `None` for anything but a number from 0 to 1.
+pub(crate) fn millionths(score: &str) -> Option<i64> {
+    let score: f64 = serde_json::from_str(score).ok()?;
+    #[allow(clippy::cast_possible_truncation, reason = "0 to 1,000,000 fits")]
+    (0.0..=1.0).contains(&score).then(|| (score * 1e6).round() as i64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::SCORE_ONE;
+    use crate::protocol::PAYLOAD_BYTES_MAX;
+
+    fn payload(what: &'static str, bytes: Vec<u8>) -> Result<Box<RawValue>, WorkerError> {
+        super::payload(what, bytes, PAYLOAD_BYTES_MAX)
+    }
+
+    #[test]
+    fn only_numbers_from_zero_to_one_become_scores() {
+        let table = [
+            ("0", Some(0)),
+            ("1", Some(SCORE_ONE)),
+            ("1.0", Some(SCORE_ONE)),
+            ("0.5", Some(500_000)),
+            ("0.1234567", Some(123_457)),
+            ("1e-9", Some(0)),
+            ("-0.0", Some(0)),
+            ("1.0000001", None),
+            ("-0.1", None),
+            ("1e999", None),
+            ("null", None),
+            ("true", None),
+            ("\"1\"", None),
+            ("[1]", None),
+        ];
+        for (text, expected) in table {
+            assert_eq!(millionths(text), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn payloads_must_be_json_within_the_bound_and_keep_their_bytes() {
+        let ok = payload("x", br#"{"a": 1.50}"#.to_vec()).expect("JSON");
+        assert_eq!(ok.get(), r#"{"a": 1.50}"#);
+        let spread = payload("x", b"{\n\"a\":\r\n1}".to_vec()).expect("JSON over several lines");
+        assert!(!spread.get().contains(['\n', '\r']));
+        for bad in [&b"{"[..], b"", b"\xff", b"1 2", b"\"a\nb\""] {
+            assert_eq!(
+                payload("x", bad.to_vec()).expect_err("not JSON"),
+                WorkerError::NotJson { what: "x" }
+            );
+        }
+        let fits = vec![b'1'; PAYLOAD_BYTES_MAX];
+        assert!(payload("x", fits).is_ok());
+        let long = vec![b'1'; PAYLOAD_BYTES_MAX + 1];
+        assert!(matches!(payload("x", long), Err(WorkerError::TooLarge { .. })));
+    }
+
+    #[test]
+    fn a_bad_output_becomes_no_output_with_a_reason() {
+        let answer = Answer { uid: 3, output: Some(b"{".to_vec()), latency_ms: 1, error: None };
+        let seen = response(None, answer, PAYLOAD_BYTES_MAX);
+        assert!(seen.output.is_none());
+        assert_eq!(seen.error.as_deref(), Some("the output is not JSON"));
+    }
+}
