@@ -1,23 +1,31 @@
-//! Payloads too large to travel in line: kept in memory by digest, fetched from the peer that named
+//! Payloads of round format 1 that are too large to travel in line: kept in memory by digest, fetched from the peer that named
 //! them, checked against the digest.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ganglion_types::{Digest, Hotkey, Payload, limits, proto};
+use tokio::time::{Instant, sleep};
 
+use crate::bundles::{Bundles, Spool};
 use crate::worker::protocol::PAYLOAD_BYTES_MAX;
 
 /// Bytes kept in all; the oldest blob goes first.
 const BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Time for one part.
 const PART_LIMIT: Duration = Duration::from_secs(5);
+/// Pause before a request that failed is made again.
+const RETRY: Duration = Duration::from_millis(100);
+/// A blob's digest and size take this much in an item, so a shorter payload always stays in line.
+const REFERENCE_BYTES: usize = 38;
 
-/// Blobs of this node and those it fetched. Clones share them.
+/// Blobs of this node and those it fetched, and its bundles. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Blobs {
     inner: Arc<Mutex<Inner>>,
+    pub(crate) bundles: Bundles,
 }
 
 #[derive(Debug, Default)]
@@ -55,12 +63,18 @@ pub enum BlobError {
 }
 
 impl Blobs {
+    /// With bundles that spill into `dir`, instead of the system's temporary directory.
+    #[must_use]
+    pub fn spooled_in(dir: &Path) -> Self {
+        Self { inner: Arc::default(), bundles: Bundles::new(Spool::new(dir.to_owned())) }
+    }
+
     /// Wraps bytes for the wire: in line up to `inline` bytes, else as a blob that is kept here.
     ///
     /// # Errors
     /// [`BlobError::TooLarge`].
     pub fn wrap(&self, bytes: Vec<u8>, inline: usize) -> Result<Payload, BlobError> {
-        if bytes.len() <= inline.min(limits::INLINE_BYTES) {
+        if bytes.len() <= inline.clamp(REFERENCE_BYTES, limits::INLINE_BYTES) {
             return Ok(Payload::Inline(bytes));
         }
         let size = bytes.len() as u64;
@@ -83,13 +97,24 @@ impl Blobs {
         peer: Hotkey,
         network: &ganglion_p2p::Handle,
     ) -> Result<Vec<u8>, BlobError> {
+        self.unwrap_until(payload, peer, network, Instant::now()).await
+    }
+
+    /// As [`Self::unwrap`]; a request that fails is made again until `deadline`.
+    pub(crate) async fn unwrap_until(
+        &self,
+        payload: &Payload,
+        peer: Hotkey,
+        network: &ganglion_p2p::Handle,
+        deadline: Instant,
+    ) -> Result<Vec<u8>, BlobError> {
         match payload {
             Payload::Inline(bytes) => Ok(bytes.clone()),
             Payload::Blob { digest, size } => {
                 if let Some(bytes) = self.get(digest) {
                     return Ok(bytes.to_vec());
                 }
-                let bytes = fetch(*digest, *size, peer, network).await?;
+                let bytes = fetch(*digest, *size, peer, network, deadline).await?;
                 self.keep(*digest, bytes.clone().into());
                 Ok(bytes)
             }
@@ -136,6 +161,7 @@ async fn fetch(
     size: u64,
     peer: Hotkey,
     network: &ganglion_p2p::Handle,
+    deadline: Instant,
 ) -> Result<Vec<u8>, BlobError> {
     let not_given = |reason: String| BlobError::NotGiven { digest, reason };
     let limit = PAYLOAD_BYTES_MAX;
@@ -146,10 +172,14 @@ async fn fetch(
         let request =
             proto::BlobRequest { digest: digest.as_bytes().to_vec(), offset: bytes.len() as u64 };
         let request = proto::Request { request: Some(proto::request::Request::Blob(request)) };
-        let response = network
-            .ask(peer, request, PART_LIMIT)
-            .await
-            .map_err(|error| not_given(error.to_string()))?;
+        let response = match network.ask(peer, request, PART_LIMIT).await {
+            Ok(response) => response,
+            Err(_) if Instant::now() + RETRY < deadline => {
+                sleep(RETRY).await;
+                continue;
+            }
+            Err(error) => return Err(not_given(error.to_string())),
+        };
         match response.response {
             // Each part has its time, so that one who gave a byte at a time would be waited for for hours.
             Some(proto::response::Response::Blob(part))

@@ -1,118 +1,36 @@
 //! From the network's events to the driver, and what is answered without it.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
-use ed25519_dalek::SigningKey;
+use futures::future::BoxFuture;
 use ganglion_chain::embedded::Entry;
 use ganglion_chain::limits::ENTRIES;
 use ganglion_p2p as p2p;
 use ganglion_subnet::{Channel, Input};
-use ganglion_types::task::request_digest;
-use ganglion_types::{
-    Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits, proto, sign,
-};
+use ganglion_types::{Hotkey, Item, proto};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use crate::anchors::Anchors;
-use crate::blobs::Blobs;
 use crate::driver::{Driver, Mail};
-use crate::view::View;
-use crate::worker::protocol::Caller as WorkerCaller;
-use crate::workers::Workers;
+use crate::task_server::Calls;
+pub use crate::task_server::Server;
 
-/// Tasks from outside under way at once; more are refused as busy.
-const CALLS: usize = 32;
-/// Of these, of one caller.
-const CALLS_EACH: usize = 8;
-/// Of these, of all callers without a uid together: a hotkey costs nothing.
-const CALLS_STRANGERS: usize = 4;
-/// Longest time that a task from outside may take.
-const CALL_LIMIT: Duration = Duration::from_secs(9);
 /// What the driver had no room for and must hear is offered to it again after this time.
 const OFFER: Duration = Duration::from_millis(100);
 /// Refusal codes of the node; the network's own are below 16.
-mod refused {
+pub(crate) mod refused {
     /// Never sent: see `not_the_peers`.
-    pub(super) const OWN: u32 = 0;
-    pub(super) const NO_WORKER: u32 = 16;
-    pub(super) const BUSY: u32 = 17;
-    pub(super) const FAILED: u32 = 18;
-    pub(super) const UNKNOWN: u32 = 19;
-}
-
-/// What answers tasks from outside.
-#[derive(Clone)]
-pub struct Server {
-    /// Signs receipts.
-    pub key: SigningKey,
-    /// The subnet.
-    pub subnet: SubnetId,
-    /// Task type that is served.
-    pub task: String,
-    /// The model.
-    pub workers: Workers,
-    /// Who is who.
-    pub view: View,
-    /// Large payloads.
-    pub blobs: Blobs,
-    /// The log of anchors, if there is one.
-    pub anchors: Option<Anchors>,
-}
-
-impl std::fmt::Debug for Server {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Server").field("task", &self.task).finish_non_exhaustive()
-    }
-}
-
-/// Who is being answered.
-#[derive(Clone, Debug, Default)]
-struct Places {
-    taken: Arc<Mutex<Vec<Seat>>>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Seat {
-    caller: Hotkey,
-    registered: bool,
-}
-
-/// A place, given back on drop.
-#[derive(Debug)]
-struct Place {
-    places: Places,
-    seat: Seat,
-}
-
-impl Places {
-    fn taken(&self) -> MutexGuard<'_, Vec<Seat>> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn take(&self, caller: Hotkey, registered: bool) -> Option<Place> {
-        let mut taken = self.taken();
-        let own = taken.iter().filter(|seat| seat.caller == caller).count();
-        let strangers = taken.iter().filter(|seat| !seat.registered).count();
-        let strange = !registered && strangers >= CALLS_STRANGERS;
-        if taken.len() >= CALLS || own >= CALLS_EACH || strange {
-            return None;
-        }
-        let seat = Seat { caller, registered };
-        taken.push(seat);
-        Some(Place { places: self.clone(), seat })
-    }
-}
-
-impl Drop for Place {
-    fn drop(&mut self) {
-        let mut taken = self.places.taken();
-        if let Some(at) = taken.iter().position(|seat| *seat == self.seat) {
-            taken.swap_remove(at);
-        }
-    }
+    pub(crate) const OWN: u32 = 0;
+    pub(crate) const NO_WORKER: u32 = 16;
+    pub(crate) const BUSY: u32 = 17;
+    pub(crate) const FAILED: u32 = 18;
+    pub(crate) const UNKNOWN: u32 = 19;
+    /// The task is still running: ask again with the same nonce and an empty input.
+    pub(crate) const PENDING: u32 = 22;
+    /// The bundle is not held, not released yet, or not for this peer.
+    pub(crate) const NO_BUNDLE: u32 = 23;
 }
 
 /// What the driver must hear sooner or later: it waits for the end of each of its requests, and asks who is connected.
@@ -180,7 +98,7 @@ pub async fn run(
     records: mpsc::Sender<Item>,
     server: Server,
 ) -> String {
-    let places = Places::default();
+    let calls = Calls::default();
     let mut owed = Owed::default();
     let mut offers = tokio::time::interval(OFFER);
     offers.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -201,7 +119,7 @@ pub async fn run(
                 }
             }
             p2p::Event::Request { from, request, token } => {
-                answer(&network, &driver, &server, &places, from, request, token);
+                answer(&network, &driver, &server, &calls, from, request, token);
             }
             p2p::Event::Response { id, peer, result } => {
                 let blamed = !matches!(result, Ok(_) | Err(p2p::RequestError::Busy));
@@ -245,7 +163,7 @@ fn answer(
     network: &p2p::Handle,
     driver: &Driver,
     server: &Server,
-    places: &Places,
+    calls: &Calls,
     from: Hotkey,
     request: proto::Request,
     token: p2p::ResponseToken,
@@ -255,7 +173,14 @@ fn answer(
     let respond = |response| {
         network.respond(token, proto::Response { response: Some(response) });
     };
-    let place = || places.take(from, server.view.state().uid_of(&from).is_some());
+    let place = || calls.admit(from, server.view.state().uid_of(&from).is_some());
+    // The network bounds the requests that wait for an answer.
+    let later = |response: BoxFuture<'static, Response>| {
+        let network = network.clone();
+        tokio::spawn(async move {
+            network.respond(token, proto::Response { response: Some(response.await) });
+        });
+    };
     match request.request {
         Some(Request::Blob(request)) => respond(Response::Blob(server.blobs.part(&request))),
         Some(Request::Witness(asked)) => {
@@ -270,15 +195,18 @@ fn answer(
             });
         }
         Some(Request::Task(call)) => {
-            let Some(place) = place() else {
-                return respond(refusal(refused::BUSY, "too many tasks at once; try again"));
-            };
-            let (server, network) = (server.clone(), network.clone());
-            tokio::spawn(async move {
-                let response = server.serve(from, call).await;
-                network.respond(token, proto::Response { response: Some(response) });
-                drop(place);
-            });
+            later(Box::pin(calls.clone().serve(server.clone(), from, call)))
+        }
+        Some(Request::Sample(asked)) => match place() {
+            Some(place) => later(Box::pin(server.clone().sample(asked, place))),
+            None => respond(refusal(refused::BUSY, "busy; try again")),
+        },
+        Some(Request::Bundle(asked)) => {
+            let (bundles, view) = (server.blobs.bundles.clone(), server.view.clone());
+            later(Box::pin(async move {
+                let absent = || refusal(refused::NO_BUNDLE, "no such bundle for this peer");
+                bundles.part(from, &asked, &view).await.map_or_else(absent, Response::Bundle)
+            }));
         }
         _ => {
             if !driver.mail(Mail::Request { from, token, request }) {
@@ -294,7 +222,7 @@ pub(crate) fn not_the_peers() -> proto::Response {
     proto::Response { response: Some(refusal(refused::OWN, "no room at this node")) }
 }
 
-fn refusal(code: u32, reason: &str) -> proto::response::Response {
+pub(crate) fn refusal(code: u32, reason: &str) -> proto::response::Response {
     proto::response::Response::Refused(proto::Refused { code, reason: reason.into() })
 }
 
@@ -314,52 +242,11 @@ fn witness(anchors: Option<&Anchors>, from: u64) -> proto::response::Response {
     }
 }
 
-impl Server {
-    async fn serve(&self, from: Hotkey, call: proto::TaskRequest) -> proto::response::Response {
-        let Some(worker) = self.workers.running() else {
-            return refusal(refused::NO_WORKER, "this node runs no model");
-        };
-        if call.task != self.task {
-            return refusal(refused::UNKNOWN, "this subnet has another task type");
-        }
-        let state = self.view.state();
-        let uid = state.uid_of(&from);
-        let seat = uid.and_then(|uid| state.participant(uid));
-        let caller = WorkerCaller {
-            hotkey: from.to_string(),
-            uid: uid.map(ganglion_types::Uid::get),
-            stake: seat.map_or(0, |seat| seat.stake.get()),
-            permit: seat.is_some_and(|seat| seat.permit),
-        };
-        let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
-        let request = request_digest(&from, call.nonce, &call.task, &call.input);
-        match worker.forward_outside(call.input, Some(caller), limit).await {
-            Ok(output) if output.len() <= limits::BLOB_BYTES => {
-                let receipt = Body::Receipt(Receipt {
-                    signer: sign::hotkey_of(&self.key),
-                    request,
-                    output: Digest::new(*blake3::hash(&output).as_bytes()),
-                    time: unix_ms(),
-                });
-                let receipt = Item::sign(self.subnet, receipt, &self.key);
-                proto::response::Response::Task(proto::TaskAnswer {
-                    output,
-                    receipt: Some(receipt.to_proto()),
-                })
-            }
-            Ok(_) => refusal(refused::FAILED, "the answer is too large"),
-            Err(error) => refusal(refused::FAILED, &error.to_string()),
-        }
-    }
-}
-
-fn unix_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
-}
-
 #[cfg(test)]
 mod tests {
+    use ed25519_dalek::SigningKey;
+    use ganglion_types::SubnetId;
+
     use super::*;
 
     #[tokio::test]
@@ -396,19 +283,5 @@ mod tests {
         let gone = mailbox.try_recv();
         assert!(matches!(gone, Ok(Mail::Input(Input::Disconnected(gone))) if gone == peer(3)));
         assert!(mailbox.try_recv().is_err());
-    }
-
-    #[test]
-    fn no_caller_takes_every_place_and_strangers_share_few() {
-        let places = Places::default();
-        let take = |caller: u8, registered| places.take(Hotkey::new([caller; 32]), registered);
-        let strangers: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
-        assert_eq!(strangers.len(), CALLS_STRANGERS);
-        let one: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
-        assert_eq!(one.len(), CALLS_EACH);
-        let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
-        assert_eq!(others.len(), CALLS - CALLS_STRANGERS - CALLS_EACH);
-        drop(strangers);
-        assert!(take(100, true).is_none() && take(0, false).is_some());
     }
 }

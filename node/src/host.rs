@@ -22,6 +22,7 @@ use crate::bridge::not_the_peers;
 use crate::driver::{Clock, Mail};
 use crate::http::health::stranded_text;
 use crate::metrics::{DriverMetrics, Tally};
+use crate::rounds;
 use crate::view::{LATENCIES, RECENT, ScoreView, View};
 
 /// Gossip messages that wait for a verdict: as many as the network keeps.
@@ -338,6 +339,9 @@ impl Host for NodeHost {
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
             tracing::warn!(%error, ?channel, "a message of ours was not published");
+            if channel == Channel::Outputs && matches!(error, p2p::PublishError::TooLarge { .. }) {
+                rounds::events::on_answers_too_large(&self.view);
+            }
         }
     }
 
@@ -448,7 +452,12 @@ impl NodeHost {
                 self.view.update(|view| view.round = Some(round));
             }
             Report::Executed => self.metrics.executed(self.step_began.elapsed()),
-            Report::Certified(certified) => self.show_certified(*certified),
+            Report::Certified(certified) => {
+                let epoch = certified.cut.epoch;
+                self.show_certified(*certified);
+                let peers = || self.network.peers().iter().filter(|peer| peer.connected).count();
+                rounds::events::finish(&self.view, epoch, peers);
+            }
             Report::Scored { miners, void } => self.show_scored(miners, void),
             Report::Voting { active, reason } => {
                 tracing::info!(active, reason, "signing");
@@ -465,7 +474,7 @@ impl NodeHost {
                 }
                 self.view.update(|view| view.stranded = stranded);
             }
-            Report::Work(event) => tracing::debug!(?event, "round"),
+            Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
             Report::Odd(what) => tracing::warn!("{what}"),
         }
     }
@@ -548,11 +557,7 @@ impl NodeHost {
     }
 
     fn show_scored(&self, miners: Vec<MinerScore>, void: bool) {
-        if void {
-            tracing::info!(
-                "round void: the miners that answered hold less than half of all averages"
-            );
-        }
+        rounds::events::on_scores(&self.view, &miners);
         self.metrics.scored(miners.iter().map(|miner| u64::from(miner.tasks)).sum(), void);
         self.view.update(|view| {
             for miner in miners {

@@ -5,6 +5,7 @@ pub mod api;
 pub mod audit;
 pub mod blobs;
 pub mod bridge;
+mod bundles;
 pub mod cli;
 pub mod config;
 pub mod doctor;
@@ -26,7 +27,9 @@ pub mod observer;
 pub mod parameters;
 pub mod pow;
 pub mod proof;
+mod rounds;
 pub mod snapshots;
+mod task_server;
 pub mod tasks;
 pub mod telemetry;
 #[cfg(unix)]

@@ -10,10 +10,19 @@ use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Role, SubnetId, Uid, hex, proto};
 
 use crate::api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use crate::bridge::refused;
 use crate::view::View;
+use crate::worker::printable;
 
 /// Most miners asked at once.
 pub const MINERS_MAX: u16 = 16;
+/// Time beyond a call's deadline for the miner's refusal to arrive.
+const REASON_TIME: Duration = Duration::from_millis(250);
+/// Pause before a running call is asked for again.
+const POLL_PAUSE: Duration = Duration::from_millis(20);
+/// Validators that are asked for a sample, one after the other, and the time of each.
+const SAMPLE_VALIDATORS: usize = 3;
+const SAMPLE_TIME: Duration = Duration::from_secs(3);
 
 /// Asks miners.
 #[derive(Clone, Debug)]
@@ -124,20 +133,26 @@ impl TaskClient {
     ) -> (usize, Result<TaskAnswer, TaskFailure>) {
         let start = Instant::now();
         let left = deadline.saturating_duration_since(start);
-        let result = self.exchange(hotkey, input, left).await;
+        let nonce = getrandom::u64().unwrap_or_else(|_| crate::units::now_ms());
+        let result = self.exchange(hotkey, (input, nonce), left).await;
         let latency_ms = start.elapsed().as_secs_f64() * 1_000.0;
         let hotkey = hotkey.to_string();
         let uid = uid.get();
         let result = match result {
-            Ok((output, receipt)) => Ok(TaskAnswer {
+            Ok((output, output_json, receipt)) => Ok(TaskAnswer {
                 output,
+                output_json,
+                caller: self.me.to_string(),
+                nonce: nonce.to_string(),
                 uid,
                 hotkey,
                 signature: hex(receipt.signature().as_bytes()),
                 receipt: hex(&receipt.to_bytes()),
                 latency_ms,
             }),
-            Err(reason) => Err(TaskFailure { uid, hotkey, reason }),
+            Err(reason) => {
+                Err(TaskFailure { uid, hotkey, reason: printable(reason.as_bytes(), 300) })
+            }
         };
         (rank, result)
     }
@@ -146,23 +161,36 @@ impl TaskClient {
     async fn exchange(
         &self,
         miner: Hotkey,
-        input: &[u8],
+        (input, nonce): (&[u8], u64),
         left: Duration,
-    ) -> Result<(serde_json::Value, Item), String> {
-        let nonce = getrandom::u64().map_err(|error| error.to_string())?;
-        let call = proto::TaskRequest {
-            task: self.task.clone(),
-            input: input.to_vec(),
-            deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
-            nonce,
-        };
-        let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
-        let response =
-            self.network.ask(miner, request, left).await.map_err(|error| error.to_string())?;
-        let answer = match response.response {
-            Some(proto::response::Response::Task(answer)) => answer,
-            Some(proto::response::Response::Refused(refused)) => return Err(refused.reason),
-            _ => return Err("an answer of another kind".into()),
+    ) -> Result<(serde_json::Value, String, Item), String> {
+        let deadline = Instant::now() + left;
+        let deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX);
+        let mut sent = input;
+        let answer = loop {
+            let call = proto::TaskRequest {
+                task: self.task.clone(),
+                input: sent.to_vec(),
+                deadline_ms,
+                nonce,
+            };
+            let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
+            let left = deadline.saturating_duration_since(Instant::now());
+            // A little longer than the miner has, so that its reason arrives.
+            match self.network.ask(miner, request, left + REASON_TIME).await.map(|one| one.response)
+            {
+                Ok(Some(proto::response::Response::Task(answer))) => break answer,
+                Ok(_) => return Err("an answer of another kind".into()),
+                Err(p2p::RequestError::Refused { code: refused::PENDING, .. })
+                    if !left.is_zero() =>
+                {
+                    sent = &[];
+                    // An honest miner holds each request for seconds.
+                    tokio::time::sleep(POLL_PAUSE).await;
+                }
+                Err(p2p::RequestError::Refused { reason, .. }) => return Err(reason),
+                Err(error) => return Err(error.to_string()),
+            }
         };
         let receipt = answer.receipt.ok_or("no receipt")?;
         let receipt = Item::from_proto(receipt).map_err(|error| error.to_string())?;
@@ -174,8 +202,38 @@ impl TaskClient {
         if !bound || !receipt.verify() {
             return Err("the receipt does not hold for this request and answer".into());
         }
-        let output = serde_json::from_slice(&answer.output)
-            .map_err(|_| "the answer is not JSON".to_owned())?;
-        Ok((output, receipt))
+        let not_json = || "the answer is not JSON".to_owned();
+        let text = String::from_utf8(answer.output).map_err(|_| not_json())?;
+        let output = serde_json::from_str(&text).map_err(|_| not_json())?;
+        Ok((output, text, receipt))
+    }
+
+    /// One of the latest tasks of the first validator that has any.
+    ///
+    /// # Errors
+    /// What the validators said.
+    pub async fn sample(&self, number: u32) -> Result<proto::Sample, String> {
+        let mut validators = self.view.state().committee();
+        validators.retain(|one| one.hotkey != self.me);
+        validators.sort_by_key(|one| std::cmp::Reverse(one.stake));
+        let mut reason = "there is no other validator".to_owned();
+        for validator in validators.iter().take(SAMPLE_VALIDATORS) {
+            let request = proto::request::Request::Sample(proto::SampleRequest { number });
+            let request = proto::Request { request: Some(request) };
+            match self
+                .network
+                .ask(validator.hotkey, request, SAMPLE_TIME)
+                .await
+                .map(|one| one.response)
+            {
+                Ok(Some(proto::response::Response::Sample(sample))) if sample.count > 0 => {
+                    return Ok(sample);
+                }
+                Ok(_) => reason = "an answer of another kind".into(),
+                Err(p2p::RequestError::Refused { reason: said, .. }) => reason = said,
+                Err(error) => reason = error.to_string(),
+            }
+        }
+        Err(printable(reason.as_bytes(), 300))
     }
 }

@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_subnet::{Following, Stranded};
 use ganglion_types::{CutId, Epoch, Fork, Hotkey, ItemId, Uid};
+
+use crate::rounds::RoundLog;
+use crate::worker::WorkerHandle;
 
 /// Shared between the driver, which writes it, and everybody else.
 #[derive(Clone, Debug)]
@@ -18,6 +21,8 @@ pub struct View {
     made: Instant,
     /// When the driver last went round, in milliseconds since then; 0 before it began.
     turned: Arc<AtomicU64>,
+    rounds: RoundLog,
+    worker: Arc<OnceLock<WorkerHandle>>,
 }
 
 /// The node at one moment.
@@ -119,7 +124,24 @@ impl View {
             certified: Arc::new(certified),
             made: Instant::now(),
             turned: Arc::default(),
+            rounds: RoundLog::default(),
+            worker: Arc::default(),
         }
+    }
+
+    /// The report of the recent rounds.
+    pub(crate) const fn rounds(&self) -> &RoundLog {
+        &self.rounds
+    }
+
+    /// The node's worker, if it runs one.
+    pub(crate) fn worker(&self) -> Option<&WorkerHandle> {
+        self.worker.get()
+    }
+
+    /// Shows the node's worker. A node has only one, so later calls change nothing.
+    pub(crate) fn set_worker(&self, worker: &WorkerHandle) {
+        self.worker.get_or_init(|| worker.clone());
     }
 
     /// The driver goes round: it does so twice a second, unless one thing takes it longer.

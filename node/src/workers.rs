@@ -2,13 +2,59 @@
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
-use ganglion_types::{Manifest, Role};
+use ganglion_types::{Hotkey, Manifest, ParamValue, Role, TaskParams, TaskSpec};
+use serde_json::Value;
 
 use crate::config::Worker;
 use crate::http::WorkerHealth;
 use crate::models::{self, UnknownBuiltin};
-use crate::worker::{self, WorkerHandle, WorkerSpec, WorkerState};
+use crate::worker::{self, PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
+
+/// Default of `worker_startup_timeout`: enough to download and load a large model.
+pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// How to run `command` for a task: with its size limits and its parameters at genesis.
+#[must_use]
+pub fn worker_spec(
+    command: Vec<String>,
+    role: worker::Role,
+    subnet: &str,
+    task: &TaskSpec,
+) -> WorkerSpec {
+    let mut spec = WorkerSpec::new(command, role, subnet, &task.task_type);
+    spec.params = task.params.as_ref().map(params_json);
+    spec.payloads =
+        PayloadLimits { input: task.input_limit() as usize, output: task.output_limit() as usize };
+    spec.limits.hello = STARTUP_TIMEOUT;
+    spec
+}
+
+/// A task's parameters as workers and the API get them.
+#[must_use]
+pub fn params_json(params: &TaskParams) -> Value {
+    fn json(value: &ParamValue) -> Value {
+        match value {
+            ParamValue::Text(text) => text.as_str().into(),
+            ParamValue::Integer(integer) => (*integer).into(),
+            ParamValue::Boolean(boolean) => (*boolean).into(),
+            ParamValue::Array(values) => values.iter().map(json).collect(),
+            ParamValue::Table(table) => params_json(table),
+        }
+    }
+    params.0.iter().map(|(key, value)| (key.clone(), json(value))).collect()
+}
+
+/// What a running node knows about its worker beyond the manifest.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Setup<'a> {
+    pub(crate) role: Option<Role>,
+    pub(crate) hotkey: Option<Hotkey>,
+    /// The task's parameters in force.
+    pub(crate) params: Option<&'a TaskParams>,
+    pub(crate) startup_timeout: Duration,
+}
 
 /// The node's worker. Without one configured, a validator runs the scorer of the manifest; a node that becomes a validator
 /// while it runs begins to when it first has tasks to make.
@@ -25,7 +71,7 @@ impl Workers {
     /// `program` is the path of this binary, which built-in workers are commands of; `dir` is where a worker may keep state.
     ///
     /// # Errors
-    /// The settings or the manifest name a built-in that does not exist.
+    /// The settings name a built-in that does not exist, or the manifest does and this is a validator.
     pub fn new(
         worker: &Worker,
         manifest: &Manifest,
@@ -33,25 +79,46 @@ impl Workers {
         program: &Path,
         dir: &Path,
     ) -> Result<Self, UnknownBuiltin> {
+        let params = manifest.task.params.as_ref();
+        let setup = Setup { role, hotkey: None, params, startup_timeout: STARTUP_TIMEOUT };
+        Self::start(worker, manifest, setup, program, dir)
+    }
+
+    /// As [`Self::new`].
+    pub(crate) fn start(
+        worker: &Worker,
+        manifest: &Manifest,
+        setup: Setup<'_>,
+        program: &Path,
+        dir: &Path,
+    ) -> Result<Self, UnknownBuiltin> {
         let spec = |command, role| {
-            let subnet = manifest.subnet_id().to_hex();
-            let mut spec = WorkerSpec::new(command, role, &subnet, &manifest.task.task_type);
+            let mut spec =
+                worker_spec(command, role, &manifest.subnet_id().to_hex(), &manifest.task);
             spec.dir = Some(dir.to_owned());
+            spec.hotkey = setup.hotkey.map(|hotkey| hotkey.to_string());
+            spec.params = setup.params.map(params_json);
+            spec.limits.hello = setup.startup_timeout;
             spec
         };
         let command = match worker {
             Worker::Builtin(name) => models::builtin_command(program, name)?,
             Worker::Command(command) => command.clone(),
             Worker::Auto => {
-                let command = models::builtin_command(program, &manifest.task.scorer)?;
-                let scorer = Some(Arc::new(spec(command, worker::Role::Validator)));
+                let needed = setup.role == Some(Role::Validator);
+                let command = match models::builtin_command(program, &manifest.task.scorer) {
+                    Err(unknown) if needed => return Err(unknown),
+                    command => command.ok(),
+                };
+                let scorer =
+                    command.map(|command| Arc::new(spec(command, worker::Role::Validator)));
                 let workers = Self { running: Arc::default(), scorer };
-                let needed = role == Some(Role::Validator);
                 return Ok(if needed { workers.with_scorer() } else { workers });
             }
         };
-        // A command of a node without a uid serves a miner to be: validators run the manifest's scorer.
-        let role = match (role, worker) {
+        // A command of a node without a uid starts as a miner, and is restarted if the node registers
+        // as a validator.
+        let role = match (setup.role, worker) {
             (Some(Role::Validator), _) => worker::Role::Validator,
             (None, Worker::Builtin(name)) => models::builtin(name)?.role,
             _ => worker::Role::Miner,

@@ -35,8 +35,8 @@ pub struct RoundReport {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RoundProblem {
     /// `late`, `too_large`, `exception`, `loading`, `worker_down`, `wrong_task`, `no_worker`,
-    /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_tasks`,
-    /// `no_answers`, `scorer_failed` or `scorer_slow`. Later versions may add causes.
+    /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_incentive`,
+    /// `no_tasks`, `no_answers`, `scorer_failed` or `scorer_slow`. Later versions may add causes.
     pub cause: String,
     /// The cause and the remedy, for people.
     pub message: String,

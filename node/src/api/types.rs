@@ -98,6 +98,9 @@ pub struct Status {
     pub task: String,
     /// State of the worker: `none`, `starting`, `ready` or `failing`.
     pub worker: String,
+    /// The worker's last log line while it is starting, such as a download's progress.
+    #[serde(default)]
+    pub worker_log: Option<String>,
     /// Why the node stopped, if it did.
     pub halted: Option<String>,
     /// Epochs with two certified cuts: the node is frozen.
@@ -489,6 +492,26 @@ pub struct TaskAnswer {
     pub signature: String,
     /// Milliseconds from request to answer.
     pub latency_ms: f64,
+    /// The answer exactly as the miner signed it.
+    #[serde(default)]
+    pub output_json: String,
+    /// Hotkey of the node that asked; the receipt's request digest covers it.
+    #[serde(default)]
+    pub caller: String,
+    /// Nonce of the request in decimal; the receipt's request digest covers it.
+    #[serde(default)]
+    pub nonce: String,
+}
+
+/// Answer to `GET /v1/tasks/sample`.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct TaskSample {
+    /// Its number among the validator's latest tasks.
+    pub number: u32,
+    /// How many these are.
+    pub count: u32,
+    /// The task, as `POST /v1/tasks` takes it.
+    pub input: serde_json::Value,
 }
 
 /// One miner that did not answer.

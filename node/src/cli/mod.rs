@@ -34,6 +34,7 @@ mod registry;
 mod revise;
 mod revisions;
 mod rotate;
+mod rounds;
 mod run;
 mod seat;
 mod sentence;
@@ -152,6 +153,8 @@ enum Command {
     Task(task::TaskCommand),
     /// Show what a node does and how its subnet is
     Status(status::StatusArgs),
+    /// Show a node's recent rounds of tasks, and why it lost score
+    Rounds(rounds::RoundsArgs),
     /// Show all participants with what they earned in the last epoch
     Metagraph(metagraph::MetagraphArgs),
     /// List and explain decided epochs
@@ -250,6 +253,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Take(args) => delegation::take(&cli.global, &args),
         Command::Task(command) => task::run(&cli.global, command),
         Command::Status(args) => status::run(&cli.global, &args),
+        Command::Rounds(args) => rounds::run(&cli.global, &args),
         Command::Metagraph(args) => metagraph::run(&cli.global, &args),
         Command::Epoch(command) => epoch::run(&cli.global, command),
         Command::Anchor(command) => anchor::run(&cli.global, &command),

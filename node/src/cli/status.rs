@@ -7,6 +7,7 @@ use clap::Args;
 use super::api::{ApiArgs, about, short_hash};
 use super::exit::Failure;
 use super::{Global, output};
+use crate::api::rounds::{RoundReport, Rounds};
 use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
 use crate::fault::Code;
 use crate::units::show_ms;
@@ -45,7 +46,9 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     }
     let status: Status = client.typed(value)?;
     let ready: Ready = client.readiness()?;
-    output::print(&text(&status, &ready))
+    // An older node has no round report.
+    let rounds: Rounds = client.get("/v1/rounds?limit=2").unwrap_or_default();
+    output::print(&text(&status, &ready, rounds.rounds.iter().find(|round| round.finished)))
 }
 
 /// For probes, which read the exit code, and for people, who read why.
@@ -86,7 +89,15 @@ fn catching_up(sync: &SyncStatus) -> String {
     format!("{left} epochs are missing, {verified} were fetched and verified; {speed}")
 }
 
-fn text(status: &Status, ready: &Ready) -> String {
+fn worker(status: &Status) -> String {
+    match (status.worker.as_str(), &status.worker_log) {
+        ("starting", Some(line)) => format!("loading: {line}"),
+        ("starting", None) => "loading".into(),
+        (state, _) => state.into(),
+    }
+}
+
+fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:10} {value}");
@@ -107,10 +118,10 @@ fn text(status: &Status, ready: &Ready) -> String {
             std::time::Duration::from_millis(ms).as_secs_f64()
         ),
     };
-    let round = status.round.map_or_else(String::new, |round| format!(", round {round}"));
+    let voting = status.round.map_or_else(String::new, |round| format!(", round {round}"));
     line(
         "phase",
-        format!("{}{round}; {left}; epochs of {}", status.phase, show_ms(status.epoch_ms)),
+        format!("{}{voting}; {left}; epochs of {}", status.phase, show_ms(status.epoch_ms)),
     );
     if let Some(join) = &status.joining {
         line("joining", joining(join));
@@ -120,7 +131,10 @@ fn text(status: &Status, ready: &Ready) -> String {
     }
     let signing = if status.signing { "yes" } else { "no" };
     line("signing", format!("{signing}: {}", status.signing_reason));
-    line("worker", status.worker.clone());
+    line("worker", worker(status));
+    if let Some(round) = round {
+        line("round", format!("{}: {}", round.epoch, round.summary));
+    }
     line("peers", format!("{} connected", status.peers));
     line(
         "stake",

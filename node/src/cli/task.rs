@@ -12,14 +12,18 @@ use super::api::{ApiArgs, Rows, cured, short};
 use super::exit::{Failure, no_randomness};
 use super::{Global, output};
 use crate::api::Client;
-use crate::api::types::{Status, TaskAnswers, TaskCall};
+use crate::api::types::{Status, TaskAnswers, TaskCall, TaskSample};
 use crate::fault::Code;
 use crate::files;
 use crate::models::{self, Pack, Sample};
-use crate::units::parse_ms;
+use crate::task_server::INPUT_BYTES;
+use crate::units::{parse_ms, show_bytes};
+use crate::worker::printable;
 
-/// Bytes of an input: what a node takes.
-const INPUT_BYTES_MAX: u64 = 192 << 10;
+/// Bytes of an input: what any subnet takes at most. The node knows the limit of its own.
+const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
+/// Characters of a task or an answer that are shown without `--json`.
+const SHOWN_CHARS: usize = 400;
 /// What the node may take longer than the miners.
 const MARGIN: Duration = Duration::from_secs(5);
 
@@ -32,7 +36,7 @@ The node sends the task over the network to the best miners by incentive; each a
 miner's signature over request and answer. Nobody's reward changes by it.
 
 Examples:
-  ganglion task submit --sample                    a digit nobody trained on, drawn in the terminal
+  ganglion task submit --sample                    a sample of the subnet's task
   ganglion task submit --sample --miners 5
   ganglion task submit --input '{\"pixels\":[0, ...]}' --timeout 2s
   cat task.json | ganglion task submit --file -    any JSON that the subnet's task type takes")]
@@ -49,8 +53,8 @@ pub(super) struct SubmitArgs {
     /// File with the task as JSON, - for standard input
     #[arg(long, value_name = "FILE", conflicts_with = "sample")]
     file: Option<PathBuf>,
-    /// A handwritten digit of the 297 that no miner trains on and no validator draws; a random one
-    /// unless its number is given
+    /// Send a sample: one of a validator's latest tasks, or one that comes with a built-in task; a
+    /// random one unless its number is given
     #[arg(long, value_name = "NUMBER", num_args = 0..=1)]
     sample: Option<Option<usize>>,
     /// How many of the best miners to ask, 1 to 16
@@ -105,6 +109,13 @@ fn input(args: &SubmitArgs) -> Result<Value, Failure> {
 }
 
 fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Failure> {
+    let bytes = input.to_string().len();
+    if bytes > INPUT_BYTES {
+        let sentence = format!(
+            "the task has {bytes} bytes; one from outside a round has at most {INPUT_BYTES}"
+        );
+        return Err(Failure::input(Code::TASK_FORM, sentence).cured("Send a smaller task."));
+    }
     let call = TaskCall {
         input: input.clone(),
         miners: Some(args.miners),
@@ -129,16 +140,52 @@ fn submit_sample(
 ) -> Result<(), Failure> {
     let status: Status = client.get("/v1/status")?;
     let Some(pack) = models::pack(&status.task) else {
-        let sentence = format!("there are no samples of the subnet's task {:?}", status.task);
-        return Err(Failure::input(Code::TASK_OTHER, sentence));
+        return submit_validator_sample(global, client, args, number);
     };
     let (number, Sample { input, label, picture }) = sample(pack, number)?;
     if !global.json {
         output::print(&format!("{picture}\nsample {number}, a {label}\n"))?;
     }
-    let answers = call(client, args, &input)?;
+    let sample = json!({"number": number, "label": label, "input": input});
+    ask_sample(global, client, args, &sample, Some((pack, &label)))
+}
+
+/// For a task without a pack: one of the tasks of a validator's latest round.
+fn submit_validator_sample(
+    global: &Global,
+    client: &Client,
+    args: &SubmitArgs,
+    number: Option<usize>,
+) -> Result<(), Failure> {
+    let asked = match number {
+        Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
+        None => getrandom::u32().map_err(no_randomness)?,
+    };
+    let sample: TaskSample =
+        client.get(&format!("/v1/tasks/sample?number={asked}")).map_err(|error| {
+            match error.status() {
+                Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
+                _ => error.into(),
+            }
+        })?;
+    if let Some(number) = number.filter(|_| asked >= sample.count) {
+        return Err(no_sample(number, sample.count as usize));
+    }
+    if !global.json {
+        output::print(&format!("sample {}: {}\n", sample.number, abridged(&sample.input)))?;
+    }
+    ask_sample(global, client, args, &json!({"number": sample.number, "input": sample.input}), None)
+}
+
+fn ask_sample(
+    global: &Global,
+    client: &Client,
+    args: &SubmitArgs,
+    sample: &Value,
+    expected: Option<(&dyn Pack, &Value)>,
+) -> Result<(), Failure> {
+    let answers = call(client, args, &sample["input"])?;
     if global.json {
-        let sample = json!({"number": number, "label": label, "input": input});
         return output::print_json(&json!({
             "sample": sample,
             "answers": answers.get("answers"),
@@ -146,17 +193,30 @@ fn submit_sample(
         }));
     }
     output::print("\n")?;
-    show(&client.typed(answers)?, Some((pack, &label)))
+    show(&client.typed(answers)?, expected)
+}
+
+fn no_sample(number: usize, count: usize) -> Failure {
+    Failure::input(Code::SAMPLE_UNKNOWN, format!("there is no sample {number}"))
+        .cured(format!("Give 0 to {}.", count - 1))
+}
+
+/// A value for a terminal; `--json` has all of it.
+fn abridged(value: &Value) -> String {
+    let text = value.to_string();
+    let shown = printable(text.as_bytes(), SHOWN_CHARS);
+    if shown.len() < text.len() {
+        format!("{shown} ({})", show_bytes(text.len() as u64))
+    } else {
+        shown
+    }
 }
 
 /// A pack's sample by its number, or a random one.
 fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Failure> {
     let drawn = getrandom::u32().map_err(no_randomness)?;
     let number = number.unwrap_or(usize::try_from(drawn).unwrap_or(0) % pack.samples());
-    let sample = pack.sample(number).ok_or_else(|| {
-        Failure::input(Code::SAMPLE_UNKNOWN, format!("there is no sample {number}"))
-            .cured(format!("Give 0 to {}.", pack.samples() - 1))
-    })?;
+    let sample = pack.sample(number).ok_or_else(|| no_sample(number, pack.samples()))?;
     Ok((number, sample))
 }
 
@@ -167,7 +227,7 @@ fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<
     let mut rows = Rows::new(&heads);
     for answer in &answers.answers {
         let said = expected.and_then(|(pack, _)| pack.label(&answer.output));
-        let shown = said.as_ref().unwrap_or(&answer.output).to_string();
+        let shown = abridged(said.as_ref().unwrap_or(&answer.output));
         let mut cells =
             vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
         cells.extend(expected.map(|(_, label)| match said.as_ref() == Some(label) {

@@ -141,6 +141,8 @@ pub struct Config {
     pub log_format: LogFormat,
     /// Who does the work.
     pub worker: Worker,
+    /// How long the worker may take to answer `hello`.
+    pub worker_startup_timeout: std::time::Duration,
     /// Connections to other nodes at most.
     pub max_connections: u32,
     /// How many uids have metrics of their own.

@@ -1,6 +1,7 @@
 //! Puts the settings together.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
@@ -54,6 +55,7 @@ pub fn resolve(
         _ => Err("must be pretty or json".into()),
     });
     let worker = r.worker();
+    let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, startup_timeout);
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint = r.one(&CHECKPOINT, |text| text.parse().map_err(str::to_owned));
@@ -83,6 +85,7 @@ pub fn resolve(
         log_level: log_level.expect(unsaid),
         log_format: log_format.expect(unsaid),
         worker: worker.expect(unsaid),
+        worker_startup_timeout: worker_startup_timeout.expect(unsaid),
         max_connections: max_connections.expect(unsaid),
         metrics_uids: metrics_uids.expect(unsaid),
         checkpoint,
@@ -92,6 +95,11 @@ pub fn resolve(
         anchor: anchor.expect(unsaid),
         shown,
     })
+}
+
+fn startup_timeout(text: &str) -> Result<Duration, String> {
+    let ms = crate::units::parse_ms(text).ok().filter(|ms| (1_000..=86_400_000).contains(ms));
+    ms.map(Duration::from_millis).ok_or_else(|| "must be 1s to 24h, such as 90s or 15m".into())
 }
 
 /// The values of the file, by key.

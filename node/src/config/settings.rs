@@ -158,6 +158,15 @@ pub(super) const WORKER_COMMAND: Setting = setting!(
     "Program to run as worker in place of a built-in one; it speaks JSON-RPC lines on standard \
      input and output (docs/spec/worker.md)."
 );
+pub(super) const WORKER_STARTUP_TIMEOUT: Setting = setting!(
+    "worker_startup_timeout",
+    "GANGLION_WORKER_STARTUP_TIMEOUT",
+    false,
+    "time",
+    "1s to 24h",
+    "15m",
+    "How long the worker may take to download and load its model before it is restarted."
+);
 pub(super) const MAX_CONNECTIONS: Setting = setting!(
     "max_connections",
     "GANGLION_MAX_CONNECTIONS",
@@ -341,7 +350,7 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 32] = [
+pub const SETTINGS: [Setting; 33] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -355,6 +364,7 @@ pub const SETTINGS: [Setting; 32] = [
     LOG_FORMAT,
     WORKER,
     WORKER_COMMAND,
+    WORKER_STARTUP_TIMEOUT,
     MAX_CONNECTIONS,
     METRICS_UIDS,
     CHECKPOINT,
@@ -424,6 +434,9 @@ pub struct ConfigArgs {
     /// Program to run as worker, such as 'python3 miner.py'
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub worker_command: Option<String>,
+    /// How long the worker may take to load its model [default: 15m]
+    #[arg(long, value_name = "TIME", help_heading = "Settings")]
+    pub worker_startup_timeout: Option<String>,
     /// Connections to other nodes at most [default: 128]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub max_connections: Option<String>,
@@ -467,6 +480,7 @@ impl ConfigArgs {
             "log_format" => one(&self.log_format),
             "worker" => one(&self.worker),
             "worker_command" => one(&self.worker_command),
+            "worker_startup_timeout" => one(&self.worker_startup_timeout),
             "max_connections" => one(&self.max_connections),
             "metrics_uids" => one(&self.metrics_uids),
             "checkpoint" => one(&self.checkpoint),

@@ -11,16 +11,22 @@ use crate::anchors::chains;
 use crate::config::{AnchorBackend, Worker};
 use crate::fault::Code;
 use crate::models;
-use crate::worker::{Role, WorkerHandle, WorkerSpec, WorkerState};
+use crate::worker::{Role, WorkerHandle, WorkerState};
+use crate::workers::worker_spec;
 
 /// Longest wait for a chain's node, which asks several things.
 const CHAIN_PATIENCE: Duration = PATIENCE.saturating_mul(3);
+/// Longest wait for a worker to load; a node waits longer.
+const WORKER_PATIENCE: Duration = Duration::from_secs(30);
 
 pub(super) async fn worker(patient: &Patient, report: &mut Report) {
     let task = &patient.manifest.task;
     match &patient.config.worker {
         Worker::Auto => match models::builtin(&task.scorer) {
             Ok(_) => report.good("worker", format!("{}, if the node is a validator", task.scorer)),
+            Err(_) if genesis_role(patient).is_none() => {
+                report.note("worker", "none: set worker_command before this node mines or validates");
+            }
             Err(error) => report.warning_cured(
                 Code::WORKER_UNKNOWN,
                 format!("the manifest's scorer: {error}"),
@@ -58,18 +64,18 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
             );
         }
     }
-    let seat =
-        patient.manifest.participants.iter().find(|one| Some(one.hotkey) == patient.hotkey());
-    let role = match seat.map(|seat| seat.role) {
+    let role = match genesis_role(patient) {
         Some(ganglion_types::Role::Validator) => Role::Validator,
         _ => Role::Miner,
     };
     let subnet = patient.manifest.subnet_id().to_hex();
-    let spec = WorkerSpec::new(command.to_vec(), role, &subnet, &patient.manifest.task.task_type);
+    let mut spec = worker_spec(command.to_vec(), role, &subnet, &patient.manifest.task);
+    spec.hotkey = patient.hotkey().map(|hotkey| hotkey.to_string());
+    spec.limits.hello = patient.config.worker_startup_timeout;
     let handle = WorkerHandle::spawn(spec);
     let mut state = handle.state();
     let settled = state.wait_for(|state| *state != WorkerState::Starting);
-    let settled = timeout(handle.limits().hello * 2, settled).await;
+    let settled = timeout(WORKER_PATIENCE, settled).await;
     let reason = match settled {
         Ok(Ok(state)) => match &*state {
             WorkerState::Ready(info) => {
@@ -79,7 +85,16 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
             WorkerState::BackOff { reason, .. } => Some(reason.clone()),
             WorkerState::Starting | WorkerState::Stopped => Some("it is stopped".into()),
         },
-        Ok(Err(_)) | Err(_) => Some("it does not answer".into()),
+        Ok(Err(_)) => Some("it does not answer".into()),
+        Err(_) => {
+            let waited = WORKER_PATIENCE.as_secs();
+            report.warning_cured(
+                Code::WORKER_SILENT,
+                format!("the worker is still loading after {waited} s"),
+                "Wait for it in `ganglion status`: the node allows it worker_startup_timeout.",
+            );
+            None
+        }
     };
     handle.stop().await;
     if let Some(reason) = reason {
@@ -90,6 +105,11 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
              docs/spec/worker.md has the few methods.",
         );
     }
+}
+
+fn genesis_role(patient: &Patient) -> Option<ganglion_types::Role> {
+    let mut participants = patient.manifest.participants.iter();
+    participants.find(|one| Some(one.hotkey) == patient.hotkey()).map(|one| one.role)
 }
 
 enum Found {
@@ -103,7 +123,8 @@ fn find(word: &str) -> Found {
     if word.contains('/') {
         return runs(Path::new(word));
     }
-    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path =
+        crate::worker::search_path().or_else(|| std::env::var_os("PATH")).unwrap_or_default();
     let mut found = Found::No;
     for dir in std::env::split_paths(&path) {
         match runs(&dir.join(word)) {

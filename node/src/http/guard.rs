@@ -33,12 +33,14 @@ pub(super) struct Guard {
     hosts: Hosts,
     requests: Semaphore,
     tasks: Semaphore,
+    /// Bytes of the body of a task call.
+    task_body_bytes: usize,
 }
 
 impl Guard {
-    pub(super) fn new(hosts: Hosts) -> Self {
+    pub(super) fn new(hosts: Hosts, task_body_bytes: usize) -> Self {
         let (requests, tasks) = (Semaphore::new(REQUESTS_MAX), Semaphore::new(TASK_CALLS_MAX));
-        Self { hosts, requests, tasks }
+        Self { hosts, requests, tasks, task_body_bytes }
     }
 }
 
@@ -68,12 +70,13 @@ async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
     if matches!(request.uri().path(), "/healthz" | "/readyz" | "/metrics") {
         return next.run(request).await;
     }
-    let request = match tokio::time::timeout(ANSWER_MAX, whole(request)).await {
+    let is_task = request.uri().path() == "/v1/tasks";
+    let body_bytes = if is_task { guard.task_body_bytes } else { BODY_BYTES_MAX };
+    let request = match tokio::time::timeout(ANSWER_MAX, whole(request, body_bytes)).await {
         Ok(Ok(request)) => request,
         Ok(Err(error)) => return error.into_response(),
         Err(_) => return ApiError::timeout("the body did not arrive in time").into_response(),
     };
-    let is_task = request.uri().path() == "/v1/tasks";
     let (places, limit) = match (is_task, is_audit(request.uri().path())) {
         (true, _) => (&guard.tasks, TASK_ANSWER_MAX),
         (false, true) => (&guard.requests, AUDIT_ANSWER_MAX),
@@ -90,14 +93,14 @@ async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
 
 /// The request once its body is here. A place is for those who can be answered: one that is sent slowly
 /// waits at its own connection only. What says that it is over the limit is refused by whoever reads it.
-async fn whole(request: Request) -> Result<Request, ApiError> {
-    if announced(request.headers()).is_some_and(|bytes| bytes > BODY_BYTES_MAX) {
+async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
+    if announced(request.headers()).is_some_and(|bytes| bytes > limit) {
         return Ok(request);
     }
     let (parts, body) = request.into_parts();
-    let bytes = axum::body::to_bytes(body, BODY_BYTES_MAX).await;
+    let bytes = axum::body::to_bytes(body, limit).await;
     // What breaks off otherwise has nobody left to read an answer.
-    let bytes = bytes.map_err(|_| too_large(BODY_BYTES_MAX))?;
+    let bytes = bytes.map_err(|_| too_large(limit))?;
     Ok(Request::from_parts(parts, Body::from(bytes)))
 }
 
@@ -225,7 +228,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_probe_is_answered_while_every_place_is_taken() {
-        let guard = Arc::new(Guard::new(Hosts::new(&[])));
+        let guard = Arc::new(Guard::new(Hosts::new(&[]), BODY_BYTES_MAX));
         let all = u32::try_from(REQUESTS_MAX).unwrap();
         let _held = guard.requests.try_acquire_many(all).expect("all are free");
         let routes = ["/healthz", "/readyz", "/v1/status"];

@@ -12,6 +12,7 @@ use ganglion_types::{Coldkey, Rao};
 
 use super::v1::status::stake_to_halt;
 use super::{App, Shared, WorkerHealth};
+use crate::api::rounds::RoundProblem;
 use crate::api::types::Ready;
 use crate::view::Snapshot;
 
@@ -62,7 +63,13 @@ pub(super) fn is_ready(app: &App) -> bool {
 fn look(app: &App) -> Ready {
     let peers = app.context.network.peers();
     let connected = peers.iter().filter(|peer| peer.connected).count();
-    judge(&app.now(), app.context.view.still(), connected, &(app.context.worker)())
+    let view = &app.context.view;
+    let mut ready = judge(&app.now(), view.still(), connected, &(app.context.worker)());
+    if let Some((epoch, problems)) = view.rounds().last_problems() {
+        let warning = |problem: RoundProblem| format!("round {epoch}: {}", problem.message);
+        ready.warnings.extend(problems.into_iter().map(warning));
+    }
+    ready
 }
 
 /// Whether a node does its part.

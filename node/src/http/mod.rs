@@ -31,7 +31,7 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use ganglion_storage::Reader;
-use ganglion_types::{Fork, Hotkey, ItemId};
+use ganglion_types::{Fork, Hotkey, ItemId, proto};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 
@@ -90,6 +90,14 @@ pub trait AskMiners: Send + Sync {
         miners: u16,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>>;
+
+    /// One of a validator's latest tasks, by its number modulo their count.
+    ///
+    /// # Errors
+    /// In words for people, if no validator gives one.
+    fn sample(&self, _number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
+        Box::pin(std::future::ready(Err("this node cannot ask validators".into())))
+    }
 }
 
 /// A peer as the network knows it.
@@ -288,7 +296,8 @@ pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
 }
 
 pub(crate) fn router(context: Context) -> Router {
-    let guard = Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts)));
+    let task_body_bytes = v1::tasks::body_bytes(&context.view.state());
+    let guard = Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes));
     let app = Arc::new(App {
         context,
         submitted: v1::ops::Submitted::default(),

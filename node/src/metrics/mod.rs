@@ -93,6 +93,7 @@ fn begin() {
     ganglion_p2p::begin();
     crate::telemetry::begin_metrics();
     crate::worker::begin_metrics();
+    crate::rounds::begin_metrics();
     crate::anchors::begin_metrics();
     crate::observer::begin_metrics();
 }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!                    ┌────────── driver (thread): participant, store ───────────┐
-//!                    │ mailbox 8,192                      │ jobs 512             │ view
+//!                    │ mailbox 8,192                      │ jobs 4,608           │ view
 //!   p2p service ─► bridge ─► driver                  jobs task ─► worker      HTTP server
 //!        ▲  events 1,024                                  └─ child process ─┘      │
 //!        └───────────────── commands 512 ◄──── driver, jobs, HTTP ◄────────────────┘
@@ -54,7 +54,7 @@ use crate::library::Library;
 use crate::metrics;
 use crate::snapshots::Checkpoint;
 use crate::view::View;
-use crate::workers::Workers;
+use crate::workers::{Setup, Workers};
 
 /// Peer records that wait for the store.
 const RECORDS: usize = 256;
@@ -228,7 +228,7 @@ async fn assemble(
     let (participant, forks) = take_up(&store, found, state, &manifest, who.clone())?;
     show_forks(&view, forks);
     let host = parts::host(&config, store, &network, &view, (records_out, jobs_in));
-    let mut server = parts::server(&hotkey, &manifest, workers.clone(), view);
+    let mut server = parts::server(&config, &hotkey, &manifest, workers.clone(), view);
     let dir = config.data_dir.clone();
     let drive = Drive { dir, manifest, me, who, library: library.clone(), mail };
     let mut context =
@@ -473,7 +473,11 @@ fn workers(config: &Config, manifest: &Manifest, view: &View) -> Result<Workers,
         source,
     })?;
     let dir = config.data_dir.join("worker");
-    Ok(Workers::new(&config.worker, manifest, role, &program, &dir)?)
+    let (params, startup_timeout) = (now.state.task_params(), config.worker_startup_timeout);
+    let setup = Setup { role, hotkey: Some(now.hotkey), params, startup_timeout };
+    let workers = Workers::start(&config.worker, manifest, setup, &program, &dir)?;
+    workers.running().inspect(|worker| view.set_worker(worker));
+    Ok(workers)
 }
 
 fn worker_health(workers: Workers) -> Arc<dyn Fn() -> WorkerHealth + Send + Sync> {

@@ -11,6 +11,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
+use super::serving::Tasks;
 use super::{SEED_CHAINS, worker_health};
 use crate::anchors::{self, Anchors, Exchange};
 use crate::blobs::Blobs;
@@ -87,6 +88,7 @@ pub(super) fn host(
 }
 
 pub(super) fn server(
+    config: &Config,
     hotkey: &KeyPair,
     manifest: &Manifest,
     workers: Workers,
@@ -98,7 +100,7 @@ pub(super) fn server(
         task: manifest.task.task_type.clone(),
         workers,
         view,
-        blobs: Blobs::default(),
+        blobs: Blobs::spooled_in(&config.data_dir),
         anchors: None,
     }
 }
@@ -130,7 +132,7 @@ pub(super) fn context(
         view: server.view.clone(),
         library,
         submit: Arc::new(driver),
-        tasks: Arc::new(tasks),
+        tasks: Arc::new(Tasks { client: tasks, own: server.blobs.bundles.clone() }),
         network: Arc::new(network),
         worker: worker_health(server.workers.clone()),
         metrics,

@@ -5,11 +5,13 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use ganglion_p2p as p2p;
 use ganglion_subnet::Input;
-use ganglion_types::{Fork, ItemId};
+use ganglion_types::{Fork, ItemId, proto};
 
 use crate::api::types::TaskAnswers;
+use crate::bundles::Bundles;
 use crate::driver::{self, Driver, Mail};
 use crate::http::{self, PeerSeen, SubmitError};
+use crate::task_server::INPUT_BYTES;
 use crate::tasks::TaskClient;
 
 impl http::Submit for Driver {
@@ -24,6 +26,32 @@ impl http::Submit for Driver {
 
     fn forked(&self, fork: Fork) -> bool {
         self.mail(Mail::Input(Input::Forked(Box::new(fork))))
+    }
+}
+
+/// The task client of a node that may be a validator, with samples of its own.
+pub(super) struct Tasks {
+    pub(super) client: TaskClient,
+    pub(super) own: Bundles,
+}
+
+impl http::AskMiners for Tasks {
+    fn ask(
+        &self,
+        input: Vec<u8>,
+        miners: u16,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+        http::AskMiners::ask(&self.client, input, miners, timeout)
+    }
+
+    fn sample(&self, number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
+        Box::pin(async move {
+            match self.own.sample(number, INPUT_BYTES).await {
+                Ok(sample) => Ok(sample),
+                Err(_) => self.client.sample(number).await,
+            }
+        })
     }
 }
 

@@ -165,6 +165,7 @@ const LAYERS: [Layer; 14] = [
             "serde_json",
             "serde_path_to_error",
             "sha2",
+            "tempfile",
             "terminal_size",
             "thiserror",
             "tokio",

@@ -268,6 +268,9 @@ impl AskMiners for Miners {
             }
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
+                output_json: String::new(),
+                caller: String::new(),
+                nonce: String::new(),
                 output: serde_json::json!({"label": 7}),
                 uid,
                 hotkey: hotkey(9).to_string(),

@@ -15,6 +15,7 @@ pub(super) mod proof;
 pub(super) mod registration;
 pub(super) mod registry;
 pub(super) mod revisions;
+pub(super) mod rounds;
 pub(super) mod scores;
 pub(super) mod stages;
 pub(crate) mod status;
@@ -64,7 +65,9 @@ fn reading() -> Routes {
         .routes(routes!(ops::get))
         .routes(routes!(parameters::get))
         .routes(routes!(revisions::get))
+        .routes(routes!(rounds::get))
         .routes(routes!(tasks::call))
+        .routes(routes!(tasks::sample))
         .routes(routes!(openapi::get))
 }
 

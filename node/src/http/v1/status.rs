@@ -7,7 +7,8 @@ use ganglion_types::{Canonical as _, Epoch, Fork, hex};
 use ganglion_subnet::Following;
 
 use crate::api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
-use crate::http::{App, Shared, until_ms};
+use crate::http::{App, Shared, WorkerHealth, until_ms};
+use crate::worker::WorkerHandle;
 use ganglion_persist::snapshots::join::Joining;
 
 /// This node and its subnet: epoch, phase, stake, peers, worker.
@@ -32,6 +33,8 @@ fn status(app: &App) -> Status {
     } else {
         (false, "no seat in the committee")
     };
+    let worker = (app.context.worker)();
+    let loading = app.context.view.worker().filter(|_| worker == WorkerHealth::Starting);
     Status {
         version: env!("CARGO_PKG_VERSION").into(),
         subnet: now.state.subnet().to_hex(),
@@ -64,7 +67,8 @@ fn status(app: &App) -> Status {
         budget_rao: Amount(now.state.hyperparameters().emission.get()),
         difficulty: now.state.chain().difficulty,
         task: manifest.task.task_type.clone(),
-        worker: (app.context.worker)().name().into(),
+        worker: worker.name().into(),
+        worker_log: loading.and_then(WorkerHandle::last_line),
         forks: now.forks.iter().map(|(epoch, fork)| fork_seen(*epoch, fork.as_deref())).collect(),
         halted: now.halted,
     }

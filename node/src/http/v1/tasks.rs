@@ -1,23 +1,59 @@
-//! `POST /v1/tasks`.
+//! `POST /v1/tasks` and `GET /v1/tasks/sample`.
 
 use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::State;
-use axum::http::HeaderMap;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use utoipa::IntoParams;
 
-use ganglion_consensus::ledger::Participant;
+use ganglion_consensus::ledger::{Participant, State as Ledger};
 use ganglion_types::Role;
 
-use crate::api::types::{TaskAnswers, TaskCall};
+use crate::api::types::{TaskAnswers, TaskCall, TaskSample};
 use crate::http::guard::read_json;
 use crate::http::{ApiError, BODY_BYTES_MAX, Shared};
 use crate::metrics::{Task, task_ended};
+use crate::task_server::INPUT_BYTES;
 
 const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=60_000;
 const TIMEOUT_MS_DEFAULT: u64 = 5_000;
+
+/// A [`TaskCall`] with the input's own bytes, which the receipt's request digest covers.
+#[derive(Deserialize)]
+struct ExactCall {
+    input: Box<RawValue>,
+    miners: Option<u16>,
+    timeout_ms: Option<u64>,
+}
+
+fn input_bytes(state: &Ledger) -> usize {
+    INPUT_BYTES.min(state.manifest().task.input_limit() as usize)
+}
+
+/// Bytes of the body of a task call.
+pub(in crate::http) fn body_bytes(state: &Ledger) -> usize {
+    BODY_BYTES_MAX.max(input_bytes(state) + 4_096)
+}
+
+/// The input as it was written, or without its white space if only that fits.
+fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
+    if exact.get().len() <= limit {
+        return Ok(exact.get().into());
+    }
+    let compact =
+        serde_json::from_str::<serde_json::Value>(exact.get()).map(|value| value.to_string());
+    compact.ok().filter(|text| text.len() <= limit).map(String::into_bytes).ok_or_else(|| {
+        let bytes = exact.get().len();
+        let message = format!("the input has {bytes} bytes; this subnet takes at most {limit}");
+        ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message)
+    })
+}
 
 /// Sends a task to the best miners by incentive and waits for their answers.
 #[utoipa::path(
@@ -34,7 +70,8 @@ pub(crate) async fn call(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<TaskAnswers>, ApiError> {
-    let call: TaskCall = read_json(&headers, body, BODY_BYTES_MAX).await?;
+    let state = app.context.view.state();
+    let call: ExactCall = read_json(&headers, body, body_bytes(&state)).await?;
     let (miners, timeout_ms) =
         (call.miners.unwrap_or(1), call.timeout_ms.unwrap_or(TIMEOUT_MS_DEFAULT));
     if !MINERS.contains(&miners) {
@@ -43,11 +80,11 @@ pub(crate) async fn call(
     if !TIMEOUT_MS.contains(&timeout_ms) {
         return Err(ApiError::bad_request("`timeout_ms` must be 100 to 60000"));
     }
-    let input = call.input.to_string().into_bytes();
+    let input = input(&call.input, input_bytes(&state))?;
     // Else nobody was asked at all, and waiting longer would not help.
     let is_miner = |one: &Participant| one.role == Role::Miner;
     let began = Instant::now();
-    if !app.now().state.participants().any(|(_, one)| is_miner(one)) {
+    if !state.participants().any(|(_, one)| is_miner(one)) {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::busy(
             "the subnet has no miner that could be asked; one joins with `ganglion register`",
@@ -70,4 +107,29 @@ fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
         "none of the miners asked answered within {timeout_ms} ms ({})",
         each.join("; ")
     ))
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Which {
+    /// Number of the task, modulo their count; 0 if not given.
+    number: Option<u32>,
+}
+
+/// One of the tasks that a validator made in its latest round.
+#[utoipa::path(
+    get, path = "/tasks/sample", operation_id = "sample_task", tag = "tasks",
+    params(Which),
+    responses((status = 200, description = "The task, without its secret.", body = TaskSample))
+)]
+pub(crate) async fn sample(
+    State(app): Shared,
+    which: Result<Query<Which>, QueryRejection>,
+) -> Result<Json<TaskSample>, ApiError> {
+    let number = which?.number.unwrap_or(0);
+    let none = |reason: &str| ApiError::busy(format!("no validator gave a sample: {reason}"));
+    let sample = app.context.tasks.sample(number).await.map_err(|reason| none(&reason))?;
+    let input = serde_json::from_slice(&sample.input).map_err(|_| none("its task is not JSON"))?;
+    Ok(Json(TaskSample { number: number % sample.count.max(1), count: sample.count, input }))
 }

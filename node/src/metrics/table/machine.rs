@@ -1,6 +1,7 @@
 //! The node itself: its standing, its disk, its worker, its interface, its process.
 
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
+use crate::rounds::{Cause, Outcome};
 
 const METHOD: Label =
     words("method", &["hello", "forward", "make_task", "score", "feedback", "health"]);
@@ -132,6 +133,25 @@ pub(super) const WORKER: Section = Section {
             Unit::Of("times"),
             "Times the worker went down and was scheduled to start again",
         ),
+        counter(
+            "ganglion_round_tasks_total",
+            Unit::Of("tasks"),
+            "Tasks of rounds that this miner received, by what became of them",
+        )
+        .by(&[words("result", &Outcome::NAMES)]),
+        counter(
+            "ganglion_round_problems_total",
+            Unit::Of("rounds"),
+            "Rounds in which this node lost score or could not give any, by cause",
+        )
+        .by(&[words("cause", Cause::NAMES)])
+        .note("`ganglion rounds` explains each."),
+        counter(
+            "ganglion_bundle_bytes_total",
+            Unit::Bytes,
+            "Bytes of task and answer bundles that this node served and fetched",
+        )
+        .by(&[words("direction", &["sent", "received"])]),
     ],
 };
 

@@ -308,7 +308,7 @@ pub(super) const REWARDS: Section = Section {
         counter(
             "ganglion_rounds_void_total",
             Unit::Of("rounds"),
-            "Rounds in which too little of the field answered, so that nobody's average moved",
+            "Rounds in which no average moved: too few miners answered, or the scorer gave no score",
         )
         .note("See [spec/tasks.md](spec/tasks.md#4-scores)."),
     ],

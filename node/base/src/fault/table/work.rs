@@ -38,7 +38,7 @@ area! { WORKERS "Workers and tasks"
     TASK_FORM "task-form" "A task is not JSON."
         "Correct it.";
     TASK_OTHER "task-other" "There are no samples of the subnet's task."
-        "Give a task of that type with --input or --file.";
+        "Wait for a validator's first round, or give a task with --input or --file.";
     SAMPLE_UNKNOWN "sample-unknown" "There is no sample of that number."
         "Give a number in the range that the help names, or leave it out.";
     NOBODY_ANSWERED "nobody-answered" "No miner answered the task."

@@ -1,0 +1,134 @@
+//! Fetches a bundle from a peer: part by part, each verified on arrival and retried until the deadline.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use ganglion_p2p::{Handle as Network, RequestError};
+use ganglion_types::bundle::BundleIndex;
+use ganglion_types::limits::BUNDLE_PART_BYTES;
+use ganglion_types::{Digest, Hotkey, proto};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Bundle, Spool, SpoolError};
+use crate::worker::printable;
+
+/// Parts that are asked for at once, of all peers. They take turns.
+const PARTS: usize = 32;
+/// Of these, of one peer.
+const PARTS_EACH: usize = 2;
+/// A request that takes longer gives up its turn and goes on beside the others, so that slow peers
+/// cannot keep fast ones waiting.
+const TURN: Duration = Duration::from_millis(250);
+const RETRY_MIN: Duration = Duration::from_millis(25);
+const RETRY_MAX: Duration = Duration::from_millis(500);
+
+/// A bundle as an item names it, and what the manifest lets it hold.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wanted {
+    pub(crate) peer: Hotkey,
+    pub(crate) digest: Digest,
+    pub(crate) size: u64,
+    pub(crate) count: usize,
+    /// Bytes of one payload.
+    pub(crate) limit: usize,
+    /// Bytes that it may take in the spool.
+    pub(crate) allowance: u64,
+    pub(crate) deadline: Instant,
+}
+
+/// Why a bundle was not fetched.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FetchError {
+    #[error("the bundle was not served in time: {0}")]
+    Late(String),
+    #[error("the bundle does not match its digest")]
+    Mismatch,
+    #[error("the bundle breaks the subnet's limits")]
+    Malformed,
+    #[error("the bundle cannot be stored: {0}")]
+    Spool(#[from] SpoolError),
+}
+
+/// Fetches bundles. Clones share their turns.
+#[derive(Clone, Debug)]
+pub(crate) struct Fetcher {
+    network: Network,
+    spool: Spool,
+    turns: Arc<Semaphore>,
+}
+
+impl Fetcher {
+    pub(crate) fn new(network: Network, spool: Spool) -> Self {
+        Self { network, spool, turns: Arc::new(Semaphore::new(PARTS)) }
+    }
+
+    pub(crate) async fn fetch(&self, wanted: Wanted) -> Result<Bundle, FetchError> {
+        if wanted.size > wanted.allowance {
+            return Err(SpoolError::Quota(wanted.allowance).into());
+        }
+        let first = self.part(wanted, 0).await?;
+        let index = BundleIndex::from_bytes(&first.index).map_err(|_| FetchError::Mismatch)?;
+        if index.digest() != wanted.digest || index.size() as u64 != wanted.size {
+            return Err(FetchError::Mismatch);
+        }
+        if index.count() != wanted.count || index.largest() > wanted.limit {
+            return Err(FetchError::Malformed);
+        }
+        let offsets = (BUNDLE_PART_BYTES..index.size()).step_by(BUNDLE_PART_BYTES);
+        let rest =
+            stream::iter(offsets).map(|offset| self.part(wanted, offset)).buffered(PARTS_EACH);
+        let mut parts = stream::iter([Ok(first)]).chain(rest).enumerate();
+        let mut body = self.spool.body(wanted.allowance);
+        while let Some((number, part)) = parts.next().await {
+            let bytes = part?.bytes;
+            if !index.verifies(number * BUNDLE_PART_BYTES, &bytes) {
+                return Err(FetchError::Mismatch);
+            }
+            metrics::counter!("ganglion_bundle_bytes_total", "direction" => "received")
+                .increment(bytes.len() as u64);
+            body.append(bytes).await?;
+        }
+        Ok(Bundle { index, body })
+    }
+
+    async fn part(&self, wanted: Wanted, offset: usize) -> Result<proto::BundlePart, FetchError> {
+        let (mut pause, mut reason) = (RETRY_MIN, None);
+        loop {
+            match self.ask(wanted, offset).await {
+                Ok(proto::response::Response::Bundle(part)) => return Ok(part),
+                Ok(_) => return Err(FetchError::Mismatch),
+                // The last attempt is cut off by the deadline; the one before says more.
+                Err(RequestError::TimedOut) if reason.is_some() => {}
+                Err(error) => reason = Some(printable(error.to_string().as_bytes(), 120)),
+            }
+            if Instant::now() + pause >= wanted.deadline {
+                let (reason, size) = (reason.unwrap_or_default(), wanted.size);
+                return Err(FetchError::Late(format!("{reason}, after {offset} of {size} bytes")));
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(RETRY_MAX);
+        }
+    }
+
+    async fn ask(
+        &self,
+        wanted: Wanted,
+        offset: usize,
+    ) -> Result<proto::response::Response, RequestError> {
+        let digest = wanted.digest.as_bytes().to_vec();
+        let request = proto::BundleRequest { digest, offset: offset as u64 };
+        let request = proto::Request { request: Some(proto::request::Request::Bundle(request)) };
+        let turn = self.turns.acquire().await;
+        let left = wanted.deadline.saturating_duration_since(Instant::now());
+        let mut asked = std::pin::pin!(self.network.ask(wanted.peer, request, left));
+        let in_turn = timeout(TURN, &mut asked).await;
+        drop(turn);
+        let response = match in_turn {
+            Ok(response) => response,
+            Err(_) => asked.await,
+        };
+        response?.response.ok_or(RequestError::Malformed)
+    }
+}

@@ -1,0 +1,77 @@
+//! Bundles of round format 2: how they are stored, served and fetched (`docs/spec/tasks.md`).
+
+mod fetch;
+mod serve;
+mod spool;
+
+use std::io;
+
+use ganglion_types::Payload;
+use ganglion_types::bundle::{BundleIndex, BundleIndexer};
+
+pub(crate) use fetch::{FetchError, Fetcher, Wanted};
+pub(crate) use serve::{Audience, Bundles};
+use spool::Body;
+pub(crate) use spool::{Spool, SpoolError};
+
+/// Bytes that a payload in an item takes beside its own.
+const FRAME_BYTES: usize = 5;
+
+/// A complete bundle.
+#[derive(Debug)]
+pub(crate) struct Bundle {
+    pub(crate) index: BundleIndex,
+    body: Body,
+}
+
+impl Bundle {
+    /// Bytes of the payload of a task; 0 if there is none.
+    pub(crate) fn len(&self, task: usize) -> usize {
+        self.index.entry(task).map_or(0, |entry| entry.len())
+    }
+
+    /// The payload of a task; empty if there is none.
+    pub(crate) async fn read(&self, task: usize) -> io::Result<Vec<u8>> {
+        self.body.read(self.index.entry(task).unwrap_or_default()).await
+    }
+
+    /// Its payloads for an item, if they take at most `bytes` there or are all empty.
+    pub(crate) async fn inline(&self, bytes: usize) -> io::Result<Option<Vec<Payload>>> {
+        let (size, count) = (self.index.size(), self.index.count());
+        if size > 0 && size + count * FRAME_BYTES > bytes {
+            return Ok(None);
+        }
+        let mut payloads = Vec::with_capacity(count);
+        for task in 0..count {
+            payloads.push(Payload::Inline(self.read(task).await?));
+        }
+        Ok(Some(payloads))
+    }
+}
+
+/// A bundle that is being written.
+#[derive(Debug)]
+pub(crate) struct BundleWriter {
+    indexer: BundleIndexer,
+    body: Body,
+}
+
+impl BundleWriter {
+    /// For `count` payloads of at most `allowance` bytes together.
+    pub(crate) fn new(spool: &Spool, count: usize, allowance: u64) -> Self {
+        let allowance = allowance.min(ganglion_types::limits::BUNDLE_BYTES.into());
+        Self { indexer: BundleIndexer::new(count), body: spool.body(allowance) }
+    }
+
+    /// Adds the payload of a task. After an error that task has none, and the bundle is still sound.
+    pub(crate) async fn put(&mut self, task: usize, bytes: Vec<u8>) -> Result<(), SpoolError> {
+        let bytes = self.body.append(bytes).await?;
+        let indexed = self.indexer.append(task, &bytes);
+        debug_assert!(indexed, "callers count their tasks, and the allowance bounds the size");
+        Ok(())
+    }
+
+    pub(crate) fn finish(self) -> Bundle {
+        Bundle { index: self.indexer.finish(), body: self.body }
+    }
+}

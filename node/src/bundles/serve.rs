@@ -1,0 +1,154 @@
+//! The bundles that this node offers in the running round, and who may have them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ganglion_types::{Digest, Epoch, Hotkey, Payload, proto};
+use tokio::time::{Instant, sleep_until};
+
+use super::{Bundle, Spool};
+use crate::view::View;
+
+/// A request that comes at most this early waits for the release instead of being refused.
+const EARLY: Duration = Duration::from_millis(500);
+
+/// Who may fetch a bundle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// Tasks: every participant.
+    Participants,
+    /// Answers: validators with a permit, once no commit counts any more.
+    Validators { from: Instant },
+}
+
+#[derive(Clone, Debug)]
+struct Offer {
+    epoch: Epoch,
+    bundle: Arc<Bundle>,
+    audience: Audience,
+}
+
+/// This node's bundles. Clones share them. A round has one offer per validator at most.
+#[derive(Clone, Debug)]
+pub(crate) struct Bundles {
+    pub(crate) spool: Spool,
+    held: Arc<Mutex<Held>>,
+}
+
+#[derive(Debug, Default)]
+struct Held {
+    offers: BTreeMap<Digest, Offer>,
+    /// A validator's latest tasks, which anybody may see samples of.
+    samples: Option<Arc<Bundle>>,
+}
+
+impl Default for Bundles {
+    fn default() -> Self {
+        Self::new(Spool::new(std::env::temp_dir()))
+    }
+}
+
+impl Bundles {
+    pub(crate) fn new(spool: Spool) -> Self {
+        Self { spool, held: Arc::default() }
+    }
+
+    fn held(&self) -> MutexGuard<'_, Held> {
+        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Offers a bundle during an epoch; returns what stands for it in an item.
+    pub(crate) fn offer(&self, epoch: Epoch, bundle: Arc<Bundle>, audience: Audience) -> Payload {
+        let payload = bundle.index.payload();
+        self.held().offers.insert(payload.digest(), Offer { epoch, bundle, audience });
+        payload
+    }
+
+    /// Drops the offers of `certified` and earlier epochs.
+    pub(crate) fn expire(&self, certified: Epoch) {
+        self.held().offers.retain(|_, offer| offer.epoch > certified);
+    }
+
+    pub(crate) fn set_samples(&self, tasks: Arc<Bundle>) {
+        self.held().samples = Some(tasks);
+    }
+
+    /// One of the latest tasks, by its number modulo their count, if it has at most `bytes_max`.
+    pub(crate) async fn sample(
+        &self,
+        number: u32,
+        bytes_max: usize,
+    ) -> Result<proto::Sample, &'static str> {
+        let tasks = self.held().samples.clone().ok_or("it has made no tasks yet")?;
+        let count = u32::try_from(tasks.index.count()).unwrap_or(u32::MAX).max(1);
+        let task = (number % count) as usize;
+        if tasks.len(task) > bytes_max {
+            return Err("its tasks are larger than a task from outside may be");
+        }
+        let input = tasks.read(task).await.map_err(|_| "its tasks cannot be read")?;
+        Ok(proto::Sample { input, count })
+    }
+
+    /// A part for a peer; `None` if there is no such part, or not for this peer, or not yet.
+    pub(crate) async fn part(
+        &self,
+        peer: Hotkey,
+        request: &proto::BundleRequest,
+        view: &View,
+    ) -> Option<proto::BundlePart> {
+        let offer = self.held().offers.get(&Digest::from_slice(&request.digest)?).cloned()?;
+        let state = view.state();
+        let permit = state.participant(state.uid_of(&peer)?)?.permit;
+        if let Audience::Validators { from } = offer.audience {
+            if !permit || from > Instant::now() + EARLY {
+                return None;
+            }
+            sleep_until(from).await;
+        }
+        let Bundle { index, body } = &*offer.bundle;
+        let part = index.part(usize::try_from(request.offset).ok()?)?;
+        let bytes = body.read(part.clone()).await.ok()?;
+        metrics::counter!("ganglion_bundle_bytes_total", "direction" => "sent")
+            .increment(bytes.len() as u64);
+        if part.end == index.size() && offer.audience != Audience::Participants {
+            view.rounds().update(offer.epoch, |round| round.fetched_by(&peer));
+        }
+        let index = if part.start == 0 { index.to_bytes() } else { Vec::new() };
+        Some(proto::BundlePart { index, bytes })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bundles::BundleWriter;
+    use crate::metrics::fixture::{genesis, hotkey};
+
+    #[tokio::test]
+    async fn answers_go_to_validators_only_and_not_before_their_release() {
+        let state = genesis(true);
+        let of =
+            |permit| state.participants().find(|(_, one)| one.permit == permit).unwrap().1.hotkey;
+        let peers = [of(true), of(false), hotkey(200)];
+        let (view, bundles) = (View::new(hotkey(1), state.clone()), Bundles::default());
+        let served = async |audience| {
+            let mut writer = BundleWriter::new(&bundles.spool, 1, 100);
+            writer.put(0, b"42".to_vec()).await.unwrap();
+            let digest = bundles.offer(Epoch::new(1), Arc::new(writer.finish()), audience).digest();
+            let request = proto::BundleRequest { digest: digest.as_bytes().to_vec(), offset: 0 };
+            let mut served = Vec::new();
+            for peer in peers {
+                served.push(bundles.part(peer, &request, &view).await.is_some());
+            }
+            bundles.expire(Epoch::new(1));
+            assert_eq!(bundles.part(peers[0], &request, &view).await, None);
+            served
+        };
+        let now = Instant::now();
+        assert_eq!(served(Audience::Participants).await, [true, true, false]);
+        assert_eq!(served(Audience::Validators { from: now }).await, [true, false, false]);
+        let later = now + Duration::from_secs(3_600);
+        assert_eq!(served(Audience::Validators { from: later }).await, [false; 3]);
+    }
+}

@@ -1,0 +1,184 @@
+//! Storage for the bodies of bundles: memory up to a budget, beyond it files without a name, which
+//! vanish with their bundle or with the process.
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt as _;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::units::show_bytes;
+
+/// Memory for all bodies.
+const MEMORY_BYTES: u64 = 32 << 20;
+/// Memory for one body.
+const BODY_MEMORY_BYTES: u64 = 2 << 20;
+/// Disk for all bodies.
+const DISK_BYTES: u64 = 64 << 30;
+/// Free disk space that is left to the store.
+const RESERVE_BYTES: u64 = 1 << 30;
+
+/// Why a payload could not be stored.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SpoolError {
+    #[error("it needs more than its share of the free disk space, {}", show_bytes(*.0))]
+    Quota(u64),
+    #[error("the data directory's disk failed: {0}")]
+    Io(#[from] io::Error),
+}
+
+/// Where bodies are kept. Clones share the budgets.
+#[derive(Clone, Debug)]
+pub(crate) struct Spool(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    dir: PathBuf,
+    in_memory: AtomicU64,
+    on_disk: AtomicU64,
+}
+
+impl Spool {
+    pub(crate) fn new(dir: PathBuf) -> Self {
+        Self(Arc::new(Shared { dir, in_memory: AtomicU64::new(0), on_disk: AtomicU64::new(0) }))
+    }
+
+    /// Bytes that each of so many bodies may have, so that none crowds out another or the store.
+    pub(crate) fn share(&self, bodies: usize) -> u64 {
+        let free = fs4::available_space(&self.0.dir).unwrap_or(0);
+        let disk = (free + self.0.on_disk.load(Ordering::Relaxed)).saturating_sub(RESERVE_BYTES);
+        disk.clamp(MEMORY_BYTES, DISK_BYTES) / bodies.max(1) as u64
+    }
+
+    pub(super) fn body(&self, allowance: u64) -> Body {
+        Body { spool: self.clone(), allowance, len: 0, place: Place::Memory(Vec::new()) }
+    }
+
+    fn take_memory(&self, bytes: u64) -> bool {
+        let take = |used: u64| Some(used + bytes).filter(|used| *used <= MEMORY_BYTES);
+        self.0.in_memory.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+    }
+}
+
+/// Bytes that can be appended to and read.
+#[derive(Debug)]
+pub(super) struct Body {
+    spool: Spool,
+    allowance: u64,
+    len: u64,
+    place: Place,
+}
+
+#[derive(Debug)]
+enum Place {
+    Memory(Vec<u8>),
+    File(Arc<File>),
+}
+
+impl Body {
+    /// Appends `bytes` and gives them back. After an error the body is as it was.
+    pub(super) async fn append(&mut self, bytes: Vec<u8>) -> Result<Vec<u8>, SpoolError> {
+        let (offset, more) = (self.len, bytes.len() as u64);
+        if offset + more > self.allowance {
+            return Err(SpoolError::Quota(self.allowance));
+        }
+        if let Place::Memory(held) = &mut self.place
+            && offset + more <= BODY_MEMORY_BYTES
+            && self.spool.take_memory(more)
+        {
+            held.extend_from_slice(&bytes);
+            self.len += more;
+            return Ok(bytes);
+        }
+        let file = self.file().await?;
+        let bytes = blocking(move || file.write_all_at(&bytes, offset).map(|()| bytes)).await?;
+        self.len += more;
+        self.spool.0.on_disk.fetch_add(more, Ordering::Relaxed);
+        Ok(bytes)
+    }
+
+    /// Its file; what is in memory moves there first.
+    async fn file(&mut self) -> io::Result<Arc<File>> {
+        let held = match &self.place {
+            Place::File(file) => return Ok(Arc::clone(file)),
+            Place::Memory(held) => held.clone(),
+        };
+        let dir = self.spool.0.dir.clone();
+        let file = blocking(move || {
+            let file = tempfile::tempfile_in(dir)?;
+            file.write_all_at(&held, 0).map(|()| Arc::new(file))
+        });
+        let file = file.await?;
+        self.place = Place::File(Arc::clone(&file));
+        self.spool.0.in_memory.fetch_sub(self.len, Ordering::Relaxed);
+        self.spool.0.on_disk.fetch_add(self.len, Ordering::Relaxed);
+        Ok(file)
+    }
+
+    pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
+        let file = match &self.place {
+            Place::File(file) => Arc::clone(file),
+            Place::Memory(held) => {
+                let bytes = held.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
+                return Ok(bytes.to_vec());
+            }
+        };
+        blocking(move || {
+            let mut bytes = vec![0; range.len()];
+            file.read_exact_at(&mut bytes, range.start as u64).map(|()| bytes)
+        })
+        .await
+    }
+}
+
+impl Drop for Body {
+    fn drop(&mut self) {
+        let used = match self.place {
+            Place::Memory(_) => &self.spool.0.in_memory,
+            Place::File(_) => &self.spool.0.on_disk,
+        };
+        used.fetch_sub(self.len, Ordering::Relaxed);
+    }
+}
+
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
+    tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn bodies_move_to_disk_beyond_the_memory_budget_and_leave_nothing_behind() {
+        let dir = tempfile::tempdir().unwrap();
+        let spool = Spool::new(dir.path().into());
+        let used = || [&spool.0.in_memory, &spool.0.on_disk].map(|n| n.load(Ordering::Relaxed));
+        let mut bodies = Vec::new();
+        for byte in 0..40 {
+            let mut body = spool.body(u64::MAX);
+            body.append(vec![byte; 1 << 20]).await.unwrap();
+            bodies.push(body);
+        }
+        assert_eq!(used(), [MEMORY_BYTES, 8 << 20]);
+        bodies[1].append(vec![99; 2]).await.unwrap();
+        assert_eq!(bodies[1].read((1 << 20) - 1..(1 << 20) + 1).await.unwrap(), [1, 99]);
+        assert_eq!(bodies[39].read(0..1).await.unwrap(), [39]);
+        assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
+        drop(bodies);
+        assert_eq!(used(), [0, 0]);
+    }
+
+    #[tokio::test]
+    async fn a_body_over_its_allowance_refuses_that_payload_only() {
+        let mut body = Spool::new(std::env::temp_dir()).body(4);
+        body.append(vec![1; 3]).await.unwrap();
+        assert!(matches!(body.append(vec![2; 2]).await, Err(SpoolError::Quota(4))));
+        body.append(vec![3]).await.unwrap();
+        assert_eq!(body.read(0..4).await.unwrap(), [1, 1, 1, 3]);
+    }
+}

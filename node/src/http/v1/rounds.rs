@@ -1,0 +1,40 @@
+//! `GET /v1/rounds`.
+
+use axum::Json;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use crate::api::rounds::Rounds;
+use crate::http::{ApiError, Shared};
+use crate::rounds::{ROUNDS_MAX, current_problem};
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Newest {
+    /// How many rounds at most; the node keeps 32.
+    #[param(minimum = 1)]
+    limit: Option<usize>,
+}
+
+/// This node's recent rounds of tasks, and what cost it score.
+#[utoipa::path(
+    get, path = "/rounds", operation_id = "rounds", tag = "node",
+    params(Newest),
+    responses((status = 200, description = "The rounds, newest first.", body = Rounds))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    newest: Result<Query<Newest>, QueryRejection>,
+) -> Result<Json<Rounds>, ApiError> {
+    let limit = newest?.limit.unwrap_or(ROUNDS_MAX);
+    if limit == 0 {
+        return Err(ApiError::bad_request("`limit` must be at least 1"));
+    }
+    let view = &app.context.view;
+    let peers = app.context.network.peers().iter().filter(|peer| peer.connected).count();
+    let problem = current_problem(view, peers).map(|(cause, message)| cause.with(message));
+    Ok(Json(Rounds { problem, rounds: view.rounds().reports(limit) }))
+}

@@ -1,0 +1,114 @@
+//! Round format 1: fetches the answers that travel as blobs, before they are scored.
+
+use futures::future::join_all;
+use ganglion_subnet::Response;
+use ganglion_types::{Hotkey, Payload};
+use tokio::sync::Semaphore;
+
+use super::JobContext;
+use crate::worker::Answer;
+
+/// Blobs of miners' answers fetched at once: half of the requests that the network has under way.
+const FETCHES: usize = 128;
+/// Of these, of one miner.
+const FETCHES_EACH: usize = 8;
+/// Bytes of the blobs of one round's answers. Each miner has an equal part, so that none crowds out others.
+const ANSWER_BLOBS: usize = 256 * 1024 * 1024;
+
+/// What all fetches of one round's answers have in common.
+#[derive(Clone, Copy, Debug)]
+struct Fetching<'a> {
+    places: &'a Semaphore,
+    /// Fetches from one miner at once.
+    each: usize,
+    /// Bytes of blobs that one miner may have fetched.
+    bytes: u64,
+    deadline: tokio::time::Instant,
+}
+
+impl JobContext {
+    /// The answers of all miners to each task, in the order of `responses`. Miners are asked side by side, and
+    /// what one of them did not give by the deadline is no answer: nobody can hold up the others' scores.
+    pub(super) async fn answers(
+        &self,
+        responses: &[Response],
+        tasks: usize,
+        deadline: tokio::time::Instant,
+    ) -> Vec<Vec<Answer>> {
+        let (miners, places) = (responses.len().max(1), Semaphore::new(FETCHES));
+        let each = (FETCHES / miners).clamp(1, FETCHES_EACH);
+        let bytes = (ANSWER_BLOBS / miners) as u64;
+        let fetching = Fetching { places: &places, each, bytes, deadline };
+        let miners = responses.iter().map(|response| self.answers_of(response, tasks, fetching));
+        let miners = join_all(miners).await;
+        let mut miners: Vec<_> = miners.into_iter().map(Vec::into_iter).collect();
+        (0..tasks).map(|_| miners.iter_mut().filter_map(Iterator::next).collect()).collect()
+    }
+
+    /// One miner's answers, one for each task.
+    async fn answers_of(
+        &self,
+        response: &Response,
+        tasks: usize,
+        fetching: Fetching<'_>,
+    ) -> Vec<Answer> {
+        let mut room = fetching.bytes;
+        let mut answers = Vec::with_capacity(tasks);
+        while answers.len() < tasks {
+            let some = answers.len()..tasks.min(answers.len() + fetching.each);
+            let some =
+                some.map(|at| self.answer(response, offered(response, at, &mut room), fetching));
+            answers.extend(join_all(some).await);
+        }
+        answers
+    }
+
+    /// One miner's answer to one task, its blob fetched.
+    async fn answer(
+        &self,
+        response: &Response,
+        offered: Result<&Payload, &'static str>,
+        fetching: Fetching<'_>,
+    ) -> Answer {
+        let fetched = match offered {
+            Ok(Payload::Inline(bytes)) => Ok(bytes.clone()),
+            Ok(blob) => self.fetch(blob, response.hotkey, fetching).await,
+            Err(reason) => Err(reason.to_owned()),
+        };
+        let (output, error) = match fetched {
+            Ok(output) => (Some(output), None),
+            Err(reason) => (None, Some(reason)),
+        };
+        Answer { uid: response.uid.get(), output, latency_ms: response.latency_ms, error }
+    }
+
+    async fn fetch(
+        &self,
+        blob: &Payload,
+        miner: Hotkey,
+        fetching: Fetching<'_>,
+    ) -> Result<Vec<u8>, String> {
+        let bytes = async {
+            let _place = fetching.places.acquire().await;
+            self.blobs.unwrap_until(blob, miner, &self.network, fetching.deadline).await
+        };
+        match tokio::time::timeout_at(fetching.deadline, bytes).await {
+            Ok(bytes) => bytes.map_err(|error| error.to_string()),
+            Err(_) => Err("the answer was not given in time".into()),
+        }
+    }
+}
+
+/// What a miner answered to a task, if its blob still has room among those of the same miner.
+fn offered<'a>(
+    response: &'a Response,
+    at: usize,
+    room: &mut u64,
+) -> Result<&'a Payload, &'static str> {
+    let payload = response.outputs.get(at).filter(|payload| !payload.is_empty());
+    let payload = payload.ok_or("no answer")?;
+    if let Payload::Blob { size, .. } = payload {
+        *room = room.checked_sub(*size).ok_or("the answers are too long together")?;
+    }
+    Ok(payload)
+}

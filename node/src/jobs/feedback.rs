@@ -1,0 +1,45 @@
+//! Tells the worker how an epoch went.
+
+use ganglion_subnet::Feedback;
+
+use super::JobContext;
+use crate::worker::protocol::{Feedback as WorkerFeedback, FieldRow};
+
+impl JobContext {
+    pub(super) async fn feedback(&self, feedback: &Feedback) {
+        let Some(worker) = self.workers.running() else { return };
+        if let Some(told) = worker_feedback(feedback)
+            && let Err(error) = worker.feedback(told).await
+        {
+            tracing::debug!(%error, "the worker took no feedback");
+        }
+    }
+}
+
+/// Fractions of 65535 as the worker's protocol wants them.
+fn share(value: u16) -> f64 {
+    f64::from(value) / f64::from(u16::MAX)
+}
+
+fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
+    let own = feedback.field.iter().find(|standing| standing.uid == feedback.uid)?;
+    // What validators think of a miner, in common: its weight against the best one's.
+    let best = feedback.field.iter().map(|standing| standing.consensus).max().unwrap_or(0);
+    let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
+    let row = |standing: &ganglion_subnet::Standing| FieldRow {
+        uid: standing.uid.get(),
+        hotkey: standing.hotkey.to_string(),
+        score: score(standing.consensus),
+        incentive: share(standing.incentive),
+        rank: standing.rank.into(),
+    };
+    Some(WorkerFeedback {
+        epoch: feedback.epoch,
+        uid: own.uid.get(),
+        incentive: share(own.incentive),
+        rank: own.rank.into(),
+        consensus_weight: share(own.consensus),
+        score: score(own.consensus),
+        field: feedback.field.iter().map(row).collect(),
+    })
+}

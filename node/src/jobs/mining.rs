@@ -1,0 +1,225 @@
+//! A miner's job: answers the tasks of one validator.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use ganglion_subnet::Caller;
+use ganglion_types::{Payload, limits};
+use tokio::time::{Instant, timeout_at};
+
+use super::{JobContext, SHARED_BYTES, calls_at_once};
+use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
+use crate::rounds::{Cause, Outcome};
+use crate::units::{show_bytes, show_seconds};
+use crate::worker::protocol::Caller as WorkerCaller;
+use crate::worker::{WorkerError, WorkerHandle};
+
+/// One validator's tasks.
+struct Batch<'a> {
+    caller: &'a Caller,
+    inputs: &'a [Payload],
+    /// The inputs, if they came as a bundle.
+    bundle: Option<Bundle>,
+    deadline: Instant,
+}
+
+/// Why a task has no answer.
+enum Failure {
+    Worker(WorkerError),
+    Input(String),
+    Storage(String),
+    Late,
+}
+
+impl JobContext {
+    /// The answers to a batch, as far as they are there by the deadline.
+    pub(super) async fn answer_batch(
+        &self,
+        caller: &Caller,
+        inputs: &[Payload],
+        deadline: Instant,
+    ) -> Vec<Payload> {
+        let bundled = Payload::bundle_of(inputs).is_some();
+        let count = if bundled { self.task().batch_size as usize } else { inputs.len() };
+        self.report(|round| round.received(count));
+        let Some(worker) = self.workers.running() else {
+            self.failed(count, Failure::Worker(WorkerError::Stopped));
+            return Vec::new();
+        };
+        let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
+        let mut batch = Batch { caller, inputs, bundle: None, deadline };
+        match self.prepare(worker, &mut batch, count).await {
+            Ok(at_once) => self.answer_all(worker, &batch, (count, at_once), &mut answers).await,
+            Err(failure) => self.failed(count, failure),
+        }
+        self.publishable(answers.finish(), deadline).await.unwrap_or_else(|error| {
+            self.problem(Cause::Storage, format!("the answers cannot be read back: {error}"));
+            Vec::new()
+        })
+    }
+
+    fn validators(&self) -> usize {
+        self.state.participants().filter(|(_, seat)| seat.permit).count().max(1)
+    }
+
+    /// Each validator has a bundle of inputs and one of answers.
+    fn allowance(&self) -> u64 {
+        self.blobs.bundles.spool.share(2 * self.validators())
+    }
+
+    /// Fetches the inputs and waits for the worker; says how many calls to keep under way.
+    async fn prepare(
+        &self,
+        worker: &WorkerHandle,
+        batch: &mut Batch<'_>,
+        count: usize,
+    ) -> Result<usize, Failure> {
+        if let Some((digest, size)) = Payload::bundle_of(batch.inputs) {
+            let (peer, deadline) = (batch.caller.hotkey, batch.deadline);
+            let (limit, allowance) = (worker.payloads().input, self.allowance());
+            let wanted = Wanted { peer, digest, size, count, limit, allowance, deadline };
+            batch.bundle = Some(self.fetcher.fetch(wanted).await.map_err(|error| match error {
+                FetchError::Spool(error) => Failure::Storage(error.to_string()),
+                error => batch.input_failure(&error),
+            })?);
+        }
+        calls_at_once(worker, batch.deadline).await.map_err(Failure::Worker)
+    }
+
+    async fn answer_all(
+        &self,
+        worker: &WorkerHandle,
+        batch: &Batch<'_>,
+        (count, at_once): (usize, usize),
+        answers: &mut BundleWriter,
+    ) {
+        let call = |task| async move {
+            let answer = timeout_at(batch.deadline, self.answer_task(worker, batch, task));
+            (task, answer.await.unwrap_or(Err(Failure::Late)))
+        };
+        let mut calls = stream::iter(0..count).map(call).buffer_unordered(at_once);
+        while let Some((task, answer)) = calls.next().await {
+            let stored = match answer {
+                Ok(bytes) => answers
+                    .put(task, bytes)
+                    .await
+                    .map_err(|error| Failure::Storage(error.to_string())),
+                Err(failure) => Err(failure),
+            };
+            match stored {
+                Ok(()) => self.report(|round| round.count(Outcome::Answered, 1)),
+                Err(failure) => self.failed(1, failure),
+            }
+        }
+    }
+
+    async fn answer_task(
+        &self,
+        worker: &WorkerHandle,
+        batch: &Batch<'_>,
+        task: usize,
+    ) -> Result<Vec<u8>, Failure> {
+        let (caller, deadline) = (batch.caller, batch.deadline);
+        if Instant::now() >= deadline {
+            return Err(Failure::Late);
+        }
+        let _reserved = self.reserve(batch.bundle.as_ref().map_or(0, |all| all.len(task))).await;
+        let input = match &batch.bundle {
+            Some(bundle) => {
+                bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?
+            }
+            None => {
+                let input = self.blobs.unwrap_until(
+                    &batch.inputs[task],
+                    caller.hotkey,
+                    &self.network,
+                    deadline,
+                );
+                input.await.map_err(|error| batch.input_failure(&error))?
+            }
+        };
+        let caller = WorkerCaller {
+            hotkey: caller.hotkey.to_string(),
+            uid: Some(caller.uid.get()),
+            stake: caller.stake,
+            permit: caller.permit,
+        };
+        worker.forward_until(input, Some(caller), deadline).await.map_err(|error| match error {
+            WorkerError::NotJson { .. } | WorkerError::TooLarge { what: "the input", .. } => {
+                batch.input_failure(&error)
+            }
+            error => Failure::Worker(error),
+        })
+    }
+
+    /// The answers as they go into an item, which holds those to every validator.
+    async fn publishable(&self, answers: Bundle, due: Instant) -> std::io::Result<Vec<Payload>> {
+        if !self.task().uses_bundles() {
+            return self.as_blobs(&answers, SHARED_BYTES / self.validators()).await;
+        }
+        if let Some(outputs) =
+            answers.inline(limits::BUNDLES_INLINE_BYTES / self.validators()).await?
+        {
+            return Ok(outputs);
+        }
+        self.report(|round| round.bundled());
+        let schedule = self.schedule();
+        let from = due + Duration::from_millis(schedule.batches - schedule.commit);
+        let audience = Audience::Validators { from };
+        Ok(vec![self.blobs.bundles.offer(self.epoch(), Arc::new(answers), audience)])
+    }
+
+    /// Counts tasks without an answer, and reports the cause.
+    fn failed(&self, tasks: usize, failure: Failure) {
+        let (outcome, cause, message) = match failure {
+            Failure::Worker(WorkerError::NotReady { .. } | WorkerError::Stopped) => {
+                self.report(|round| round.count(Outcome::Failed, tasks));
+                return self.worker_problem();
+            }
+            Failure::Late | Failure::Worker(WorkerError::Timeout { .. }) => {
+                let time = show_seconds(self.schedule().commit);
+                let message = format!(
+                    "answers were late: the model has {time} for all tasks of all validators. Use a \
+                     faster model, or let it take more calls at once"
+                );
+                (Outcome::Late, Cause::Late, message)
+            }
+            Failure::Worker(WorkerError::TooLarge { bytes, bytes_max, .. }) => {
+                let size = show_bytes(bytes as u64);
+                let message = format!(
+                    "an answer was too large: {size} as JSON, and this subnet's max_output_bytes is \
+                     {bytes_max}. Return less"
+                );
+                (Outcome::TooLarge, Cause::TooLarge, message)
+            }
+            Failure::Worker(WorkerError::WentDown { reason }) => {
+                let message =
+                    format!("the worker went down on a task: {reason}. See the node's log");
+                (Outcome::Failed, Cause::WorkerDown, message)
+            }
+            Failure::Worker(error) => {
+                let message =
+                    format!("the model raised an error: {}. See the node's log", error.detail());
+                (Outcome::Failed, Cause::Exception, message)
+            }
+            Failure::Input(message) => (Outcome::Failed, Cause::InputUnavailable, message),
+            Failure::Storage(error) => {
+                let message = format!("a bundle cannot be stored: {error}. Free some disk space");
+                (Outcome::Failed, Cause::Storage, message)
+            }
+        };
+        self.report(|round| round.count(outcome, tasks));
+        self.problem(cause, message);
+    }
+}
+
+impl Batch<'_> {
+    fn input_failure(&self, error: &dyn std::error::Error) -> Failure {
+        Failure::Input(format!(
+            "the tasks of validator uid {} could not be read: {error}. If this happens with all \
+             validators, check this node's connection",
+            self.caller.uid
+        ))
+    }
+}

@@ -1,0 +1,260 @@
+//! A validator's last job of a round: has the worker score every answer.
+//!
+//! Answers are read from their bundles one call at a time. A call that fails is repeated with each of
+//! its answers alone, so that one miner's answer cannot cost the others their scores.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use futures::{StreamExt as _, stream};
+use ganglion_subnet::{JobId, Response};
+use ganglion_types::{Hotkey, Payload};
+use tokio::sync::RwLock;
+use tokio::time::{Instant, timeout_at};
+
+use super::validating::Made;
+use super::{JobContext, calls_at_once};
+use crate::bundles::Bundle;
+use crate::rounds::Cause;
+use crate::units::show_seconds;
+use crate::worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+
+/// Bytes that an answer takes in a call beside its own.
+const FRAME_BYTES: usize = 640;
+
+/// The scoring of one round.
+struct Scoring<'a> {
+    context: &'a JobContext,
+    worker: &'a WorkerHandle,
+    made: &'a Made,
+    responses: &'a [Response],
+    bundles: BTreeMap<Hotkey, Bundle>,
+    /// Round format 1: all answers, by task and miner.
+    fetched: Vec<Vec<Answer>>,
+    deadline: Instant,
+    /// Held exclusively while answers are tried alone, so that a crash has only one suspect.
+    alone: RwLock<()>,
+    tally: Mutex<Tally>,
+}
+
+/// Miners are numbered by their place in `responses`.
+struct Tally {
+    /// By miner and task.
+    scores: Vec<Vec<Option<i64>>>,
+    /// Miners whose answer crashed the scorer; it is given no more of theirs.
+    excluded: BTreeSet<usize>,
+    /// By task: calls that have not ended in time.
+    open: Vec<usize>,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum ScoreError {
+    #[error("{}", .0.detail())]
+    Worker(#[from] WorkerError),
+    #[error("the answers cannot be read back: {0}")]
+    Io(#[from] std::io::Error),
+}
+
+impl ScoreError {
+    const fn is_late(&self) -> bool {
+        matches!(self, Self::Worker(WorkerError::Timeout { .. } | WorkerError::NotReady { .. }))
+    }
+}
+
+impl JobContext {
+    /// Scores by miner and task, as far as they are there by the deadline.
+    pub(super) async fn score(
+        &self,
+        made: JobId,
+        responses: &[Response],
+        deadline: Instant,
+    ) -> Vec<(Hotkey, Vec<Option<i64>>)> {
+        let (Some(worker), Some(made)) = (self.workers.running(), self.made_by(made)) else {
+            return Vec::new();
+        };
+        let (tasks, started) = (made.inputs.index.count(), Instant::now());
+        let fetched = match self.task().uses_bundles() {
+            true => Vec::new(),
+            false => self.answers(responses, tasks, started + (deadline - started) / 2).await,
+        };
+        let scores = vec![vec![None; tasks]; responses.len()];
+        let bundles = std::mem::take(&mut *made.answers());
+        let scoring = Scoring {
+            context: self,
+            worker,
+            made: &made,
+            responses,
+            bundles,
+            fetched,
+            deadline,
+            alone: RwLock::new(()),
+            tally: Mutex::new(Tally { scores, excluded: BTreeSet::new(), open: vec![0; tasks] }),
+        };
+        scoring.report_answers();
+        let time = deadline - Instant::now().min(deadline);
+        let Ok(at_once) = calls_at_once(worker, deadline).await else {
+            self.worker_problem();
+            return Vec::new();
+        };
+        // What is not finished by then shows in the tally.
+        let _ = timeout_at(deadline, scoring.run(at_once)).await;
+        let Tally { mut scores, open, .. } =
+            scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+        // Which miners' answers to an unfinished task were reached is chance, so it counts for none.
+        let unfinished: Vec<usize> = (0..tasks).filter(|task| open[*task] > 0).collect();
+        for row in &mut scores {
+            unfinished.iter().for_each(|task| row[*task] = None);
+        }
+        let scored =
+            (0..tasks).filter(|task| scores.iter().any(|row| row[*task].is_some())).count();
+        self.report(|round| round.scored(scored));
+        if !unfinished.is_empty() {
+            let finished = tasks - unfinished.len();
+            let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+            let message = format!(
+                "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster \
+                 scorer, or let it take more calls at once"
+            );
+            self.problem(Cause::ScorerSlow, message);
+        }
+        responses.iter().map(|response| response.hotkey).zip(scores).collect()
+    }
+}
+
+impl Scoring<'_> {
+    fn tally(&self) -> MutexGuard<'_, Tally> {
+        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn report_answers(&self) {
+        for (miner, response) in self.responses.iter().enumerate() {
+            let offered = response.outputs.iter().filter(|output| !output.is_empty()).count();
+            let errors =
+                self.fetched.iter().zip(&response.outputs).filter(|(_, one)| !one.is_empty());
+            let errors: Vec<&String> =
+                errors.filter_map(|(row, _)| row[miner].error.as_ref()).collect();
+            self.context.report(|round| {
+                round.miner_answered(&response.hotkey, offered - errors.len());
+                if let Some(error) = errors.first() {
+                    round.miner_problem(&response.hotkey, (*error).clone());
+                } else if offered < response.outputs.len() {
+                    let message = "it left tasks unanswered; its own `ganglion rounds` says why";
+                    round.miner_problem(&response.hotkey, message.into());
+                }
+            });
+        }
+    }
+
+    async fn run(&self, at_once: usize) {
+        let tasks = 0..self.made.inputs.index.count();
+        let calls: Vec<_> = tasks.flat_map(|task| self.calls(task)).collect();
+        calls.iter().for_each(|(task, _)| self.tally().open[*task] += 1);
+        let call = |(task, miners)| async move {
+            if self.score_some(task, miners).await {
+                self.tally().open[task] -= 1;
+            }
+        };
+        stream::iter(calls).for_each_concurrent(at_once, call).await;
+    }
+
+    fn answer_bytes(&self, task: usize, miner: usize) -> usize {
+        FRAME_BYTES
+            + match self.responses[miner].outputs.get(task) {
+                Some(Payload::Inline(bytes)) => bytes.len(),
+                Some(Payload::Blob { size, .. }) => usize::try_from(*size).unwrap_or(0),
+                Some(Payload::Bundle { .. }) | None => 0,
+            }
+    }
+
+    fn task_bytes(&self, task: usize) -> usize {
+        self.made.inputs.len(task) + self.made.secrets.len(task)
+    }
+
+    /// Splits the answers to a task into calls that fit a line.
+    fn calls(&self, task: usize) -> Vec<(usize, Vec<usize>)> {
+        let room = self.worker.payloads().line().saturating_sub(4_096 + self.task_bytes(task));
+        let (mut calls, mut used) = (Vec::<(usize, Vec<usize>)>::new(), 0);
+        for miner in 0..self.responses.len() {
+            let bytes = self.answer_bytes(task, miner);
+            used += bytes;
+            match calls.last_mut() {
+                Some((_, miners)) if used <= room => miners.push(miner),
+                _ => {
+                    calls.push((task, vec![miner]));
+                    used = bytes;
+                }
+            }
+        }
+        calls
+    }
+
+    /// Scores some answers to a task; false if time ran out.
+    async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
+        let shared = self.alone.read().await;
+        let result = self.call(task, &miners).await;
+        drop(shared);
+        match result {
+            Ok(()) => return true,
+            Err(error) if error.is_late() => return false,
+            Err(_) => {}
+        }
+        let _alone = self.alone.write().await;
+        for miner in miners {
+            let Err(error) = self.call(task, &[miner]).await else { continue };
+            if error.is_late() {
+                return false;
+            }
+            if matches!(error, ScoreError::Worker(WorkerError::WentDown { .. })) {
+                self.tally().excluded.insert(miner);
+            }
+            let Response { hotkey, uid, .. } = &self.responses[miner];
+            self.context.report(|round| {
+                round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
+                let message = format!(
+                    "the scorer failed on the answer of uid {uid}: {error}. See the node's log"
+                );
+                round.problem(Cause::ScorerFailed, message);
+            });
+        }
+        true
+    }
+
+    /// One `score` call, without the miners that are excluded by now.
+    async fn call(&self, task: usize, miners: &[usize]) -> Result<(), ScoreError> {
+        let included = |miner: &usize| !self.tally().excluded.contains(miner);
+        let miners: Vec<usize> = miners.iter().copied().filter(included).collect();
+        let bytes: usize = miners.iter().map(|miner| self.answer_bytes(task, *miner)).sum();
+        let _reserved = self.context.reserve(bytes + self.task_bytes(task)).await;
+        let mut answers = Vec::with_capacity(miners.len());
+        for miner in &miners {
+            answers.push((
+                self.responses[*miner].hotkey.to_string(),
+                self.answer(task, *miner).await?,
+            ));
+        }
+        let (input, secret) =
+            (self.made.inputs.read(task).await?, self.made.secrets.read(task).await?);
+        let scores =
+            self.worker.score_until(MadeTask { input, secret }, answers, self.deadline).await?;
+        let mut tally = self.tally();
+        for (miner, score) in miners.into_iter().zip(scores) {
+            tally.scores[miner][task] = score;
+        }
+        Ok(())
+    }
+
+    async fn answer(&self, task: usize, miner: usize) -> std::io::Result<Answer> {
+        if let Some(answers) = self.fetched.get(task) {
+            return Ok(answers[miner].clone());
+        }
+        let response = &self.responses[miner];
+        let bytes = match (self.bundles.get(&response.hotkey), response.outputs.get(task)) {
+            (Some(bundle), _) => bundle.read(task).await?,
+            (None, Some(Payload::Inline(bytes))) => bytes.clone(),
+            (None, _) => Vec::new(),
+        };
+        let error = bytes.is_empty().then(|| "no answer".into());
+        let output = error.is_none().then_some(bytes);
+        Ok(Answer { uid: response.uid.get(), output, latency_ms: response.latency_ms, error })
+    }
+}

@@ -1,0 +1,186 @@
+//! A validator's jobs before scoring: makes the round's tasks, and fetches each miner's answers.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use ganglion_subnet::JobId;
+use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
+use tokio::time::Instant;
+
+use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once};
+use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
+use crate::rounds::Cause;
+use crate::units::show_seconds;
+use crate::worker::{WorkerError, WorkerHandle};
+use crate::workers::params_json;
+
+/// A round's tasks, and the answers that were fetched for them.
+#[derive(Debug)]
+pub(super) struct Made {
+    job: JobId,
+    pub(super) inputs: Arc<Bundle>,
+    pub(super) secrets: Bundle,
+    answers: Mutex<BTreeMap<Hotkey, Bundle>>,
+}
+
+impl Made {
+    pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+enum MakeError {
+    #[error(transparent)]
+    Worker(#[from] WorkerError),
+    #[error(transparent)]
+    Spool(#[from] SpoolError),
+}
+
+impl JobContext {
+    /// The inputs of a round's tasks; none if the worker made none.
+    pub(super) async fn make_tasks(
+        &self,
+        job: JobId,
+        seed: (Digest, u32),
+        count: u32,
+        deadline: Instant,
+    ) -> Vec<Payload> {
+        // The last round's bundles give their room back first.
+        self.set_made(None);
+        let Some(worker) = self.workers.scorer() else {
+            self.worker_problem();
+            return Vec::new();
+        };
+        self.view.set_worker(worker);
+        worker.configure(self.state.task_params().map(params_json));
+        let made = async {
+            let (inputs, secrets) = self.draw(worker, seed, count, deadline).await?;
+            let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
+            self.blobs.bundles.set_samples(Arc::clone(&inputs));
+            self.set_made(Some(Made { job, inputs, secrets, answers: Mutex::default() }));
+            self.report(|round| round.made(count));
+            Ok(payloads)
+        };
+        made.await.unwrap_or_else(|error| {
+            self.made_none(&error);
+            Vec::new()
+        })
+    }
+
+    /// Inputs and secrets. A worker that can is asked for as many at a time as fit into memory.
+    async fn draw(
+        &self,
+        worker: &WorkerHandle,
+        (seed, round): (Digest, u32),
+        count: u32,
+        deadline: Instant,
+    ) -> Result<(Arc<Bundle>, Bundle), MakeError> {
+        calls_at_once(worker, deadline).await?;
+        let each = worker.payloads().input + worker.payloads().secret();
+        let step = if worker.makes_task_ranges() { CALL_BYTES as usize / each } else { usize::MAX };
+        let step = u32::try_from(step).unwrap_or(count).max(1);
+        let spool = &self.blobs.bundles.spool;
+        let writer = || BundleWriter::new(spool, count as usize, spool.share(4));
+        let (mut inputs, mut secrets) = (writer(), writer());
+        for start in (0..count).step_by(step as usize) {
+            let range = start..count.min(start.saturating_add(step));
+            let tasks = worker.make_tasks_until(*seed.as_bytes(), round.into(), range, deadline);
+            for (number, task) in (start as usize..).zip(tasks.await?) {
+                inputs.put(number, task.input).await?;
+                secrets.put(number, task.secret).await?;
+            }
+        }
+        Ok((Arc::new(inputs.finish()), secrets.finish()))
+    }
+
+    async fn publishable_tasks(&self, inputs: &Arc<Bundle>) -> std::io::Result<Vec<Payload>> {
+        if !self.task().uses_bundles() {
+            return self.as_blobs(inputs, SHARED_BYTES).await;
+        }
+        Ok(inputs.inline(limits::BUNDLES_INLINE_BYTES).await?.unwrap_or_else(|| {
+            vec![self.blobs.bundles.offer(self.epoch(), Arc::clone(inputs), Audience::Participants)]
+        }))
+    }
+
+    fn made_none(&self, error: &MakeError) {
+        let (cause, message) = match error {
+            MakeError::Worker(WorkerError::NotReady { .. }) => return self.worker_problem(),
+            MakeError::Worker(WorkerError::Timeout { .. }) => {
+                let time = show_seconds(self.schedule().commit);
+                let message = format!(
+                    "make_task was too slow: tasks must be made, sent and answered within {time}"
+                );
+                (Cause::NoTasks, message)
+            }
+            MakeError::Worker(error) => (
+                Cause::NoTasks,
+                format!("make_task failed: {}. See the node's log", error.detail()),
+            ),
+            MakeError::Spool(error) => (
+                Cause::Storage,
+                format!("the tasks cannot be stored: {error}. Free some disk space"),
+            ),
+        };
+        self.problem(cause, message);
+    }
+
+    fn set_made(&self, made: Option<Made>) {
+        *self.made.lock().unwrap_or_else(PoisonError::into_inner) = made.map(Arc::new);
+    }
+
+    /// The tasks that `job` made, if they are those of the running round.
+    pub(super) fn made_by(&self, job: JobId) -> Option<Arc<Made>> {
+        let made = self.made.lock().unwrap_or_else(PoisonError::into_inner);
+        made.clone().filter(|made| made.job == job)
+    }
+
+    /// Fetches a miner's bundle for scoring. Returns digest and size of each answer, or nothing.
+    pub(super) async fn fetch_answers(
+        &self,
+        made: JobId,
+        miner: Hotkey,
+        (digest, size): (Digest, u64),
+        deadline: Instant,
+    ) -> Vec<Payload> {
+        let Some(made) = self.made_by(made) else { return Vec::new() };
+        let miners = self.state.participants().filter(|(_, seat)| seat.role == Role::Miner).count();
+        let wanted = Wanted {
+            peer: miner,
+            digest,
+            size,
+            count: made.inputs.index.count(),
+            limit: self.task().output_limit() as usize,
+            // The other half is for tasks and secrets.
+            allowance: self.blobs.bundles.spool.share(2 * miners),
+            deadline,
+        };
+        let fetched = async {
+            let bundle = self.fetcher.fetch(wanted).await?;
+            let outputs = self.digests(&bundle).await.map_err(SpoolError::from)?;
+            made.answers().insert(miner, bundle);
+            Ok(outputs)
+        };
+        fetched.await.unwrap_or_else(|error: FetchError| {
+            self.report(|round| round.miner_problem(&miner, error.to_string()));
+            if let FetchError::Spool(error) = error {
+                let message =
+                    format!("a miner's answers cannot be stored: {error}. Free some disk space");
+                self.problem(Cause::Storage, message);
+            }
+            Vec::new()
+        })
+    }
+
+    async fn digests(&self, bundle: &Bundle) -> std::io::Result<Vec<Payload>> {
+        let mut outputs = Vec::with_capacity(bundle.index.count());
+        for task in 0..bundle.index.count() {
+            let _reserved = self.reserve(bundle.len(task)).await;
+            let bytes = bundle.read(task).await?;
+            let digest = Digest::new(*blake3::hash(&bytes).as_bytes());
+            let size = bytes.len() as u64;
+            outputs.push(if size == 0 { Payload::EMPTY } else { Payload::Blob { digest, size } });
+        }
+        Ok(outputs)
+    }
+}

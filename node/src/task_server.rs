@@ -1,0 +1,276 @@
+//! A miner's server for tasks from outside a round.
+//!
+//! A request must be answered within seconds, and a model may take longer. Such a call is parked and
+//! answered with `PENDING`; the caller asks again with the same nonce until the result is there.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ed25519_dalek::SigningKey;
+use futures::future::BoxFuture;
+use ganglion_types::proto::response::Response;
+use ganglion_types::task::request_digest;
+use ganglion_types::{
+    Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits, proto, sign,
+};
+use tokio::time::{sleep, timeout};
+
+use crate::anchors::Anchors;
+use crate::blobs::Blobs;
+use crate::bridge::{refusal, refused};
+use crate::units::now_ms;
+use crate::view::View;
+use crate::worker::WorkerError;
+use crate::worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
+use crate::workers::Workers;
+
+/// Tasks from outside under way at once; more are refused as busy.
+const CALLS: usize = 32;
+/// Of these, of one caller.
+const CALLS_EACH: usize = 8;
+/// Of these, of all callers without a uid together: a hotkey costs nothing.
+const CALLS_STRANGERS: usize = 4;
+/// Longest time that a task from outside may take.
+const CALL_LIMIT: Duration = Duration::from_secs(60);
+/// How long one request waits for the model: within the time that the network gives a response.
+const HOLD: Duration = Duration::from_millis(7_500);
+/// A parked call whose caller does not ask again within this time is dropped.
+const PARKED: Duration = Duration::from_secs(5);
+/// Bytes of the input of a task from outside, or of a sample: what one request holds.
+pub(crate) const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
+/// Bytes of an answer: what one response holds.
+const OUTPUT_BYTES: usize = limits::RPC_BYTES - 4_096;
+
+/// What answers tasks from outside.
+#[derive(Clone)]
+pub struct Server {
+    /// Signs receipts.
+    pub key: SigningKey,
+    /// The subnet.
+    pub subnet: SubnetId,
+    /// Task type that is served.
+    pub task: String,
+    /// The model.
+    pub workers: Workers,
+    /// Who is who.
+    pub view: View,
+    /// Large payloads.
+    pub blobs: Blobs,
+    /// The log of anchors, if there is one.
+    pub anchors: Option<Anchors>,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Server").field("task", &self.task).finish_non_exhaustive()
+    }
+}
+
+/// Who is being answered.
+#[derive(Clone, Debug, Default)]
+struct Places {
+    taken: Arc<Mutex<Vec<Seat>>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Seat {
+    caller: Hotkey,
+    registered: bool,
+}
+
+/// A place, given back on drop.
+#[derive(Debug)]
+pub(crate) struct Place {
+    places: Places,
+    seat: Seat,
+}
+
+impl Places {
+    fn taken(&self) -> MutexGuard<'_, Vec<Seat>> {
+        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn take(&self, caller: Hotkey, registered: bool) -> Option<Place> {
+        let mut taken = self.taken();
+        let own = taken.iter().filter(|seat| seat.caller == caller).count();
+        let strangers = taken.iter().filter(|seat| !seat.registered).count();
+        let strange = !registered && strangers >= CALLS_STRANGERS;
+        if taken.len() >= CALLS || own >= CALLS_EACH || strange {
+            return None;
+        }
+        let seat = Seat { caller, registered };
+        taken.push(seat);
+        Some(Place { places: self.clone(), seat })
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        let mut taken = self.places.taken();
+        if let Some(at) = taken.iter().position(|seat| *seat == self.seat) {
+            taken.swap_remove(at);
+        }
+    }
+}
+
+/// A call that is being answered, with its place.
+type Running = BoxFuture<'static, Response>;
+
+/// The calls under way. Clones share them; each holds a place, which bounds their number.
+#[derive(Clone, Default)]
+pub(crate) struct Calls {
+    places: Places,
+    /// By caller and nonce.
+    parked: Arc<Mutex<BTreeMap<(Hotkey, u64), Running>>>,
+}
+
+impl Calls {
+    /// A place for a request that takes work, if the caller may have one more.
+    pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Place> {
+        self.places.take(caller, registered)
+    }
+
+    fn parked(&self) -> MutexGuard<'_, BTreeMap<(Hotkey, u64), Running>> {
+        self.parked.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Begins a call, or goes on with a parked one.
+    pub(crate) async fn serve(
+        self,
+        server: Server,
+        from: Hotkey,
+        call: proto::TaskRequest,
+    ) -> Response {
+        let key = (from, call.nonce);
+        let parked = self.parked().remove(&key);
+        let mut running = match parked {
+            Some(running) => running,
+            None => match self.admit(from, server.view.state().uid_of(&from).is_some()) {
+                Some(place) => Box::pin(server.answer(from, call, place)),
+                None => return refusal(refused::BUSY, "too many tasks at once; try again"),
+            },
+        };
+        if let Ok(response) = timeout(HOLD, &mut running).await {
+            return response;
+        }
+        self.parked().insert(key, running);
+        tokio::spawn(async move {
+            // A call that was asked for again is not parked before `HOLD` has passed, which is later.
+            sleep(PARKED).await;
+            self.parked().remove(&key);
+        });
+        refusal(refused::PENDING, "the task is still running")
+    }
+}
+
+impl Server {
+    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _place: Place) -> Response {
+        let Some(worker) = self.workers.running() else {
+            return refusal(refused::NO_WORKER, "this node runs no model");
+        };
+        if call.task != self.task {
+            return refusal(refused::UNKNOWN, "this subnet has another task type");
+        }
+        let state = self.view.state();
+        let uid = state.uid_of(&from);
+        let seat = uid.and_then(|uid| state.participant(uid));
+        let caller = WorkerCaller {
+            hotkey: from.to_string(),
+            uid: uid.map(ganglion_types::Uid::get),
+            stake: seat.map_or(0, |seat| seat.stake.get()),
+            permit: seat.is_some_and(|seat| seat.permit),
+        };
+        let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
+        let request = request_digest(&from, call.nonce, &call.task, &call.input);
+        match worker.forward_outside(call.input, Some(caller), limit).await {
+            Ok(output) if output.len() <= OUTPUT_BYTES => {
+                let receipt = Body::Receipt(Receipt {
+                    signer: sign::hotkey_of(&self.key),
+                    request,
+                    output: Digest::new(*blake3::hash(&output).as_bytes()),
+                    time: now_ms(),
+                });
+                let receipt = Item::sign(self.subnet, receipt, &self.key);
+                Response::Task(proto::TaskAnswer { output, receipt: Some(receipt.to_proto()) })
+            }
+            Ok(_) => refusal(refused::FAILED, "the answer is too large"),
+            Err(error) => {
+                tracing::info!(caller = %from, error = error.detail(), "an outside task failed");
+                refusal(refused::FAILED, &public_reason(&error))
+            }
+        }
+    }
+
+    /// One of this validator's latest tasks. They are public once their round has begun.
+    pub(crate) async fn sample(self, asked: proto::SampleRequest, _place: Place) -> Response {
+        match self.blobs.bundles.sample(asked.number, INPUT_BYTES).await {
+            Ok(sample) => Response::Sample(sample),
+            Err(reason) => refusal(refused::FAILED, reason),
+        }
+    }
+}
+
+/// What a caller is told. It never holds the worker's own words, which may show paths or secrets.
+fn public_reason(error: &WorkerError) -> String {
+    match error {
+        WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => {
+            "the input does not fit the task".into()
+        }
+        WorkerError::Refused { error, .. } if error.code == DECLINED => {
+            "the miner does not serve this caller".into()
+        }
+        WorkerError::Refused { .. }
+        | WorkerError::Malformed { .. }
+        | WorkerError::WentDown { .. } => "the miner's model failed on this input".into(),
+        WorkerError::NotReady { .. } | WorkerError::Stopped => {
+            "the miner's model is not ready".into()
+        }
+        WorkerError::Busy { .. } => "the miner is busy; try again".into(),
+        WorkerError::Timeout { .. } => {
+            "the miner's model did not answer in time; the subnet's rounds go first".into()
+        }
+        WorkerError::Throttled { .. } => {
+            format!("{error}, because an earlier task crashed or blocked the miner's model")
+        }
+        WorkerError::TooLarge { .. } | WorkerError::NotJson { .. } => error.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::worker::protocol::RpcError;
+
+    #[test]
+    fn a_caller_is_never_told_what_the_worker_said() {
+        let secret = || "token=hunter2".to_owned();
+        for error in [
+            WorkerError::WentDown { reason: secret() },
+            WorkerError::NotReady { reason: secret() },
+            WorkerError::Malformed { method: "forward", what: secret() },
+            WorkerError::Refused { method: "forward", error: RpcError::new(-32_603, secret()) },
+            WorkerError::Refused {
+                method: "forward",
+                error: RpcError::new(INVALID_PARAMS, secret()),
+            },
+        ] {
+            assert!(error.detail().contains("hunter2"));
+            assert!(!public_reason(&error).contains("hunter2"), "{error:?}");
+        }
+    }
+
+    #[test]
+    fn no_caller_takes_every_place_and_strangers_share_few() {
+        let places = Places::default();
+        let take = |caller: u8, registered| places.take(Hotkey::new([caller; 32]), registered);
+        let strangers: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
+        assert_eq!(strangers.len(), CALLS_STRANGERS);
+        let one: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
+        assert_eq!(one.len(), CALLS_EACH);
+        let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
+        assert_eq!(others.len(), CALLS - CALLS_STRANGERS - CALLS_EACH);
+        drop(strangers);
+        assert!(take(100, true).is_none() && take(0, false).is_some());
+    }
+}
