@@ -53,14 +53,27 @@ impl Behaviour {
         self.dcutr.admit(peer);
     }
 
+    /// Raises the limit on all connections by those of transfer partners, which the gate bounds.
+    pub(crate) fn update_connection_limit(&mut self, max_peers: usize) {
+        *self.limits.limits_mut() = connection_limits(max_peers + self.gate.partner_connections());
+    }
+
     /// Lets a peer connect, or no longer, however many others are connected.
-    pub(crate) fn prefer(&mut self, peer: &PeerId, preferred: bool) {
-        if preferred {
+    pub(crate) fn exempt(&mut self, peer: &PeerId, exempt: bool) {
+        if exempt {
             self.limits.bypass_peer_id(peer);
         } else {
             self.limits.remove_peer_id(peer);
         }
     }
+}
+
+fn connection_limits(connections: usize) -> ConnectionLimits {
+    let connections = u32::try_from(connections + SPARE_CONNECTIONS).unwrap_or(u32::MAX);
+    ConnectionLimits::default()
+        .with_max_established(Some(connections))
+        .with_max_pending_incoming(Some(PENDING_INCOMING_MAX))
+        .with_max_pending_outgoing(Some(PENDING_OUTGOING_MAX))
 }
 
 /// # Errors
@@ -73,12 +86,7 @@ pub(crate) fn build(
     counts: &mut Counts,
 ) -> Result<Behaviour, String> {
     let (subnet, peer) = (&checked.config.subnet, keypair.public().to_peer_id());
-    let connections =
-        u32::try_from(checked.config.max_peers + SPARE_CONNECTIONS).unwrap_or(u32::MAX);
-    let limits = ConnectionLimits::default()
-        .with_max_established(Some(connections))
-        .with_max_pending_incoming(Some(PENDING_INCOMING_MAX))
-        .with_max_pending_outgoing(Some(PENDING_OUTGOING_MAX));
+    let limits = connection_limits(checked.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
         .with_agent_version(format!("ganglion/{}", env!("CARGO_PKG_VERSION")))
         .with_push_listen_addr_updates(true)

@@ -18,10 +18,15 @@ impl Bucket {
 
     /// Takes `amount` if it is there.
     pub(crate) fn take(&mut self, amount: f64, now: Instant) -> bool {
+        self.take_leaving(amount, 0.0, now)
+    }
+
+    /// Takes `amount` if `reserve` is left afterwards.
+    pub(crate) fn take_leaving(&mut self, amount: f64, reserve: f64, now: Instant) -> bool {
         let gained = now.saturating_duration_since(self.at).as_secs_f64() * self.per_second;
         self.level = (self.level + gained).min(self.burst);
         self.at = self.at.max(now);
-        let enough = self.level >= amount;
+        let enough = self.level >= amount + reserve;
         if enough {
             self.level -= amount;
         }

@@ -59,11 +59,12 @@ pub struct Config {
     /// Peer records from the own store. Expired ones are tried too, but not told to others.
     pub known: Vec<Item>,
     /// Peers at most, 1 to 512. Default: 64. Up to 16 more may connect for a moment, to learn records.
+    /// Transfer partners ([`crate::Handle::set_partners`]) do not count.
     pub max_peers: usize,
     /// Whether the own record says that every epoch is kept. Default: false.
     pub archive: bool,
     /// Whether to look for peers beyond `bootnodes` and `known`. Default: true. Without it nobody
-    /// else is dialed, and Kademlia's routing table stays empty.
+    /// else is dialed except transfer partners, and Kademlia's routing table stays empty.
     pub discover: bool,
     /// Whether others can connect to this node. Default: found out.
     pub nat: Nat,

@@ -232,7 +232,7 @@ impl Service {
 
     fn dial(&mut self, now: Instant) {
         let dialing = self.peers.dialing_count();
-        let missing = self.target().saturating_sub(self.peers.connected_count() + dialing);
+        let missing = self.target().saturating_sub(self.peers.ordinary().count() + dialing);
         let most = missing.min(DIALS.saturating_sub(dialing));
         if most == 0 {
             return;
@@ -240,17 +240,35 @@ impl Service {
         for peer in self.peers.pick_dials(most, self.loopback, !self.discover_more, now) {
             let addresses =
                 self.peers.get(&peer).map(|held| held.addresses(self.loopback)).unwrap_or_default();
-            let options = DialOpts::peer_id(peer)
-                .condition(PeerCondition::DisconnectedAndNotDialing)
-                .addresses(addresses)
-                .build();
-            let connection = options.connection_id();
-            self.peers.on_dialing(&peer, connection);
-            if let Err(error) = self.swarm.dial(options) {
-                tracing::debug!(%peer, %error, "not dialed");
-                self.peers.on_dial_failed(&peer, connection, now);
-            }
+            self.dial_peer(peer, addresses, PeerCondition::DisconnectedAndNotDialing, now);
         }
+    }
+
+    /// Starts a dial whose failure lengthens the peer's back-off.
+    pub(crate) fn dial_peer(
+        &mut self,
+        peer: PeerId,
+        addresses: Vec<Multiaddr>,
+        condition: PeerCondition,
+        now: Instant,
+    ) {
+        let options = DialOpts::peer_id(peer).condition(condition).addresses(addresses).build();
+        let connection = options.connection_id();
+        self.peers.on_dialing(&peer, connection);
+        if let Err(error) = self.swarm.dial(options) {
+            tracing::debug!(%peer, %error, "not dialed");
+            self.peers.on_dial_failed(&peer, connection, now);
+        }
+    }
+
+    /// How long to leave the dial to a peer with a lower id.
+    pub(crate) fn yield_time(&mut self) -> Duration {
+        YIELD + self.peers.jitter(YIELD)
+    }
+
+    /// Brings the next exchange of records forward, because one is missing.
+    pub(crate) fn exchange_soon(&mut self, now: Instant) {
+        self.discovery.next_exchange = self.discovery.next_exchange.min(now + EXCHANGE_YOUNG);
     }
 
     /// Tells a peer our record and asks for those it holds.
@@ -349,8 +367,8 @@ impl Service {
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
         if inserted == peers::Inserted::New && source == Source::News && self.peer_id > id {
-            let jitter = self.peers.jitter(YIELD);
-            self.peers.wait_until(&id, now + YIELD + jitter);
+            let wait = self.yield_time();
+            self.peers.wait_until(&id, now + wait);
         }
         // Anybody can make up peers; to keep is who was met. Others follow when they are: see `on_established`.
         if self.peers.get(&id).is_some_and(Peer::is_proven) {
@@ -417,7 +435,7 @@ impl Service {
 
     /// A provider is known by id only; its addresses came to the swarm beside the answer.
     fn dial_provider(&mut self, peer: PeerId) {
-        let wanted = self.peers.connected_count() + self.peers.dialing_count() < self.target();
+        let wanted = self.peers.ordinary().count() + self.peers.dialing_count() < self.target();
         if peer == self.peer_id || !wanted || self.peers.get(&peer).is_some() {
             return;
         }

@@ -1,7 +1,7 @@
 //! Who may connect at all: ed25519 keys, not banned, and not too many from one address or relay; and how often
 //! a peer can make this node dial it again.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
 use std::net::{IpAddr, Ipv6Addr};
 use std::task::{Context, Poll};
@@ -15,10 +15,12 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId};
 
+use crate::behaviour::SPARE_CONNECTIONS;
 use crate::bucket::Bucket;
 use crate::circuit::{is_circuit, relay_of};
 use crate::config::{ip_of, is_loopback};
 use crate::identity;
+use crate::partners::{PARTNER_PEERS_MAX, Partners};
 
 /// Connections of one peer: two that dialed each other at once, through relays if need be, and a direct one after
 /// these or a dial back.
@@ -57,6 +59,8 @@ pub(crate) enum Refusal {
     Redial,
     #[error("an address of this machine")]
     Loopback,
+    #[error("too many transfer partners are connected")]
+    Partners,
 }
 
 /// From where a connection comes, as far as that is known.
@@ -109,9 +113,12 @@ pub(crate) struct Gate {
     /// Handshakes that others began. Bounded by the limit on these.
     pending: HashMap<ConnectionId, Origin>,
     /// Bounded by the limit on established connections.
-    connections: HashMap<ConnectionId, Origin>,
+    connections: HashMap<ConnectionId, (PeerId, Origin)>,
     /// Bounded by the same.
     known: HashMap<PeerId, Known>,
+    partners: Partners,
+    /// Admitted even if the budget of partners is used up.
+    pub(crate) preferred: HashSet<PeerId>,
 }
 
 impl Gate {
@@ -129,20 +136,51 @@ impl Gate {
         self.banned.insert(peer, until);
     }
 
+    pub(crate) fn is_banned(&self, peer: &PeerId, now: Instant) -> bool {
+        self.banned.get(peer).is_some_and(|until| *until > now)
+    }
+
+    pub(crate) fn set_partners(&mut self, partners: Partners) {
+        self.partners = partners;
+    }
+
+    fn connected_partners(&self) -> impl Iterator<Item = &Known> {
+        self.known.iter().filter(|(id, _)| self.partners.contains(id)).map(|(_, known)| known)
+    }
+
+    pub(crate) fn partner_connections(&self) -> usize {
+        self.connected_partners().map(|known| known.connections).sum()
+    }
+
+    /// Checks the budget of partners. Own dials have spare slots that incoming connections cannot take.
+    fn check_budget(&self, peer: &PeerId, role: Endpoint) -> Result<(), Refusal> {
+        let new = self.partners.contains(peer) && !self.known.contains_key(peer);
+        let spare = if role.is_dialer() { 2 * SPARE_CONNECTIONS } else { SPARE_CONNECTIONS };
+        let full = || self.connected_partners().count() >= PARTNER_PEERS_MAX + spare;
+        if new && !self.preferred.contains(peer) && full() {
+            Err(Refusal::Partners)
+        } else {
+            Ok(())
+        }
+    }
+
     pub(crate) fn forget_old(&mut self, now: Instant) {
         self.banned.retain(|_, until| *until > now);
     }
 
     /// From where a connection comes, if not from this machine.
     pub(crate) fn origin(&self, connection: ConnectionId) -> Option<Origin> {
-        self.connections.get(&connection).copied().filter(|origin| !is_local(*origin))
+        self.connections
+            .get(&connection)
+            .map(|(_, origin)| *origin)
+            .filter(|origin| !is_local(*origin))
     }
 
     fn check(&self, peer: &PeerId, origin: Option<Origin>, now: Instant) -> Result<(), Refusal> {
         if identity::hotkey_of(peer).is_none() {
             return Err(Refusal::Key);
         }
-        if self.banned.get(peer).is_some_and(|until| *until > now) {
+        if self.is_banned(peer, now) {
             return Err(Refusal::Banned);
         }
         if self.known.get(peer).is_some_and(|known| known.connections >= CONNECTIONS_PER_PEER) {
@@ -150,7 +188,11 @@ impl Gate {
         }
         let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
         let (most, refusal) = origin.most();
-        if self.connections.values().filter(|other| **other == origin).count() >= most {
+        // The limit of an address is against free keys. A partner is registered, and a site may run many.
+        let counts =
+            |id: &PeerId| matches!(origin, Origin::Relay(_)) || !self.partners.contains(id);
+        let others = self.connections.values().filter(|(id, other)| *other == origin && counts(id));
+        if counts(peer) && others.count() >= most {
             return Err(refusal);
         }
         Ok(())
@@ -189,7 +231,7 @@ impl Gate {
     ) -> Result<dummy::ConnectionHandler, ConnectionDenied> {
         self.check(peer, origin, Instant::now()).map_err(ConnectionDenied::new)?;
         if let Some(origin) = origin {
-            self.connections.insert(connection, origin);
+            self.connections.insert(connection, (*peer, origin));
         }
         Ok(dummy::ConnectionHandler)
     }
@@ -235,6 +277,7 @@ impl NetworkBehaviour for Gate {
         remote: &Multiaddr,
     ) -> Result<THandler<Self>, ConnectionDenied> {
         self.pending.remove(&connection);
+        self.check_budget(&peer, Endpoint::Listener).map_err(ConnectionDenied::new)?;
         self.admit(connection, &peer, Origin::of(Some(local), remote))
     }
 
@@ -259,6 +302,7 @@ impl NetworkBehaviour for Gate {
         _: Endpoint,
         _: PortUse,
     ) -> Result<THandler<Self>, ConnectionDenied> {
+        self.check_budget(&peer, Endpoint::Dialer).map_err(ConnectionDenied::new)?;
         self.admit(connection, &peer, Origin::of(None, remote))
     }
 
@@ -337,6 +381,38 @@ mod tests {
         }
         assert_eq!(gate.check(&peer(2), public, now), Err(Refusal::Address));
         assert_eq!(gate.check(&peer(2), local, now), Ok(()));
+    }
+
+    #[test]
+    fn partners_neither_use_nor_need_the_connections_of_their_address() {
+        let mut gate = Gate::default();
+        gate.set_partners(Partners::new([peer(1)].into()));
+        let site = Origin::of(None, &"/ip4/198.51.100.1/tcp/1".parse().unwrap());
+        for number in 0..PER_ADDRESS_MAX {
+            gate.admit(ConnectionId::new_unchecked(number), &peer(1), site).unwrap();
+            gate.admit(ConnectionId::new_unchecked(1000 + number), &peer(2), site).unwrap();
+        }
+        assert_eq!(gate.check(&peer(1), site, Instant::now()), Ok(()));
+        assert_eq!(gate.check(&peer(3), site, Instant::now()), Err(Refusal::Address));
+    }
+
+    #[test]
+    fn the_budget_of_partners_is_bounded_and_keeps_room_for_own_dials_and_the_committee() {
+        let mut gate = Gate::default();
+        let ids: Vec<PeerId> = (0..2 * PARTNER_PEERS_MAX).map(|_| PeerId::random()).collect();
+        gate.set_partners(Partners::new(ids.iter().copied().collect()));
+        for (role, spare) in [(Endpoint::Listener, 1), (Endpoint::Dialer, 2)] {
+            for id in &ids {
+                if gate.check_budget(id, role).is_ok() {
+                    gate.on_established(*id, Instant::now());
+                }
+            }
+            assert_eq!(gate.known.len(), PARTNER_PEERS_MAX + spare * SPARE_CONNECTIONS);
+        }
+        let last = ids[ids.len() - 1];
+        gate.preferred.insert(last);
+        assert_eq!(gate.check_budget(&last, Endpoint::Listener), Ok(()));
+        assert_eq!(gate.check_budget(&peer(1), Endpoint::Listener), Ok(()), "not a partner");
     }
 
     #[test]

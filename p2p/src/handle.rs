@@ -343,6 +343,7 @@ pub(crate) struct Shared {
     pub(crate) snapshot: watch::Receiver<Snapshot>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
+    pub(crate) partners: watch::Sender<Vec<Hotkey>>,
     pub(crate) next_request: AtomicU64,
     /// Messages and bytes of each topic. Never held across an await or another lock.
     pub(crate) rates: Mutex<Vec<(Bucket, Bucket)>>,
@@ -355,6 +356,15 @@ pub(crate) fn rates(now: Instant) -> Mutex<Vec<(Bucket, Bucket)>> {
         Bucket::new(PUBLISH_BURST_BYTES, PUBLISH_BYTES_PER_SECOND, now),
     );
     Mutex::new(vec![one; Topic::ALL.len()])
+}
+
+/// Replaces a list of peers, and wakes the service only if it differs.
+fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
+    list.send_if_modified(|held| {
+        let changed = *held != peers;
+        *held = peers;
+        changed
+    });
 }
 
 impl fmt::Debug for Handle {
@@ -482,11 +492,16 @@ impl Handle {
     /// named before and not now are like others again.
     pub fn prefer(&self, mut peers: Vec<Hotkey>) {
         peers.truncate(PREFERRED_MAX);
-        self.shared.preferred.send_if_modified(|held| {
-            let changed = *held != peers;
-            *held = peers;
-            changed
-        });
+        replace(&self.shared.preferred, peers);
+    }
+
+    /// Replaces the transfer partners: the registered participants that this node exchanges bundles with, at most 4,096.
+    ///
+    /// The node dials them and keeps the connections, up to [`crate::limits::PARTNER_PEERS_MAX`] beside `max_peers`. Their
+    /// `bundle` requests are served from a queue of their own. The own hotkey is ignored.
+    pub fn set_partners(&self, mut peers: Vec<Hotkey>) {
+        peers.truncate(limits::UIDS);
+        replace(&self.shared.partners, peers);
     }
 
     /// Every peer known or connected, connected ones first, at most a second old.

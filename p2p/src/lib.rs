@@ -72,6 +72,7 @@ mod identity;
 mod metrics;
 mod muxer;
 mod nat;
+mod partners;
 mod patience;
 mod peers;
 mod record;
@@ -81,6 +82,7 @@ mod shield;
 pub mod topics;
 mod traffic;
 mod transport;
+mod uploads;
 mod wire;
 
 pub use config::{Config, Nat, Relay, StartError};
@@ -116,6 +118,7 @@ pub mod limits {
         CIRCUIT_BYTES, CIRCUIT_TIME, CIRCUITS_BURST, CIRCUITS_MAX, CIRCUITS_PEER_MAX, PROBES_MAX,
         PROBES_PEER_MAX, RESERVATIONS_BURST, RESERVATIONS_MAX, SLOT_WAIT, SLOTS_MAX,
     };
+    pub use crate::partners::{PARTNER_DIAL_WAIT, PARTNER_PEERS_MAX};
     pub use crate::patience::{CLOSE_TIME, WRITE_TIME};
     pub use crate::peers::{
         BAN_POINTS, BAN_TIME, DIAL_WAIT, DIAL_WAIT_ALONE, DIAL_WAIT_GONE, DIAL_WAIT_MOST,
@@ -128,4 +131,7 @@ pub mod limits {
     pub use crate::service::{BACKLOG_MAX, EVENTS_MAX};
     pub use crate::shield::HELD_MAX;
     pub use crate::topics::RECORD_BYTES;
+    pub use crate::uploads::{
+        UPLOAD_QUEUE_MAX, UPLOAD_QUEUE_TIME, UPLOADS_MAX, UPLOADS_PEER_MAX, UPLOADS_SLOW_MAX,
+    };
 }

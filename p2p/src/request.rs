@@ -39,10 +39,13 @@ pub const INBOUND_PEER_CROWDED: usize = 4;
 pub const INBOUND_READS_MAX: usize = INBOUND_MAX / 2;
 /// Own requests under way.
 pub const OUTBOUND_MAX: usize = 256;
-/// Own requests for tasks and blobs under way: miners may take seconds over them, and an epoch is closed with the others.
+/// Own requests for tasks, blobs, bundles and samples under way: miners may take seconds over them, and an epoch is closed with the others.
 pub const OUTBOUND_WORK_MAX: usize = OUTBOUND_MAX / 2;
 /// The same to one peer: half the streams, the other half is for its requests.
 pub const OUTBOUND_PEER_MAX: usize = 32;
+
+/// The kind of request that fetches a part of a bundle.
+pub(crate) const BUNDLE: &str = "bundle";
 
 /// Codes of `Refused` that this crate gives. The node's own begin at 16.
 pub mod refused {
@@ -93,7 +96,7 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Snapshots(_) => "snapshots",
         request::Request::Chunk(_) => "chunk",
         request::Request::Cuts(_) => "cuts",
-        request::Request::Bundle(_) => "bundle",
+        request::Request::Bundle(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })
 }
@@ -118,7 +121,7 @@ fn answers(response: &response::Response) -> Option<&'static str> {
         response::Response::Snapshots(_) => "snapshots",
         response::Response::Chunk(_) => "chunk",
         response::Response::Cuts(_) => "cuts",
-        response::Response::Bundle(_) => "bundle",
+        response::Response::Bundle(_) => BUNDLE,
         response::Response::Sample(_) => "sample",
         response::Response::Refused(_) => return None,
     })
@@ -177,7 +180,7 @@ pub(crate) struct Asked {
 
 /// Whether a request of `kind` is for the work of miners, and not for what the subnet agrees on.
 fn is_work(kind: &str) -> bool {
-    matches!(kind, "task" | "blob" | "bundle" | "sample")
+    matches!(kind, "task" | "blob" | BUNDLE | "sample")
 }
 
 /// Own requests under way.

@@ -29,6 +29,7 @@ use crate::handle::{
 use crate::peers::{BAN_TIME, Connected, Table, Way};
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
 use crate::topics::{Topic, Topics};
+use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
 
 /// Events that wait for the node. What they hold is bounded by the inflow of `gossip` (48 MiB) and the room for requests in
@@ -39,7 +40,7 @@ const EVENTS_RESERVED: usize = 256;
 /// Events other than gossip and requests that wait for room in the channel. At most 256 are responses.
 pub const BACKLOG_MAX: usize = 1024;
 /// Peers over `max_peers` are sent away after this time, in which they got their records.
-const NEWCOMER: Duration = Duration::from_secs(3);
+pub(crate) const NEWCOMER: Duration = Duration::from_secs(3);
 /// A peer that did not say who it is by then is not one of us.
 const IDENTIFY: Duration = Duration::from_secs(15);
 /// Connections without a stream are kept: the limits, pings and the trimming below decide.
@@ -106,12 +107,13 @@ pub(crate) struct Service {
     pub(crate) listening: Vec<Multiaddr>,
     pub(crate) nat: nat::State,
     pub(crate) peers: Table,
-    preferred: HashSet<PeerId>,
+    pub(crate) preferred: HashSet<PeerId>,
     pub(crate) discovery: Discovery,
     pub(crate) pending: Pending,
     pub(crate) unsent: Unsent,
     pub(crate) inbound: Inbound,
     pub(crate) answers: Answers,
+    pub(crate) uploads: Uploads,
     pub(crate) outbound: Outbound,
     pub(crate) outbox: Outbox,
     snapshot: watch::Sender<Snapshot>,
@@ -128,6 +130,7 @@ struct Inputs {
     answers: mpsc::Receiver<Answer>,
     stop: watch::Receiver<bool>,
     preferred: watch::Receiver<Vec<Hotkey>>,
+    partners: watch::Receiver<Vec<Hotkey>>,
 }
 
 /// Starts the network of one node on the current tokio runtime and returns once it listens.
@@ -146,6 +149,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
     let (answers, answer_inputs) = mpsc::channel(PENDING_MAX + INBOUND_MAX);
     let (stop, stop_input) = watch::channel(false);
     let (preferred, preferred_input) = watch::channel(Vec::new());
+    let (partners, partners_input) = watch::channel(Vec::new());
     let (listen, bootnodes) = (checked.listen.clone(), checked.bootnodes.clone());
     let mut service = Service::new(&checked, sender, snapshot, now)?;
     service.begin_nat();
@@ -160,6 +164,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
             snapshot: snapshots,
             stop,
             preferred,
+            partners,
             next_request: AtomicU64::new(1),
             rates: rates(now),
             counted: service.counted.clone(),
@@ -170,6 +175,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
         answers: answer_inputs,
         stop: stop_input,
         preferred: preferred_input,
+        partners: partners_input,
     };
     tokio::spawn(service.run(inputs));
     Ok((handle, events))
@@ -216,6 +222,7 @@ impl Service {
             unsent: Unsent::default(),
             inbound: Inbound::default(),
             answers: Answers::new(),
+            uploads: Uploads::new(),
             outbound: Outbound::default(),
             outbox: Outbox { sender, backlog: VecDeque::new() },
             snapshot,
@@ -285,6 +292,9 @@ impl Service {
                 Ok(()) = inputs.preferred.changed() => {
                     self.prefer(&inputs.preferred.borrow_and_update());
                 }
+                Ok(()) = inputs.partners.changed() => {
+                    self.set_partners(&inputs.partners.borrow_and_update(), Instant::now());
+                }
                 _ = ticks.tick() => {
                     count = count.wrapping_add(1);
                     self.on_tick(count);
@@ -314,9 +324,11 @@ impl Service {
         self.expire_pending(now);
         self.expire_inbound(now);
         self.expire_answers(now);
+        self.expire_uploads(now);
         self.end_forgotten(now);
         self.publish_unsent();
         self.discover(now);
+        self.dial_partners(now);
         if count.is_multiple_of(SNAPSHOT_TICKS) {
             self.tidy(now);
             self.stale = true;
@@ -353,18 +365,19 @@ impl Service {
             metrics::connection("silent");
             let _ = self.swarm.disconnect_peer_id(id);
         }
-        if ids.len() > self.max_peers {
+        self.trim_partners(now);
+        if self.peers.ordinary().count() > self.max_peers {
             self.send_one_away(now);
         }
     }
 
     fn prefer(&mut self, peers: &[Hotkey]) {
         let preferred: HashSet<PeerId> = peers.iter().filter_map(identity::peer_of).collect();
-        let behaviour = self.swarm.behaviour_mut();
-        for peer in self.preferred.symmetric_difference(&preferred) {
-            behaviour.prefer(peer, preferred.contains(peer));
+        let before = std::mem::replace(&mut self.preferred, preferred.clone());
+        for peer in before.symmetric_difference(&preferred) {
+            self.update_exemption(peer);
         }
-        self.preferred = preferred;
+        self.swarm.behaviour_mut().gate.preferred = preferred;
     }
 
     /// The peer with the lowest score, and of equals the newest; a preferred one only if all are.
@@ -372,7 +385,7 @@ impl Service {
         let gossip = &self.swarm.behaviour().gossip;
         let victim = self
             .peers
-            .connected()
+            .ordinary()
             .filter(|(_, _, connected)| now.duration_since(connected.since) > NEWCOMER)
             .min_by(|(a, _, one), (b, _, other)| {
                 let preferred = |id| self.preferred.contains(id);
@@ -411,6 +424,7 @@ impl Service {
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour(event, now),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
+                self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
                 self.on_established(peer_id, connection_id, &endpoint, now);
             }
             SwarmEvent::ConnectionClosed {
@@ -418,6 +432,7 @@ impl Service {
             } => {
                 tracing::debug!(peer = %peer_id, ?cause, num_established, "connection closed");
                 metrics::connection("closed");
+                self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
                 if num_established == 0 {
                     self.on_disconnected(peer_id, now);
                 } else if let Some(connected) =

@@ -17,13 +17,16 @@ use crate::gossip::{UNSENT_TIME, Waiting};
 use crate::handle::{
     Answer, Command, Event, Fault, MessageToken, RequestError, ResponseToken, Verdict,
 };
-use crate::request::{self, Asked, Asker, Channel, Reply, refused};
+use crate::request::{self, Asked, Asker, BUNDLE, Channel, Reply, refused};
 use crate::service::Service;
 use crate::topics::Topic;
+use crate::uploads::{Queued, Upload};
 use crate::{identity, metrics};
 
 /// Why an answer is not sent.
 const UNREAD: &str = "too many answers are not read yet";
+/// Why a bundle request is not served now.
+const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
 /// Heartbeats in which a peer was too slow, minus one for each second, after which it is disconnected.
 const SLOW_MOST: u8 = 10;
 
@@ -202,7 +205,7 @@ impl Service {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         };
         let held = self.peers.get_mut(&peer);
-        let within = held.is_none_or(|held| held.rates.asked.take(1.0, now));
+        let within = held.is_none_or(|held| held.rates.ask(kind, now));
         if !within || !self.outbound.has_room(&peer, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
@@ -210,6 +213,9 @@ impl Service {
             self.peers.get(&peer).map(|held| held.addresses(self.loopback)).unwrap_or_default();
         let rpc = &mut self.swarm.behaviour_mut().rpc;
         if !rpc.is_connected(&peer) && addresses.is_empty() {
+            if self.peers.is_partner(&peer) {
+                self.exchange_soon(now);
+            }
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         }
         let id = rpc.send_request_with_addresses(&peer, Frame::new(request), addresses);
@@ -253,7 +259,7 @@ impl Service {
                 self.on_request(Asker { peer, source, id: request_id, channel }, request, now);
             }
             Rpc::Message { message: Message::Response { request_id, response }, .. } => {
-                self.on_response(request_id, response);
+                self.on_response(request_id, response, now);
             }
             Rpc::OutboundFailure { request_id, error, .. } => self.on_failed(request_id, &error),
             // The asker went away or gave up; it may do so.
@@ -294,8 +300,40 @@ impl Service {
                 let response = self.answer_records(from, asked);
                 self.answer(asker, kind, response);
             }
+            inner @ Some(Request::Bundle(_)) if self.peers.is_partner(&from) => {
+                let request = proto::Request { request: inner };
+                self.queue_upload(Upload { asker, request, permits }, now);
+            }
             inner => self.pass_on(asker, kind, proto::Request { request: inner }, permits, now),
         }
+    }
+
+    fn queue_upload(&mut self, upload: Upload, now: Instant) {
+        let Asker { peer, id, .. } = upload.asker;
+        self.on_transfer(&peer, now);
+        if !self.uploads.has_room(&peer) {
+            return self.refuse(upload.asker.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+        }
+        self.uploads.push(Queued { id, peer, since: now, upload });
+        self.start_uploads(now);
+    }
+
+    /// Passes queued bundle requests to the node while there are free slots.
+    fn start_uploads(&mut self, now: Instant) {
+        while self.outbox.has_room() {
+            let next = self.uploads.start_next(|peer| self.inbound.has_room(peer), now);
+            let Some(Queued { peer, since, upload, .. }) = next else { return };
+            let token = self.inbound.insert(upload.asker, BUNDLE, upload.permits, since);
+            self.ask_node(token, &peer, upload.request);
+        }
+    }
+
+    /// Refuses the bundle requests that got no slot in time.
+    pub(crate) fn expire_uploads(&mut self, now: Instant) {
+        for upload in self.uploads.expire(now) {
+            self.refuse(upload.asker.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+        }
+        self.start_uploads(now);
     }
 
     fn pass_on(
@@ -381,6 +419,8 @@ impl Service {
     }
 
     fn on_answer_ended(&mut self, id: InboundRequestId, read: bool, now: Instant) {
+        self.uploads.end(id);
+        self.start_uploads(now);
         if let Some(source) = self.answers.end(id, read, now) {
             self.read_on(&source);
         }
@@ -401,6 +441,8 @@ impl Service {
             tracing::error!(size, kind, "the node's response is over the limit");
             let refusal = request::refusal(refused::BUSY, "the response is over the limit");
             self.send_response(channel, kind, "oversize", refusal);
+        } else if self.uploads.has_slot(id) {
+            self.send_response(channel, kind, "answered", response);
         } else if !self.answers.has_room(&peer, &source, size, now) {
             self.refuse(channel, kind, refused::BUSY, UNREAD);
         } else if self.send_response(channel, kind, "answered", response) {
@@ -417,18 +459,27 @@ impl Service {
         }
     }
 
-    fn on_response(&mut self, id: OutboundRequestId, frame: Frame<proto::Response>) {
+    fn on_response(&mut self, id: OutboundRequestId, frame: Frame<proto::Response>, now: Instant) {
         let Some(asked) = self.outbound.take(id) else { return };
+        if asked.kind == BUNDLE {
+            self.on_transfer(&asked.peer, now);
+        }
         let result = request::outcome(frame, asked.kind);
         match &result {
             Err(RequestError::Malformed) => self.charge(asked.peer, Fault::Invalid),
-            Err(RequestError::Unsupported | RequestError::TimedOut) => {
-                self.charge(asked.peer, Fault::Unhelpful)
-            }
+            Err(RequestError::Unsupported) => self.charge(asked.peer, Fault::Unhelpful),
+            Err(RequestError::TimedOut) => self.charge_timeout(&asked),
             Err(RequestError::Oversize) => self.charge(asked.peer, Fault::Oversize),
             _ => {}
         }
         self.finish_asked(asked, result);
+    }
+
+    /// A bundle part is late whenever either link is full. Charging for it would lower an honest peer's gossip score.
+    fn charge_timeout(&mut self, asked: &Asked) {
+        if asked.kind != BUNDLE {
+            self.charge(asked.peer, Fault::Unhelpful);
+        }
     }
 
     fn on_failed(&mut self, id: OutboundRequestId, error: &OutboundFailure) {
@@ -436,7 +487,7 @@ impl Service {
         let error = match error {
             OutboundFailure::DialFailure => RequestError::Unreachable,
             OutboundFailure::Timeout => {
-                self.charge(asked.peer, Fault::Unhelpful);
+                self.charge_timeout(&asked);
                 RequestError::TimedOut
             }
             OutboundFailure::ConnectionClosed | OutboundFailure::Io(_) => {

@@ -18,6 +18,7 @@ pub(crate) use self::peer::{Connected, Link, Peer, Way};
 use crate::config::ip_of;
 use crate::handle::Direction;
 use crate::identity;
+use crate::partners::Partners;
 use crate::record::{RecordFault, Verified};
 
 /// Peers in the table. A record takes 2.2 KiB at most, an entry about 1 KiB more: 4 MiB in all.
@@ -55,6 +56,9 @@ pub(crate) enum Inserted {
 #[derive(Debug)]
 pub(crate) struct Table {
     peers: HashMap<PeerId, Peer>,
+    partners: Partners,
+    /// Longest back-off for partners, if it is shorter than for others.
+    partner_wait: Option<Duration>,
     random: u64,
 }
 
@@ -62,7 +66,7 @@ impl Table {
     pub(crate) fn new() -> Self {
         // Not for secrets: it spreads dials and picks whom to tell and to ask.
         let random = RandomState::new().build_hasher().finish() | 1;
-        Self { peers: HashMap::new(), random }
+        Self { peers: HashMap::new(), partners: Partners::default(), partner_wait: None, random }
     }
 
     pub(crate) fn get(&self, peer: &PeerId) -> Option<&Peer> {
@@ -83,6 +87,33 @@ impl Table {
 
     pub(crate) fn connected_count(&self) -> usize {
         self.connected().count()
+    }
+
+    /// The connected peers that count toward `max_peers`: all but the transfer partners.
+    pub(crate) fn ordinary(&self) -> impl Iterator<Item = (&PeerId, &Peer, &Connected)> {
+        self.connected().filter(|(id, _, _)| !self.is_partner(id))
+    }
+
+    /// The transfer partners that are in the table.
+    pub(crate) fn partners(&self) -> impl Iterator<Item = (&PeerId, &Peer)> {
+        self.partners.iter().filter_map(|id| self.peers.get_key_value(id))
+    }
+
+    pub(crate) fn is_partner(&self, id: &PeerId) -> bool {
+        self.partners.contains(id)
+    }
+
+    /// Replaces the transfer partners and returns the previous ones.
+    pub(crate) fn set_partners(&mut self, partners: Partners) -> Partners {
+        std::mem::replace(&mut self.partners, partners)
+    }
+
+    pub(crate) const fn set_partner_wait(&mut self, wait: Option<Duration>) {
+        self.partner_wait = wait;
+    }
+
+    fn longest_wait(&self, id: &PeerId) -> Duration {
+        self.partner_wait.filter(|_| self.is_partner(id)).unwrap_or(Duration::MAX)
     }
 
     pub(crate) fn records_count(&self) -> usize {
@@ -124,7 +155,8 @@ impl Table {
         now: Instant,
     ) -> Result<Inserted, RecordFault> {
         let id = record.peer;
-        if !self.peers.contains_key(&id) && self.prefix_full(&record.addresses) {
+        let stranger = !self.peers.contains_key(&id) && !self.is_partner(&id);
+        if stranger && self.prefix_full(&record.addresses) {
             return Err(RecordFault::Full);
         }
         let peer = self.entry(id, now).ok_or(RecordFault::Full)?;
@@ -145,6 +177,13 @@ impl Table {
         }
     }
 
+    /// Replaces a peer's back-off: it may be dialed from `at` on.
+    pub(crate) fn dial_at(&mut self, id: &PeerId, at: Instant) {
+        if let Some(peer) = self.peers.get_mut(id) {
+            peer.next_dial = at;
+        }
+    }
+
     fn prefix_full(&self, addresses: &[Multiaddr]) -> bool {
         let Some(prefix) = addresses.iter().find_map(prefix) else { return false };
         let shares = |peer: &Peer| {
@@ -154,13 +193,15 @@ impl Table {
         self.peers.values().filter(|p| !p.proven && shares(p)).count() >= UNPROVEN_PER_PREFIX
     }
 
-    /// Below the limit, or one idle peer the fewer: unproven before proven, most failures first.
+    /// Below the limit, or one idle peer the fewer: partners last, unproven before proven, most failures first.
     fn make_room(&mut self) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
         }
         let idle = self.peers.iter().filter(|(_, peer)| peer.is_idle());
-        let victim = idle.max_by_key(|(_, peer)| (!peer.proven, peer.failures)).map(|(id, _)| *id);
+        let victim = idle
+            .max_by_key(|(id, peer)| (!self.is_partner(id), !peer.proven, peer.failures))
+            .map(|(id, _)| *id);
         victim.is_some_and(|id| self.peers.remove(&id).is_some())
     }
 
@@ -201,7 +242,7 @@ impl Table {
         let Some(connected) = peer.connected.take() else { return };
         let settled = now.saturating_duration_since(connected.since) >= SETTLED;
         peer.failures = if settled { 0 } else { peer.failures.saturating_add(1) };
-        let wait = doubled(AWAY_WAIT, peer.failures).min(AWAY_WAIT_MOST);
+        let wait = doubled(AWAY_WAIT, peer.failures).min(AWAY_WAIT_MOST).min(self.longest_wait(id));
         let alone = self.connected().next().is_none();
         if let Some(peer) = self.peers.get_mut(id) {
             let wait = match (settled, alone) {
@@ -223,6 +264,7 @@ impl Table {
     pub(crate) fn on_dial_failed(&mut self, id: &PeerId, connection: ConnectionId, now: Instant) {
         let alone = self.connected().next().is_none();
         let jitter = self.jitter(DIAL_WAIT);
+        let longest = self.longest_wait(id);
         let Some(peer) = self.peers.get_mut(id) else { return };
         if peer.dialing != Some(connection) {
             return;
@@ -235,12 +277,13 @@ impl Table {
             (false, false) => DIAL_WAIT_MOST,
             (false, true) => DIAL_WAIT_GONE,
         };
-        let wait = doubled(DIAL_WAIT, peer.failures).min(most);
+        let wait = doubled(DIAL_WAIT, peer.failures).min(most).min(longest);
         peer.next_dial = peer.next_dial.max(now + wait + jitter);
     }
 
+    /// Dials of discovery under way. Partners are dialed and counted separately.
     pub(crate) fn dialing_count(&self) -> usize {
-        self.peers.values().filter(|peer| peer.dialing.is_some()).count()
+        self.peers.iter().filter(|(id, peer)| peer.is_dialing() && !self.is_partner(id)).count()
     }
 
     /// Whom to dial now, at most `most`: few failures first, the rest by chance. Three of four are proven, as long as
@@ -258,6 +301,7 @@ impl Table {
             .peers
             .iter()
             .filter(|(_, peer)| peer.connected.is_none() && peer.dialing.is_none())
+            .filter(|(id, _)| !self.is_partner(id))
             .filter(|(_, peer)| !given || !peer.hints.is_empty())
             .filter(|(_, peer)| peer.next_dial <= now && !peer.addresses(loopback).is_empty())
             .map(|(id, peer)| (peer.failures, next(&mut random), *id, peer.proven))
@@ -459,6 +503,29 @@ mod tests {
         let gone = back + SETTLED;
         table.on_disconnected(&id, gone);
         assert_eq!(table.pick_dials(8, true, false, gone + DIAL_WAIT), [id]);
+    }
+
+    #[test]
+    fn a_partner_passes_a_full_prefix_and_has_a_short_back_off() {
+        let now = Instant::now();
+        let mut table = Table::new();
+        let most = u32::try_from(UNPROVEN_PER_PREFIX).unwrap();
+        for number in 0..most {
+            table.insert(numbered(number, "/ip4/198.51.100.1/tcp/1"), now).unwrap();
+        }
+        let partner = numbered(most, "/ip4/198.51.100.1/tcp/1");
+        let (id, wait) = (partner.peer, Duration::from_secs(5));
+        table.set_partners(Partners::new([id].into()));
+        table.set_partner_wait(Some(wait));
+        table.insert(partner, now).unwrap();
+        table.on_connected(numbered(0, "/ip4/127.0.0.1/tcp/1").peer, Direction::Inbound, now);
+        for _ in 0..FAILURES_GONE {
+            table.on_dialing(&id, ConnectionId::new_unchecked(1));
+            table.on_dial_failed(&id, ConnectionId::new_unchecked(1), now);
+            table.on_connected(id, Direction::Outbound, now);
+            table.on_disconnected(&id, now);
+        }
+        assert!(table.get(&id).unwrap().is_due(now + wait + DIAL_WAIT));
     }
 
     #[test]

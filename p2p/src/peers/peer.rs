@@ -9,6 +9,7 @@ use libp2p::multiaddr::Protocol;
 use libp2p::swarm::ConnectionId;
 
 use super::rates::Rates;
+use crate::circuit::is_circuit;
 use crate::config::is_loopback;
 use crate::handle::{Direction, Fault};
 use crate::record::Verified;
@@ -79,6 +80,8 @@ pub(crate) struct Connected {
     pub(crate) agent: Option<String>,
     pub(crate) identified: bool,
     pub(crate) slow: u8,
+    /// When a bundle was last requested or received on it.
+    pub(crate) last_transfer: Option<Instant>,
     /// A bit for each topic it listens to.
     pub(super) topics: u8,
 }
@@ -94,6 +97,7 @@ impl Connected {
             agent: None,
             identified: false,
             slow: 0,
+            last_transfer: None,
             topics: 0,
         }
     }
@@ -186,6 +190,25 @@ impl Peer {
             }
         }
         addresses
+    }
+
+    /// Whether its record names a relay, which means that it cannot be dialed directly.
+    pub(crate) fn is_behind_relay(&self) -> bool {
+        self.record.iter().flat_map(|record| &record.addresses).any(is_circuit)
+    }
+
+    pub(crate) const fn is_dialing(&self) -> bool {
+        self.dialing.is_some()
+    }
+
+    /// Whether no dial runs and its back-off is over.
+    pub(crate) fn is_due(&self, now: Instant) -> bool {
+        !self.is_dialing() && self.next_dial <= now
+    }
+
+    /// Failed dials and short connections in a row.
+    pub(crate) const fn failures(&self) -> u32 {
+        self.failures
     }
 
     /// Fault points now.

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use crate::bucket::Bucket;
+use crate::request::BUNDLE;
 
 /// Requests of one peer at once: a blob of the largest size is 16, the anti-entropy of an epoch some ten.
 const REQUEST_BURST: f64 = 256.0;
@@ -10,6 +11,8 @@ const REQUEST_BURST: f64 = 256.0;
 const REQUESTS_PER_SECOND: f64 = 64.0;
 /// Own requests keep to so much of that, so that no honest node is over.
 const OWN_SHARE: f64 = 0.875;
+/// Part of the own burst that bundle requests leave to other kinds: a fast transfer uses up any rate.
+const BUNDLE_RESERVE: f64 = 64.0;
 /// Gossip messages first seen from one peer at once: an epoch's weights of 4,096 uids, should a newcomer
 /// get them all from one peer.
 const GOSSIP_BURST: f64 = 4096.0;
@@ -51,6 +54,12 @@ impl Rates {
         }
     }
 
+    /// Whether one more own request of `kind` is within the rate.
+    pub(crate) fn ask(&mut self, kind: &str, now: Instant) -> bool {
+        let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0.0 };
+        self.asked.take_leaving(1.0, reserve, now)
+    }
+
     pub(crate) fn gossip(&mut self, size: usize, now: Instant) -> bool {
         let size = u32::try_from(size).map_or(f64::MAX, f64::from);
         self.messages.take(1.0, now) && self.bytes.take(size, now)
@@ -69,6 +78,14 @@ impl Rates {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bundle_requests_leave_part_of_the_rate_to_agreement() {
+        let now = Instant::now();
+        let mut rates = Rates::new(now);
+        let mut passed = |kind| (0..10_000).take_while(|_| rates.ask(kind, now)).count();
+        assert_eq!((passed(BUNDLE), passed("push")), (160, 64));
+    }
 
     #[test]
     fn rates_have_bounds_and_a_flood_is_charged_once_a_second() {

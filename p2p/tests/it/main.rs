@@ -12,3 +12,4 @@ mod records;
 mod requests;
 mod start;
 mod support;
+mod transfers;

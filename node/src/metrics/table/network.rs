@@ -25,6 +25,8 @@ const REQUEST: Label = words(
         "snapshots",
         "chunk",
         "cuts",
+        "bundle",
+        "sample",
         "unread",
     ],
 );

@@ -1,0 +1,216 @@
+//! Transfer partners: the participants that this node exchanges bundles with. Their connections have a budget of their
+//! own, beside `max_peers`, and are opened before a round needs them.
+
+use std::cmp::Reverse;
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use libp2p::swarm::dial_opts::PeerCondition;
+use libp2p::{Multiaddr, PeerId};
+
+use ganglion_types::Hotkey;
+
+use crate::circuit::is_circuit;
+use crate::nat::Reach;
+use crate::peers::{Connected, Peer};
+use crate::service::{NEWCOMER, Service};
+use crate::{identity, metrics};
+
+/// Partners that stay connected: the largest committee, and one peer for each own work request in flight.
+pub const PARTNER_PEERS_MAX: usize = 384;
+/// Longest wait before a node that is not known to be reachable dials a partner again: the partner cannot dial it.
+pub const PARTNER_DIAL_WAIT: Duration = Duration::from_secs(5);
+/// Concurrent dials to partners, beside those of discovery.
+const DIALS: usize = 8;
+/// A connection counts as in use for this long after a bundle request, which covers the pause before a retry.
+const IN_USE: Duration = Duration::from_secs(5);
+/// Time left to hole punching before a relayed partner is dialed directly.
+const HOLE_PUNCH: Duration = Duration::from_secs(2);
+
+/// The current partners, shared by the gate and the peer table.
+pub(crate) type Partners = Arc<HashSet<PeerId>>;
+
+/// A connected partner. The fields are in eviction order: the smallest value goes first.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Candidate {
+    in_use: bool,
+    preferred: bool,
+    /// It could not be dialed back.
+    undialable: bool,
+    last_transfer: Option<Instant>,
+    since: Reverse<Instant>,
+    id: PeerId,
+}
+
+/// The partners to disconnect so that `budget` remain, except those in use.
+fn surplus(mut candidates: Vec<Candidate>, budget: usize) -> Vec<PeerId> {
+    let excess = candidates.len().saturating_sub(budget);
+    candidates.sort_unstable();
+    let idle = candidates.into_iter().filter(|candidate| !candidate.in_use);
+    idle.take(excess).map(|candidate| candidate.id).collect()
+}
+
+/// Whether a partner needs a dial: it has no connection, or only a circuit although it is reachable directly.
+fn needs_dial(peer: &Peer, reach: Reach, now: Instant) -> bool {
+    match &peer.connected {
+        // A partner behind NAT dials a public node itself, which spares the relays.
+        None => !peer.is_behind_relay() || reach != Reach::Public || peer.bootnode,
+        Some(connected) => {
+            let waited = now.saturating_duration_since(connected.since) >= HOLE_PUNCH;
+            waited && connected.direct().is_none() && !peer.is_behind_relay()
+        }
+    }
+}
+
+impl Service {
+    pub(crate) fn set_partners(&mut self, hotkeys: &[Hotkey], now: Instant) {
+        let ids = hotkeys.iter().filter_map(identity::peer_of).filter(|id| *id != self.peer_id);
+        let partners: Partners = Arc::new(ids.collect());
+        let before = self.peers.set_partners(Arc::clone(&partners));
+        self.swarm.behaviour_mut().gate.set_partners(Arc::clone(&partners));
+        for id in partners.symmetric_difference(&before) {
+            self.update_exemption(id);
+        }
+        for id in partners.difference(&before) {
+            // Both ends learn of each other at the same moment; the lower id dials first.
+            let wait = if self.peer_id > *id { self.yield_time() } else { Duration::ZERO };
+            self.peers.dial_at(id, now + wait);
+        }
+        self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
+    }
+
+    /// Exempts a peer from the limit on all connections if it is preferred or a partner, and else ends its exemption.
+    pub(crate) fn update_exemption(&mut self, id: &PeerId) {
+        let exempt = self.preferred.contains(id) || self.peers.is_partner(id);
+        self.swarm.behaviour_mut().exempt(id, exempt);
+    }
+
+    /// Notes that a bundle is being exchanged with `id`.
+    pub(crate) fn on_transfer(&mut self, id: &PeerId, now: Instant) {
+        if let Some(connected) = self.peers.get_mut(id).and_then(|peer| peer.connected.as_mut()) {
+            connected.last_transfer = Some(now);
+        }
+    }
+
+    /// Dials the partners that need it, fewest failures first, while the budget has room. Preferred ones always fit.
+    pub(crate) fn dial_partners(&mut self, now: Instant) {
+        let reach = self.nat.reach();
+        self.peers.set_partner_wait((reach != Reach::Public).then_some(PARTNER_DIAL_WAIT));
+        let dialing = self.peers.partners().filter(|(_, peer)| peer.is_dialing()).count();
+        let connected = self.peers.partners().filter(|(_, peer)| peer.connected.is_some()).count();
+        let has_room = connected + dialing < PARTNER_PEERS_MAX;
+        let gate = &self.swarm.behaviour().gate;
+        let mut due: Vec<(u32, PeerId, Vec<Multiaddr>)> = self
+            .peers
+            .partners()
+            .filter(|(_, peer)| peer.is_due(now) && needs_dial(peer, reach, now))
+            .filter(|(id, peer)| {
+                has_room || peer.connected.is_some() || self.preferred.contains(id)
+            })
+            .filter(|(id, _)| !gate.is_banned(id, now))
+            .filter_map(|(id, peer)| {
+                let mut addresses = peer.addresses(self.loopback);
+                addresses.retain(|address| peer.connected.is_none() || !is_circuit(address));
+                (!addresses.is_empty()).then_some((peer.failures(), *id, addresses))
+            })
+            .collect();
+        due.sort_by_key(|(failures, ..)| *failures);
+        for (_, id, addresses) in due.into_iter().take(DIALS.saturating_sub(dialing)) {
+            self.dial_peer(id, addresses, PeerCondition::NotDialing, now);
+        }
+    }
+
+    /// Disconnects idle partners over the budget. Newcomers get time for a first request, and displace nobody without one.
+    pub(crate) fn trim_partners(&mut self, now: Instant) {
+        let counts = |connected: &Connected| {
+            connected.last_transfer.is_some()
+                || now.saturating_duration_since(connected.since) > NEWCOMER
+        };
+        let candidates = self.peers.partners().filter_map(|(id, peer)| {
+            let connected = peer.connected.as_ref().filter(|connected| counts(connected))?;
+            let recent = |at| now.saturating_duration_since(at) < IN_USE;
+            Some(Candidate {
+                in_use: connected.last_transfer.is_some_and(recent)
+                    || self.outbound.is_asked(id)
+                    || self.inbound.is_asking(id)
+                    || self.uploads.is_serving(id),
+                preferred: self.preferred.contains(id),
+                undialable: peer.record.is_none() || peer.is_behind_relay(),
+                last_transfer: connected.last_transfer,
+                since: Reverse(connected.since),
+                id: *id,
+            })
+        });
+        for id in surplus(candidates.collect(), PARTNER_PEERS_MAX) {
+            metrics::connection("trimmed");
+            let _ = self.swarm.disconnect_peer_id(id);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::handle::Direction;
+    use crate::peers::{Link, Table, Way};
+    use crate::record::tests::{NOW, SUBNET, record, signed};
+    use crate::record::{Terms, verify};
+    use ganglion_types::PeerRecord;
+    use libp2p::swarm::ConnectionId;
+
+    #[test]
+    fn unused_partners_are_evicted_first_and_those_in_use_never() {
+        let now = Instant::now();
+        let later = now + Duration::from_secs(1);
+        let ids: Vec<PeerId> = (0..7).map(|_| PeerId::random()).collect();
+        let idle = |at: usize| Candidate {
+            in_use: false,
+            preferred: false,
+            undialable: false,
+            last_transfer: None,
+            since: Reverse(now),
+            id: ids[at],
+        };
+        let all = || {
+            vec![
+                Candidate { in_use: true, ..idle(6) },
+                Candidate { preferred: true, ..idle(5) },
+                Candidate { undialable: true, ..idle(4) },
+                Candidate { last_transfer: Some(later), ..idle(3) },
+                Candidate { last_transfer: Some(now), ..idle(2) },
+                idle(1),
+                Candidate { since: Reverse(later), ..idle(0) },
+            ]
+        };
+        assert!(surplus(all(), 7).is_empty());
+        assert_eq!(surplus(all(), 5), ids[..2]);
+        assert_eq!(surplus(all(), 0), ids[..6]);
+    }
+
+    #[test]
+    fn the_end_behind_nat_dials_and_replaces_a_circuit() {
+        let now = Instant::now();
+        let relay = identity::peer_of(&record(9).signer).unwrap();
+        let direct = "/ip4/127.0.0.1/tcp/1".to_owned();
+        let circuit = format!("{direct}/p2p/{relay}/p2p-circuit");
+        for (address, reachable) in [(direct, true), (circuit, false)] {
+            let item = signed(PeerRecord { addresses: vec![address], ..record(3) }, 3);
+            let terms = Terms { subnet: &SUBNET, now: NOW, held: None, expired_too: false };
+            let verified = verify(item, &terms).unwrap();
+            let (id, mut table) = (verified.peer, Table::new());
+            table.insert(verified, now).unwrap();
+            assert_eq!(needs_dial(table.get(&id).unwrap(), Reach::Public, now), reachable);
+            assert!(needs_dial(table.get(&id).unwrap(), Reach::Behind, now));
+            table.on_connected(id, Direction::Inbound, now);
+            let peer = table.get_mut(&id).unwrap();
+            let link =
+                |way| Link { id: ConnectionId::new_unchecked(1), way, since: now, dialed: None };
+            peer.connected.as_mut().unwrap().add(link(Way::Relay));
+            assert!(!needs_dial(peer, Reach::Behind, now));
+            assert_eq!(needs_dial(peer, Reach::Behind, now + HOLE_PUNCH), reachable);
+            peer.connected.as_mut().unwrap().add(link(Way::Tcp));
+            assert!(!needs_dial(peer, Reach::Behind, now + HOLE_PUNCH));
+        }
+    }
+}
