@@ -164,7 +164,7 @@ pub(super) const WORKER_STARTUP_TIMEOUT: Setting = setting!(
     false,
     "time",
     "1s to 24h",
-    "15m",
+    "\"15m\"",
     "How long the worker may take to download and load its model before it is restarted."
 );
 pub(super) const MAX_CONNECTIONS: Setting = setting!(
