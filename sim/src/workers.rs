@@ -37,7 +37,8 @@ impl World {
             }
             Job::Fetch { job, miner, digest, deadline_ms, .. } => {
                 let bundle = (*miner.as_bytes(), *digest.as_bytes());
-                self.check_round(at, || Step::Fetch { job: job.0, bundle });
+                let honest = self.checkers.is_honest(miner.as_bytes());
+                self.check_round(at, || Step::Fetch { job: job.0, bundle, honest });
                 self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
             Job::Score { job, made, responses, .. } => self.score(at, job, made, &responses),

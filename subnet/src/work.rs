@@ -10,7 +10,7 @@ use ganglion_types::{
 use crate::effect::{Effect, MinerScore, Report, Timer};
 use crate::input::{Caller, Channel, Feedback, Job, JobId, Standing};
 use crate::participant::{LOCAL_SCORES, Participant};
-use crate::round_event::{RoundEvent, VoidReason};
+use crate::round_event::{Absence, RoundEvent, VoidReason};
 use crate::tasks::{Made, ROUND, mean_scores};
 
 impl Participant {
@@ -235,14 +235,17 @@ impl Participant {
         let task = &self.config.manifest.task;
         let (alpha, equal) = (task.alpha, task.equal_answers_expected);
         let means = mean_scores(&asked, &responses, scores, equal);
-        let answered = responses.iter().map(|response| response.hotkey);
+        // A miner that announced a bundle was heard, so withholding it cannot void the round.
+        let heard =
+            |miner: &Hotkey| matches!(self.round.absence(miner), None | Some(Absence::NotFetched));
+        let answered: Vec<Hotkey> = asked.iter().map(|(_, miner)| *miner).filter(heard).collect();
         let reason = match &means {
             Some(_) => VoidReason::FewAnswers,
             None if asked.is_empty() => VoidReason::NoMiners,
             None if responses.is_empty() => VoidReason::NoAnswers,
             None => VoidReason::NoScores,
         };
-        let Some(means) = means.filter(|_| self.scores.counts(answered)) else {
+        let Some(means) = means.filter(|_| self.scores.counts(answered.into_iter())) else {
             self.report_round(RoundEvent::Void(reason));
             self.report(Report::Scored { miners: Vec::new(), void: true });
             return;

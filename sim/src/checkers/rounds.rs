@@ -1,5 +1,5 @@
 //! Checker: rounds in format 2. A bundle is fetched only after its miner's commit deadline; a bundle that
-//! does not arrive scores 0; one that arrives is scored, on time, whatever other miners do.
+//! does not arrive scores 0; one that arrives is scored, on time, whatever becomes of other bundles.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,8 +36,8 @@ pub(crate) enum Step {
     Opened { at: u64 },
     /// It sent an item.
     Sent(Vec<u8>),
-    /// It began to fetch a bundle: miner and digest.
-    Fetch { job: u64, bundle: (Key, Key) },
+    /// It began to fetch a bundle: miner and digest. Only what an honest miner announces is known here.
+    Fetch { job: u64, bundle: (Key, Key), honest: bool },
     /// A fetch ended.
     Fetched { job: u64, intact: bool },
     /// It passed these miners' answers to its scorer, which gives these scores.
@@ -70,6 +70,8 @@ pub(crate) struct Rounds {
     batches: BTreeMap<Key, Key>,
     /// Bundles that miners have announced: validator, then miner and digest.
     announced: BTreeSet<(Key, (Key, Key))>,
+    /// Ids of output batches. A restarted miner forwards its own when a peer hands it back.
+    published: BTreeSet<Key>,
     /// Rounds that were scored, and void ones.
     pub(crate) counted: (u64, u64),
 }
@@ -90,10 +92,10 @@ impl Rounds {
                 let early = self.sent(by, &bytes).is_some() && elapsed <= COMMIT_DEADLINE;
                 require(!early, || format!("publishes its answers after only {elapsed} ms"))
             }
-            Step::Fetch { job, bundle } => {
+            Step::Fetch { job, bundle, honest } => {
                 let again = round.fetches.values().any(|miner| *miner == bundle.0);
                 round.fetches.insert(job, bundle.0);
-                require(!again && self.announced.contains(&(by.key, bundle)), || {
+                require(!again && (!honest || self.announced.contains(&(by.key, bundle))), || {
                     let miner = wire::short(&bundle.0);
                     format!("fetches from {miner} twice, or a bundle that was not announced for it")
                 })
@@ -118,7 +120,7 @@ impl Rounds {
         }
     }
 
-    /// Notes task batches and announced bundles; `Some` if the item is the sender's own output batch.
+    /// Notes task batches and announced bundles; `Some` if the sender publishes a new output batch.
     fn sent(&mut self, by: &Process, bytes: &[u8]) -> Option<()> {
         let item = proto::Item::decode(bytes).ok()?;
         if item.kind == TASK_BATCH {
@@ -134,7 +136,7 @@ impl Rounds {
                 self.announced.insert((*validator, (by.key, wire::key(&bundle.digest))));
             }
         }
-        Some(())
+        self.published.insert(wire::item_id(&item)).then_some(())
     }
 }
 
@@ -178,7 +180,8 @@ impl Round {
         Ok(())
     }
 
-    /// A round with answers is void only if those who answered hold less than half of all averages.
+    /// A round with answers is void only if those who answered, or announced a bundle, hold less than
+    /// half of all averages.
     fn void(&self, averages: &[u8]) -> Result<(), String> {
         let Some(answered) = self.scoring.as_ref().filter(|all| !all.is_empty()) else {
             return Ok(());
@@ -188,7 +191,10 @@ impl Round {
             let (miner, average) = row.split_at(32);
             let average = u64::from_be_bytes(average.try_into().unwrap_or_default());
             all += average;
-            held += if answered.contains_key(&wire::key(miner)) { average } else { 0 };
+            let miner = wire::key(miner);
+            if answered.contains_key(&miner) || self.fetches.values().any(|one| *one == miner) {
+                held += average;
+            }
         }
         require(held * 2 < all, || format!("voids a round whose miners hold {held} of {all}"))
     }

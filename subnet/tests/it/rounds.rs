@@ -1,6 +1,8 @@
 //! Rounds of tasks in both formats, with miners that are late or withhold their answers.
 
-use ganglion_subnet::round_event::{Absence, RoundEvent};
+use std::collections::BTreeMap;
+
+use ganglion_subnet::{Absence, RoundEvent, VoidReason};
 use ganglion_types::Uid;
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};
@@ -39,18 +41,30 @@ fn bundled_answers_are_fetched_scored_and_paid_by_quality() {
     assert!(best > middle && middle > worst && worst.is_zero());
 }
 
+/// The two withholders hold most of the averages, so their silence would void the round.
 #[test]
 fn a_withheld_bundle_scores_zero_is_reported_and_costs_the_others_nothing() {
     let mut cluster = cluster(true, &[100, 100, 100]);
     run(&mut cluster, 2);
     assert_eq!(score(&cluster, 0, 5), FULL);
-    cluster.workers.withholding.insert(5);
-    run(&mut cluster, 4);
-    let absent = RoundEvent::Absent(vec![(cluster.nodes[5].hotkey, Absence::NotFetched)]);
+    cluster.workers.withholding = [5, 6].into();
+    run(&mut cluster, 3);
+    let absent = [5, 6].map(|miner| (cluster.nodes[miner].hotkey, Absence::NotFetched));
+    let absent = RoundEvent::Absent(absent.to_vec());
     for validator in VALIDATORS {
-        assert_eq!([4, 5, 6].map(|miner| score(&cluster, validator, miner)), [FULL, 0, FULL]);
+        assert_eq!([4, 5, 6].map(|miner| score(&cluster, validator, miner)), [FULL, 0, 0]);
         assert!(cluster.host(validator).round_events.contains(&absent));
     }
+}
+
+#[test]
+fn a_validator_that_can_fetch_no_bundle_at_all_punishes_nobody() {
+    let mut cluster = cluster(true, &[100, 100]);
+    cluster.workers.withholding = [4, 5].into();
+    run(&mut cluster, 2);
+    let host = cluster.host(0);
+    assert!(host.round_events.contains(&RoundEvent::Void(VoidReason::NoAnswers)));
+    assert!(host.scored.iter().all(BTreeMap::is_empty));
 }
 
 /// Only one job of each miner is late: with no other answers there would be no commit to miss.

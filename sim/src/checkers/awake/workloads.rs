@@ -31,10 +31,11 @@ fn round() -> Vec<(u8, u64, Step)> {
             proto::OutputBatch { signer: key(miner).to_vec(), batches, ..Default::default() };
         (miner, 4_000, Step::Sent(item(18, &batch).encode_to_vec()))
     };
-    let fetch = |miner: u8| Step::Fetch { job: miner.into(), bundle: (key(miner), key(9)) };
+    let fetch =
+        |miner: u8| Step::Fetch { job: miner.into(), bundle: (key(miner), key(9)), honest: true };
     let average = |miner, average: u64| [&key(miner)[..], &average.to_be_bytes()].concat();
     vec![
-        (VALIDATOR, 0, Step::Saved([average(HONEST, 5), average(WITHHOLDER, 5)].concat())),
+        (VALIDATOR, 0, Step::Saved([average(HONEST, 5), average(WITHHOLDER, 9)].concat())),
         (VALIDATOR, 30, Step::Sent(tasks.encode_to_vec())),
         announce(HONEST),
         announce(WITHHOLDER),
@@ -70,7 +71,7 @@ fn each_broken_rule_of_a_round_is_found() {
     assert!(objection(|steps| steps[7].2 = nobody).contains("true; scores it: false"));
     let paid = Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 1)].into());
     assert!(objection(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
-    assert!(objection(|steps| steps[8].2 = Step::Void).contains("hold 5 of 10"));
+    assert!(objection(|steps| steps[8].2 = Step::Void).contains("hold 14 of 14"));
 }
 
 #[test]

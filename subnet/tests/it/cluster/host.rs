@@ -6,11 +6,10 @@ use std::convert::Infallible;
 use ganglion_consensus::agreement::{TimerKind, Watermark};
 use ganglion_consensus::ledger::EpochResult;
 use ganglion_subnet::hidden::{LOCAL_SEALED, SealedRows};
-use ganglion_subnet::round_event::RoundEvent;
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Channel, Commit, Disagreement, GossipToken, Job, Now, Rejection, Report,
-    Ticket, Verdict,
+    RoundEvent, Ticket, Verdict,
 };
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Epoch, EpochBundle, Fork, Hotkey, InclusionList, Item,
