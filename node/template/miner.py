@@ -1,4 +1,4 @@
-"""The miner of __NAME__: forecasts the next value of a noisy series."""
+# The miner of __NAME__: forecasts the next value of a noisy series.
 
 import os
 import statistics
@@ -12,7 +12,8 @@ WINDOW = int(os.environ.get("WINDOW", "32"))
 # Replace this function with your model. The type hints validate its input and output.
 @ganglion_sdk.miner
 def forecast(series: list[float]) -> float:
-    return statistics.linear_regression(range(-WINDOW, 0), series[-WINDOW:]).intercept
+    recent = series[-WINDOW:]
+    return statistics.linear_regression(range(-len(recent), 0), recent).intercept
 
 
 if __name__ == "__main__":

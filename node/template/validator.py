@@ -1,4 +1,4 @@
-"""The validator of __NAME__: draws noisy series and scores forecasts of their next value."""
+# The validator of __NAME__: draws noisy series and scores forecasts of their next value.
 
 import random
 

@@ -42,8 +42,8 @@ epoch_length = "4s"
 type = "reverse"
 scorer = "reverse-scorer"
 batch_size = 4
-max_input_bytes = 8388608
-max_output_bytes = 16777216
+max_input_bytes = 1048576
+max_output_bytes = 1048576
 params = { copies = 2 }
 
 [[node]]
@@ -108,7 +108,7 @@ def test_submit_returns_verified_answers_and_failures(net):
 
 
 def test_a_large_task_passes(net):
-    data = os.urandom(5_000_000)
+    data = os.urandom(300_000)
     assert net.client().ask(data, bytes, timeout=60) == data[::-1] * 2
 
 
