@@ -24,17 +24,17 @@ class Expected:
 
 
 FAULTS = [
-    Expected("late", "late", r"late|in time|deadline"),
-    Expected("too_large", "too-large", r"max_output_bytes|limit"),
+    Expected("late", "late", r"answers were late: the model has [0-9.]+ s"),
+    Expected("too_large", "too-large", rf"too large.*max_output_bytes is {OUTPUT_BYTES_MAX}"),
     Expected("exception", "exception", rf"{PRIVATE}.*forward is set to fail"),
-    Expected("loading", "loading", r"loading"),
-    Expected("not_registered", "unregistered", r"ganglion register"),
-    Expected("unreachable", "unreachable", r"reach|connect"),
-    Expected("wrong_task", "wrong-task", r"other-task"),
+    Expected("loading", "loading", r"still loading.*loading the synthetic model"),
+    Expected("not_registered", "unregistered", r"not registered.*ganglion register"),
+    Expected("unreachable", "unreachable", r"unreachable.*bootnodes"),
+    Expected("wrong_task", "wrong-task", r"wrong task.*other-task"),
     Expected("scorer_failed", "scorer-failed", rf"{PRIVATE}.*score is set to fail"),
-    Expected("scorer_slow", "scorer-slow", r"scor.*(time|slow|deadline)"),
+    Expected("scorer_slow", "scorer-slow", r"scorer was too slow"),
 ]
-NOT_ASKED = Expected("not_asked", "healthy", r"[Nn]o validator")
+NOT_ASKED = Expected("not_asked", "healthy", r"no validator asked")
 # Nodes with these causes may have no finished round to report.
 WITHOUT_ROUNDS = {"not_registered", "unreachable"}
 

@@ -5,6 +5,8 @@ import json
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
 from statistics import mean
 
 from .node import Node
@@ -14,7 +16,7 @@ from .testnet import Testnet, running
 from .worker import PRIVATE, text
 
 TASKS = 16
-ROUNDS_PER_STAGE = 3
+ROUNDS = 3
 SCORE_MIN = 0.95
 REQUESTS_PER_SENDER_MAX = 400
 PAUSE_SECONDS = 0.1
@@ -36,19 +38,26 @@ def slow(seconds: float) -> Json:
     return {"external": "slow", "data": "", "size": 40, "sleep": seconds}
 
 
-# Each list is one sender, which repeats its requests in turn.
+@dataclass(frozen=True)
+class Flood:
+    # Each sender repeats its requests in turn.
+    senders: list[list[Json]]
+    # The kinds of task that must get through to every worker, or the run proves nothing.
+    kinds: set[str]
+
+
 MALFORMED = [request({"external": "raise"}, 1_000), request([1, 2], 1_000), request(None, 1_000)]
-SLOW = [[request(slow(0.8), 1_000)], [request(slow(4), 5_000)]]
-# These occupy the worker long after the caller's timeout.
-OVERRUNNING = [[request(slow(30), 1_000)], [request(slow(30), 8_000)]]
-CRASHING = [request({"external": "crash"}, 1_000)]
-# A miner may throttle the caller of a task that crashes or overruns. The stages are separate so
-# that this does not keep the other kinds away from the worker.
-STAGES = {
-    "slow": [MALFORMED, MALFORMED, *SLOW, *SLOW],
-    "crash": [MALFORMED, CRASHING, CRASHING],
-    "overrun": [MALFORMED, *OVERRUNNING],
-}
+CRASH = [request({"external": "crash"}, 1_000)]
+# A miner refuses a caller for a while after a crash or an overrun, so each flood has its own
+# testnet: otherwise the first kind of task would keep the others away from the worker.
+SLOW = Flood(
+    [MALFORMED, MALFORMED, *[[request(slow(0.8), 1_000)], [request(slow(4), 5_000)]] * 2],
+    {"raise", "slow"},
+)
+CRASHING = Flood([MALFORMED, CRASH, CRASH], {"crash"})
+OVERRUNNING = Flood(
+    [MALFORMED, *[[request(slow(30), 1_000)], [request(slow(30), 8_000)]] * 2], {"slow"}
+)
 
 
 @contextmanager
@@ -84,43 +93,38 @@ def mean_score(net: Testnet, miner: Node, epochs: range) -> float:
     )
 
 
-def flood(context: Context) -> Figures:
-    spec = Spec({"epoch_length": "10s"}, [node("validator", "validator", 2), *MINERS], task(TASKS))
-    with running(context, spec) as net:
-        callers = [net.nodes["observer"], net.nodes["validator-2"]]
-        last = net.first_round()
-        net.require_no_loss(last, TASKS)
-        scores: dict[str, dict[str, float]] = {miner.name: {} for miner in net.role("miner")}
-        responses: list[tuple[int, str]] = []
-        for stage, senders in STAGES.items():
-            epochs = range(last + 1, last + 1 + ROUNDS_PER_STAGE)
-            last = epochs[-1]
-            with flooding(callers, senders) as received:
-                for miner in net.role("miner"):
-                    scores[miner.name][stage] = mean_score(net, miner, epochs)
-            responses += received
-        figures: Figures = {"requests": len(responses)}
-        for miner in net.role("miner"):
-            worst = min(scores[miner.name].values())
-            require(worst >= SCORE_MIN, f"{miner.name} lost its score: {scores}", miner.name)
-            figures[f"{miner.name}_score"] = round(worst, 3)
-            figures[f"{miner.name}_reached"] = require_reached(miner)
-        for status, body in responses:
-            require(status != 0, f"a caller got no HTTP response: {body}")
-            require(PRIVATE not in body, f"a caller saw the worker's private output: {body}")
-        return figures
-
-
-def require_reached(miner: Node) -> int:
+def require_reached(miner: Node, flood: Flood) -> int:
     """Requires that the flood got through to the worker; returns how many of its tasks did."""
     seen = miner.journal("external")
     kinds, callers = {one["kind"] for one in seen}, {one["registered"] for one in seen}
     require(
-        kinds == {"raise", "slow", "crash"} and callers == {True, False},
+        kinds >= flood.kinds and callers == {True, False},
         f"the flood did not test {miner.name}: its worker saw {kinds}, registered in {callers}",
         miner.name,
     )
     return len(seen)
+
+
+def survive(flood: Flood, context: Context) -> Figures:
+    spec = Spec({"epoch_length": "10s"}, [node("validator", "validator", 2), *MINERS], task(TASKS))
+    with running(context, spec) as net:
+        miners = net.role("miner")
+        baseline = net.first_round()
+        net.require_no_loss(baseline, TASKS)
+        epochs = range(baseline + 1, baseline + 1 + ROUNDS)
+        callers = [net.nodes["observer"], net.nodes["validator-2"]]
+        with flooding(callers, flood.senders) as responses:
+            scores = {miner.name: mean_score(net, miner, epochs) for miner in miners}
+        losers = [name for name, score in scores.items() if score < SCORE_MIN]
+        require(not losers, f"miners lost their score: {scores}", *losers)
+        for status, body in responses:
+            require(status != 0, f"a caller got no HTTP response: {body}")
+            require(PRIVATE not in body, f"a caller saw the worker's private output: {body}")
+        return {
+            "requests": len(responses),
+            "reached_workers": sum(require_reached(miner, flood) for miner in miners),
+            **{f"score_{name}": round(score, 3) for name, score in scores.items()},
+        }
 
 
 def long_task(context: Context) -> Figures:
@@ -143,6 +147,13 @@ def long_task(context: Context) -> Figures:
 
 
 SCENARIOS = [
-    Scenario("hostile-tasks", "flood", "malformed, slow and crashing external tasks", flood),
+    Scenario("flood-slow", "flood", "tasks that raise or are slow", partial(survive, SLOW)),
+    Scenario("flood-crash", "flood", "tasks that crash the worker", partial(survive, CRASHING)),
+    Scenario(
+        "flood-overrun",
+        "flood",
+        "tasks that run on after their timeout",
+        partial(survive, OVERRUNNING),
+    ),
     Scenario("long-task", "flood", "an external task of 20 s on a threaded worker", long_task),
 ]

@@ -16,7 +16,7 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.path[0] = str(Path(__file__).resolve().parent.parent)
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from workloads import causes, flood, mixed, params, sizes, traffic
 from workloads.scenario import Context, Json, Scenario, ScenarioError
