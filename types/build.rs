@@ -7,6 +7,11 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("cargo::rerun-if-changed={root}/{file}");
     }
     let descriptors = protox::compile(files, [root])?;
-    prost_build::Config::new().btree_map(["."]).compile_fds(descriptors)?;
+    let mut config = prost_build::Config::new();
+    // prost leaves these two out wherever a message repeats another, and `Task` must keep them.
+    for message in ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"] {
+        config.type_attribute(format!(".ganglion.v1.{message}"), "#[derive(Eq, Hash)]");
+    }
+    config.btree_map(["."]).compile_fds(descriptors)?;
     Ok(())
 }
