@@ -147,9 +147,10 @@ pub(super) fn api_answer(bytes: &[u8]) {
         )*};
     }
     read!(Status Ready Peer Metagraph EpochSummary EpochDetail Registration OpCheck OpStatus TaskAnswers
-        Score ErrorBody Stages StageRows ReplayReport SubmittedOp Account InForce Revisions AnchorFound AnchorEntry);
+        TaskSample Score ErrorBody Stages StageRows ReplayReport SubmittedOp Account InForce Revisions AnchorFound AnchorEntry);
     let _ = serde_json::from_slice::<Explanation>(bytes).map(|told| told.to_text());
     let _ = serde_json::from_slice::<Ledger>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
 }
 

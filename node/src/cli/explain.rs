@@ -147,7 +147,9 @@ mod tests {
         program.build();
         let mut texts: Vec<(String, String)> =
             Code::all().map(|code| (code.name().into(), code.cure().into())).collect();
-        for part in ["src", "../storage/src", "../persist/src", "../p2p/src"] {
+        for part in
+            ["src", "base/src", "packs/src", "../storage/src", "../persist/src", "../p2p/src"]
+        {
             sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(part), &mut texts);
         }
         let (mut seen, mut bad) = (0, Vec::new());

@@ -4,6 +4,7 @@ mod advisories;
 mod anchors;
 mod asking;
 mod audit;
+mod bundles;
 mod config;
 mod db;
 mod docs;

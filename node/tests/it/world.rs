@@ -252,6 +252,10 @@ pub(crate) struct Miners {
 }
 
 impl AskMiners for Miners {
+    fn sample(&self, _: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
+        Box::pin(std::future::ready(Ok(proto::Sample { input: b"[1]".to_vec(), count: 4 })))
+    }
+
     fn ask(
         &self,
         input: Vec<u8>,

@@ -1,0 +1,174 @@
+//! Workers as real child processes under the load of a round, and under hostile calls.
+
+use std::time::Duration;
+
+use ganglion_worker::{
+    Caller, NextRound, PayloadLimits, Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState,
+};
+use serde_json::{Value, json};
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+/// Longer than anything here takes on a busy machine; reaching it is a failure.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Answers one call after the other, whatever concurrency it claims. The input says what it does.
+const SCRIPT: &str = r#"
+reply() { printf '{"jsonrpc":"2.0","id":%s,"result":%s}\n' "$id" "$1"; }
+while read -r line; do
+    id=${line#*\"id\":}; id=${id%%,*}
+    case $line in
+    *'"method":"hello"'*)
+        told=$line
+        reply "{\"name\":\"sh\",\"tasks\":[\"t\"],\"max_concurrency\":$1,\"features\":[$2]}";;
+    *'"method":"configure"'*) told=$line; reply null;;
+    *'"input":"told"'*) reply "{\"output\":$told}";;
+    *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
+    *'"input":"hang"'*) echo hanging >&2; sleep 600;;
+    *'"input":"huge"'*) reply "{\"output\":\"$(head -c 3000000 /dev/zero | tr '\0' x)\"}";;
+    *) reply "{\"output\":$$}";;
+    esac
+done"#;
+
+fn spec(concurrency: u32, features: &str) -> WorkerSpec {
+    let command = ["/bin/sh", "-c", SCRIPT, "sh", &concurrency.to_string(), features];
+    let mut spec = WorkerSpec::new(command.map(str::to_owned).into(), Role::Miner, "00", "t");
+    spec.limits.back_off_min = Duration::from_millis(10);
+    spec
+}
+
+async fn round_task(worker: WorkerHandle, input: Value) -> Result<Value, WorkerError> {
+    let output = worker.forward_until(input.to_string().into(), None, Instant::now() + PATIENCE);
+    Ok(serde_json::from_slice(&output.await?).expect("JSON"))
+}
+
+async fn ask(worker: &WorkerHandle, input: &str) -> Value {
+    round_task(worker.clone(), input.into()).await.expect("answered")
+}
+
+async fn outside(worker: WorkerHandle, uid: Option<u16>, input: &str) -> Result<(), WorkerError> {
+    let caller = Caller { hotkey: format!("{uid:?}"), uid, stake: 0, permit: false };
+    worker.forward_outside(json!(input).to_string().into(), Some(caller), PATIENCE).await.map(drop)
+}
+
+async fn says(worker: &WorkerHandle, line: &str) {
+    let said = async {
+        while worker.last_line().as_deref() != Some(line) {
+            sleep(Duration::from_millis(5)).await;
+        }
+    };
+    timeout(PATIENCE, said).await.expect("it says so");
+}
+
+#[tokio::test]
+async fn a_full_queue_drops_no_task_of_a_round() {
+    let worker = WorkerHandle::spawn(spec(4, ""));
+    let calls: JoinSet<_> = (0..2_000).map(|n| round_task(worker.clone(), n.into())).collect();
+    assert!(calls.join_all().await.iter().all(Result::is_ok));
+}
+
+#[tokio::test]
+async fn an_answer_over_the_limit_fails_its_call_and_a_higher_limit_lets_it_pass() {
+    let worker = WorkerHandle::spawn(spec(1, ""));
+    let process = ask(&worker, "pid").await;
+    let error = round_task(worker.clone(), "huge".into()).await.expect_err("3 MB");
+    assert!(matches!(error, WorkerError::TooLarge { bytes_max: 65_536, .. }), "{error:?}");
+    assert_eq!(ask(&worker, "pid").await, process, "it was not restarted");
+
+    let payloads = PayloadLimits { output: 3_000_002, ..PayloadLimits::default() };
+    let worker = WorkerHandle::spawn(WorkerSpec { payloads, ..spec(1, "") });
+    assert_eq!(ask(&worker, "huge").await.as_str().map(str::len), Some(3_000_000));
+}
+
+#[tokio::test]
+async fn a_task_that_crashes_the_worker_fails_alone() {
+    let worker = WorkerHandle::spawn(spec(8, ""));
+    let call = |n: u32| {
+        let task = round_task(worker.clone(), if n == 2 { "crash".into() } else { n.into() });
+        async move { task.await.is_err().then_some(n) }
+    };
+    let calls: JoinSet<_> = (0..8).map(call).collect();
+    assert_eq!(calls.join_all().await.into_iter().flatten().collect::<Vec<_>>(), [2]);
+}
+
+#[tokio::test]
+async fn an_outside_crash_throttles_its_caller_and_starts_no_back_off() {
+    let mut spec = spec(1, "");
+    spec.limits.back_off_min = PATIENCE * 10;
+    spec.limits.back_off_max = PATIENCE * 10;
+    let worker = WorkerHandle::spawn(spec);
+    let crashed = outside(worker.clone(), None, "crash").await;
+    assert!(matches!(crashed, Err(WorkerError::WentDown { .. })), "{crashed:?}");
+    let again = outside(worker.clone(), None, "fine").await;
+    assert!(matches!(again, Err(WorkerError::Throttled { .. })), "{again:?}");
+    assert_eq!(outside(worker.clone(), Some(1), "fine").await, Ok(()));
+}
+
+#[tokio::test]
+async fn a_serial_worker_that_an_outside_call_blocks_is_restarted_for_the_round() {
+    let worker = WorkerHandle::spawn(spec(4, ""));
+    let process = ask(&worker, "pid").await;
+    let hostile = tokio::spawn(outside(worker.clone(), None, "hang"));
+    says(&worker, "hanging").await;
+    let deadline = Instant::now() + Duration::from_secs(12);
+    let answer = worker.forward_until(b"1".to_vec(), None, deadline).await.expect("answered");
+    assert_ne!(answer, process.to_string().into_bytes());
+    assert!(matches!(hostile.await.expect("ends"), Err(WorkerError::WentDown { .. })));
+}
+
+#[tokio::test]
+async fn a_worker_with_one_slot_takes_no_outside_call_while_a_round_is_open() {
+    let worker = WorkerHandle::spawn(spec(1, ""));
+    let round = |epoch, opens| NextRound { epoch, opens, due: opens + PATIENCE, period: PATIENCE };
+    worker.reserve(round(1, Instant::now()));
+    let waiting = tokio::spawn(outside(worker.clone(), None, "fine"));
+    for _ in 0..5 {
+        ask(&worker, "pid").await;
+    }
+    assert!(!waiting.is_finished());
+    worker.reserve(round(2, Instant::now() + PATIENCE));
+    assert_eq!(waiting.await.expect("ends"), Ok(()));
+}
+
+#[tokio::test]
+async fn new_params_are_sent_or_else_the_worker_restarts_with_them() {
+    for (features, method) in [(r#""configure""#, "configure"), ("", "hello")] {
+        let (hotkey, params) = (Some("5F".into()), Some(json!({"model": "a"})));
+        let worker = WorkerHandle::spawn(WorkerSpec { hotkey, params, ..spec(1, features) });
+        let hello = ask(&worker, "told").await;
+        assert_eq!(hello["params"]["hotkey"], "5F");
+        assert_eq!(hello["params"]["params"], json!({"model": "a"}));
+        let process = ask(&worker, "pid").await;
+        worker.configure(Some(json!({"model": "a"})));
+        assert_eq!(ask(&worker, "pid").await, process, "nothing changed");
+        worker.configure(Some(json!({"model": "b"})));
+        let told = ask(&worker, "told").await;
+        assert_eq!(told["method"], method);
+        assert_eq!(told["params"]["params"], json!({"model": "b"}));
+    }
+}
+
+#[tokio::test]
+async fn a_worker_is_restarted_in_its_nodes_new_role() {
+    let worker = WorkerHandle::spawn(spec(1, r#""configure""#));
+    assert_eq!(ask(&worker, "told").await["params"]["role"], "miner");
+    worker.set_role(Role::Validator);
+    assert_eq!(ask(&worker, "told").await["params"]["role"], "validator");
+}
+
+#[tokio::test]
+async fn a_loading_worker_shows_its_progress_and_calls_wait_for_it() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let loaded = dir.path().join("loaded");
+    let mut spec = spec(1, "");
+    spec.command[2] = format!(
+        "printf '10%%\\r40%%\\r' >&2; until [ -e '{}' ]; do sleep 0.02; done; {SCRIPT}",
+        loaded.display()
+    );
+    let worker = WorkerHandle::spawn(spec);
+    let waiting = tokio::spawn(round_task(worker.clone(), 1.into()));
+    says(&worker, "40%").await;
+    assert_eq!(*worker.state().borrow(), WorkerState::Starting);
+    std::fs::write(loaded, "").expect("writes");
+    assert!(waiting.await.expect("ends").is_ok());
+}
