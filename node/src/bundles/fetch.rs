@@ -1,6 +1,7 @@
 //! Fetches a bundle from a peer: part by part, each verified on arrival and retried until the deadline.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
@@ -9,7 +10,7 @@ use ganglion_types::bundle::BundleIndex;
 use ganglion_types::limits::BUNDLE_PART_BYTES;
 use ganglion_types::{Digest, Hotkey, proto};
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Bundle, Spool, SpoolError};
 use crate::worker::printable;
@@ -21,6 +22,9 @@ const PARTS_EACH: usize = 2;
 /// A request that takes longer gives up its turn and goes on beside the others, so that slow peers
 /// cannot keep fast ones waiting.
 const TURN: Duration = Duration::from_millis(250);
+/// Parts at once of all fetches that have had a timeout. If the cause is this node's own slow link,
+/// fewer requests get through where many do not; if it is the peer, it holds up only its like.
+const SLOW_PARTS: usize = 4;
 const RETRY_MIN: Duration = Duration::from_millis(25);
 const RETRY_MAX: Duration = Duration::from_millis(500);
 
@@ -57,18 +61,21 @@ pub(crate) struct Fetcher {
     network: Network,
     spool: Spool,
     turns: Arc<Semaphore>,
+    slow_lane: Arc<Semaphore>,
 }
 
 impl Fetcher {
     pub(crate) fn new(network: Network, spool: Spool) -> Self {
-        Self { network, spool, turns: Arc::new(Semaphore::new(PARTS)) }
+        let [turns, slow_lane] = [PARTS, SLOW_PARTS].map(|parts| Arc::new(Semaphore::new(parts)));
+        Self { network, spool, turns, slow_lane }
     }
 
     pub(crate) async fn fetch(&self, wanted: Wanted) -> Result<Bundle, FetchError> {
         if wanted.size > wanted.allowance {
             return Err(SpoolError::Quota(wanted.allowance).into());
         }
-        let first = self.part(wanted, 0).await?;
+        let slow = &AtomicBool::new(false);
+        let first = self.part(wanted, 0, slow).await?;
         let index = BundleIndex::from_bytes(&first.index).map_err(|_| FetchError::Mismatch)?;
         if index.digest() != wanted.digest || index.size() as u64 != wanted.size {
             return Err(FetchError::Mismatch);
@@ -77,8 +84,9 @@ impl Fetcher {
             return Err(FetchError::Malformed);
         }
         let offsets = (BUNDLE_PART_BYTES..index.size()).step_by(BUNDLE_PART_BYTES);
-        let rest =
-            stream::iter(offsets).map(|offset| self.part(wanted, offset)).buffered(PARTS_EACH);
+        let rest = stream::iter(offsets)
+            .map(|offset| self.part(wanted, offset, slow))
+            .buffered(PARTS_EACH);
         let mut parts = stream::iter([Ok(first)]).chain(rest).enumerate();
         let mut body = self.spool.body(wanted.allowance);
         while let Some((number, part)) = parts.next().await {
@@ -93,10 +101,19 @@ impl Fetcher {
         Ok(Bundle { index, body })
     }
 
-    async fn part(&self, wanted: Wanted, offset: usize) -> Result<proto::BundlePart, FetchError> {
+    async fn part(
+        &self,
+        wanted: Wanted,
+        offset: usize,
+        slow: &AtomicBool,
+    ) -> Result<proto::BundlePart, FetchError> {
         let (mut pause, mut reason) = (RETRY_MIN, None);
         loop {
-            match self.ask(wanted, offset).await {
+            let asked =
+                timeout_at(wanted.deadline, self.ask(wanted, offset, slow.load(Ordering::Relaxed)));
+            let response = asked.await.unwrap_or(Err(RequestError::TimedOut));
+            slow.fetch_or(matches!(response, Err(RequestError::TimedOut)), Ordering::Relaxed);
+            match response {
                 Ok(proto::response::Response::Bundle(part)) => return Ok(part),
                 Ok(_) => return Err(FetchError::Mismatch),
                 // The last attempt is cut off by the deadline; the one before says more.
@@ -116,10 +133,12 @@ impl Fetcher {
         &self,
         wanted: Wanted,
         offset: usize,
+        slow: bool,
     ) -> Result<proto::response::Response, RequestError> {
         let digest = wanted.digest.as_bytes().to_vec();
         let request = proto::BundleRequest { digest, offset: offset as u64 };
         let request = proto::Request { request: Some(proto::request::Request::Bundle(request)) };
+        let _lane = if slow { self.slow_lane.acquire().await.ok() } else { None };
         let turn = self.turns.acquire().await;
         let left = wanted.deadline.saturating_duration_since(Instant::now());
         let mut asked = std::pin::pin!(self.network.ask(wanted.peer, request, left));

@@ -140,7 +140,10 @@ pub async fn examine(
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     machine::memory(&mut report);
-    machine::open_files(config.max_connections, &mut report);
+    // In round format 2 a transfer partner has a connection of its own, and may have a spooled bundle.
+    let partners = manifest.as_ref().filter(|manifest| manifest.task.uses_bundles());
+    let partners = partners.map_or(0, |manifest| manifest.hyperparameters.max_allowed_uids);
+    machine::open_files(config.max_connections + 2 * u32::from(partners), &mut report);
     let Some(manifest) = manifest else {
         files::directory(&config, &mut report);
         return report;
