@@ -1,4 +1,5 @@
 //! Against real nodes of chains, whose paths are in the environment; `.ci/run anchors` installs and names them.
+#![cfg(all(feature = "evm", feature = "substrate"))]
 
 mod anvil;
 mod chopsticks;
