@@ -146,6 +146,9 @@ impl Calls {
         let parked = self.parked().remove(&key);
         let mut running = match parked {
             Some(running) => running,
+            None if call.input.is_empty() => {
+                return refusal(refused::FAILED, "no such call is running");
+            }
             None => match self.admit(from, server.view.state().uid_of(&from).is_some()) {
                 Some(place) => Box::pin(server.answer(from, call, place)),
                 None => return refusal(refused::BUSY, "too many tasks at once; try again"),

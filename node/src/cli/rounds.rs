@@ -13,8 +13,8 @@ use crate::api::rounds::{RoundReport, Rounds, ValidatorRound};
 /// This node's recent rounds of tasks.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A miner's node shows what became of its tasks; a validator's shows each miner's answers and score. The
-node keeps its last 32 rounds, until it is restarted.
+A miner's node shows what became of its tasks; a validator's shows each miner's answers and score.
+The node keeps its last 32 rounds, until it is restarted.
 
 Examples:
   ganglion rounds

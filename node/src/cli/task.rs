@@ -126,8 +126,8 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
         cured(
             error,
             504,
-            "Ask more miners with --miners or wait longer with --timeout; `ganglion metagraph` shows \
-             who earns, `ganglion peers` who is connected.",
+            "Ask more miners with --miners or wait longer with --timeout, unless they rejected the input: \
+             --sample shows a valid one. `ganglion peers` shows who is connected.",
         )
     })
 }

@@ -155,6 +155,9 @@ impl Round {
         match self.role {
             Some(Role::Miner) => miner_summary(&self.mined),
             Some(Role::Validator) if self.validated.tasks == 0 => "no tasks made".into(),
+            Some(Role::Validator) if !self.finished && self.validated.scored_tasks == 0 => {
+                format!("{} tasks sent, not scored yet", self.validated.tasks)
+            }
             Some(Role::Validator) => {
                 let ValidatorRound { tasks, scored_tasks, void, .. } = self.validated;
                 let answered = self.miners.values().filter(|miner| miner.answered > 0).count();

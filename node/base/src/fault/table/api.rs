@@ -27,7 +27,7 @@ area! { API "API"
     METHOD_NOT_ALLOWED "method-not-allowed" "The route does not take that method."
         "Use the method that the header Allow names.";
     TOO_LARGE "too-large" "The body of a request is too large."
-        "Send less than 256 KiB at a time.";
+        "Send less than the limit that the message names.";
     UNSUPPORTED_MEDIA_TYPE "unsupported-media-type" "A body does not say that it is JSON."
         "Send the header content-type: application/json.";
     WRONG_HOST "wrong-host" "The header Host names somebody else than this node."
