@@ -55,6 +55,9 @@ _ganglion() {
             ganglion,metagraph)
                 cmd="ganglion__subcmd__metagraph"
                 ;;
+            ganglion,new)
+                cmd="ganglion__subcmd__new"
+                ;;
             ganglion,peers)
                 cmd="ganglion__subcmd__peers"
                 ;;
@@ -72,6 +75,9 @@ _ganglion() {
                 ;;
             ganglion,rotate)
                 cmd="ganglion__subcmd__rotate"
+                ;;
+            ganglion,rounds)
+                cmd="ganglion__subcmd__rounds"
                 ;;
             ganglion,run)
                 cmd="ganglion__subcmd__run"
@@ -295,6 +301,9 @@ _ganglion() {
             ganglion__subcmd__help,metagraph)
                 cmd="ganglion__subcmd__help__subcmd__metagraph"
                 ;;
+            ganglion__subcmd__help,new)
+                cmd="ganglion__subcmd__help__subcmd__new"
+                ;;
             ganglion__subcmd__help,peers)
                 cmd="ganglion__subcmd__help__subcmd__peers"
                 ;;
@@ -312,6 +321,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help,rotate)
                 cmd="ganglion__subcmd__help__subcmd__rotate"
+                ;;
+            ganglion__subcmd__help,rounds)
+                cmd="ganglion__subcmd__help__subcmd__rounds"
                 ;;
             ganglion__subcmd__help,run)
                 cmd="ganglion__subcmd__help__subcmd__run"
@@ -821,7 +833,7 @@ _ganglion() {
 
     case "${cmd}" in
         ganglion)
-            opts="-v -q -h -V --home --json --verbose --quiet --help --version keys subnet init run testnet register deregister serve rotate wallet stake unstake transfer delegate undelegate take task status metagraph epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
+            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet init run testnet register deregister serve rotate wallet stake unstake transfer delegate undelegate take task status rounds metagraph epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1275,7 +1287,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__config__subcmd__show)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1338,6 +1350,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1675,7 +1691,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__doctor)
-            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1738,6 +1754,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2115,7 +2135,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__explain)
-            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed too-large unsupported-media-type wrong-host refused internal unavailable timeout operation-expired epoch-stalled outcome-unknown not-done nonces-taken work-overtaken rule-subnet rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-score worker-failed worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-model testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
+            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed too-large unsupported-media-type wrong-host refused internal unavailable timeout operation-expired epoch-stalled outcome-unknown not-done nonces-taken work-overtaken rule-subnet rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-score worker-slow worker-zero worker-failed worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-model testnet-no-worker testnet-worker testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2133,7 +2153,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help)
-            opts="keys subnet init run testnet register deregister serve rotate wallet stake unstake transfer delegate undelegate take task status metagraph epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
+            opts="new keys subnet init run testnet register deregister serve rotate wallet stake unstake transfer delegate undelegate take task status rounds metagraph epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2720,6 +2740,20 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__new)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__peers)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -2819,6 +2853,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__rotate)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__rounds)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -3421,7 +3469,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__init)
-            opts="-v -q -h --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3484,6 +3532,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4064,6 +4116,24 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__new)
+            opts="-v -q -h --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__peers)
             opts="-v -q -h --api --node --api-token-file --long --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
@@ -4408,8 +4478,42 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__rounds)
+            opts="-v -q -h --limit --api --node --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --limit)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__run)
-            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4476,6 +4580,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4579,7 +4687,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__export)
-            opts="-v -q -h --epoch --out --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --epoch --out --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4650,6 +4758,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4755,7 +4867,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__import)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4818,6 +4930,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4853,7 +4969,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__list)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4916,6 +5032,10 @@ _ganglion() {
                     return 0
                     ;;
                 --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5287,7 +5407,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__new)
-            opts="-v -q -h --name --out --force --genesis-in --genesis-time --epoch-length --participants --owner --task --scorer --home --json --verbose --quiet --help"
+            opts="-v -q -h --name --out --force --genesis-in --genesis-time --epoch-length --participants --owner --task --scorer --batch-size --max-input-bytes --max-output-bytes --param --answer-time --scoring-time --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5326,6 +5446,30 @@ _ganglion() {
                     return 0
                     ;;
                 --scorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --batch-size)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-input-bytes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-output-bytes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --param)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --answer-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --scoring-time)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6333,13 +6477,61 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__worker__subcmd__check)
-            opts="-v -q -h --draws --scorer --home --json --verbose --quiet --help"
+            opts="-v -q -h --draws --scorer --validator --manifest --testnet --task --validators --rounds --batch-size --max-input-bytes --max-output-bytes --param --answer-time --scoring-time --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
                 --draws)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --validator)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --manifest)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --testnet)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --task)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --validators)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --rounds)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --batch-size)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-input-bytes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-output-bytes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --param)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --answer-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --scoring-time)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
