@@ -20,12 +20,13 @@ class Replies:
     def __init__(self, write: Callable[[bytes], None]) -> None:
         self._write = write
         self._lock = threading.Lock()
-        self.max_line_bytes = DEFAULT_LINE_BYTES
+        # None for a node that itself fails just the call whose reply is too long.
+        self.max_line_bytes: int | None = DEFAULT_LINE_BYTES
 
     def result(self, call_id: Any, result: bytes) -> None:
         """Sends a result that is already encoded."""
         line = b'{"jsonrpc":"2.0","id":%b,"result":%b}\n' % (_json.encode(call_id), result)
-        if len(line) > self.max_line_bytes:
+        if self.max_line_bytes is not None and len(line) > self.max_line_bytes:
             # The node would restart the worker, which would fail its other calls too.
             message = f"result too large: {len(line)} bytes, the limit is {self.max_line_bytes}"
             log(message)

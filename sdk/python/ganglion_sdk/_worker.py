@@ -16,6 +16,8 @@ from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
 from .errors import DefinitionError, InvalidInput, InvalidRequest, UnknownMethod
 
 PROTOCOL = 1
+# The task type in hello when `ganglion worker check` accepts whichever the worker serves.
+ANY_TASK = "any"
 
 
 @dataclass(frozen=True)
@@ -39,7 +41,7 @@ class _Hello:
     params: dict[str, Any] | None = field(default_factory=dict)
     max_input_bytes: int = DEFAULT_PAYLOAD_BYTES
     max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
-    max_line_bytes: int = DEFAULT_LINE_BYTES
+    max_line_bytes: int | None = None
 
 
 def _read(hint: Any, value: Any, name: str = "params") -> Any:
@@ -115,10 +117,12 @@ class Worker:
             raise InvalidInput("the node is a miner, but this worker has no @miner function")
         if hello.role == "validator" and not self._scorer:
             raise InvalidInput("the node is a validator, but this worker has no @score function")
-        call.replies.max_line_bytes = hello.max_line_bytes
+        call.replies.max_line_bytes = None if hello.max_line_bytes else DEFAULT_LINE_BYTES
+        tasks = self.options.tasks or [hello.task]
+        task = tasks[0] if hello.task == ANY_TASK else hello.task
         context = Context(
             params=hello.params or {},
-            task=hello.task,
+            task=task,
             subnet=hello.subnet,
             role=hello.role,
             hotkey=hello.hotkey,
@@ -126,8 +130,7 @@ class Worker:
             max_input_bytes=hello.max_input_bytes,
             max_output_bytes=hello.max_output_bytes,
         )
-        tasks = self.options.tasks or [hello.task]
-        if hello.task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
+        if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             self.context = self._load("setup", context)
         offered = {"configure": "configure" in self._functions, "task_ranges": self._maker}
         batch = self.miner.batch if self.miner and hello.role == "miner" else 1

@@ -120,10 +120,17 @@ def test_five_megabytes_pass_even_above_the_output_limit(start):
     assert base64.b64decode(worker.output(base64.b64encode(data).decode())) == data[::-1]
 
 
-def test_a_reply_above_the_line_limit_fails_its_call_instead_of_the_worker(start):
-    worker = start("@g.miner\ndef f(n: int) -> str: return 'x' * n", max_line_bytes=1000)
-    assert "too large" in worker.forward(1000)["error"]["message"]
+def test_a_long_reply_is_withheld_only_from_a_node_that_would_restart_the_worker(start):
+    source = "@g.miner\ndef f(n: int) -> str: return 'x' * n"
+    worker = start(source)
+    assert "too large" in worker.forward(1 << 20)["error"]["message"]
     assert worker.output(3) == "xxx"
+    assert len(start(source, max_line_bytes=1000).output(1 << 20)) == 1 << 20
+
+
+def test_a_worker_with_a_named_task_serves_a_check_of_any_task(start):
+    source = "@g.miner\ndef f(_, ctx): return ctx.task"
+    assert start(source, "g.serve(task='mine')", task="any").output(0) == "mine"
 
 
 def test_without_concurrency_functions_run_in_the_main_thread(start):
