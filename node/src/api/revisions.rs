@@ -12,6 +12,10 @@ pub struct InForce {
     pub epoch: u64,
     /// By number.
     pub parameters: Vec<ParameterRow>,
+    /// The task params, as workers receive them; `null` if the subnet has none.
+    pub task_params: Option<serde_json::Value>,
+    /// The task params of the manifest.
+    pub task_params_genesis: Option<serde_json::Value>,
 }
 
 /// One parameter.
@@ -86,6 +90,8 @@ pub struct RevisionRow {
     pub approvals: Vec<Approver>,
     /// Their stake.
     pub support_rao: Amount,
+    /// The complete new task params, if it replaces those; `changes` is then empty.
+    pub task_params: Option<serde_json::Value>,
 }
 
 /// A change of one parameter.

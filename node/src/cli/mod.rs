@@ -44,6 +44,7 @@ mod status;
 mod stopped;
 mod subnet;
 mod task;
+mod task_params;
 mod tenancy;
 #[cfg(unix)]
 mod testnet;

@@ -9,16 +9,23 @@ use serde_json::json;
 use super::api::units;
 use super::exit::Failure;
 use super::operation::{ColdkeyArgs, Ending, Sender};
+use super::task_params::TaskParamsArgs;
 use super::{Global, output, standing};
-use crate::api::types::{Amount, Approver, RevisionRow, Revisions};
+use crate::api::types::{Amount, Approver, InForce, RevisionRow, Revisions};
 use crate::parameters;
 
 /// Propose new parameters of the subnet.
 #[derive(Debug, Args)]
 pub(super) struct ReviseArgs {
     /// What changes, with the names and units of the manifest, such as kappa=40000
-    #[arg(required = true, value_name = "NAME=VALUE")]
+    #[arg(
+        required_unless_present = "task_params",
+        conflicts_with = "task_params",
+        value_name = "NAME=VALUE"
+    )]
     changes: Vec<String>,
+    #[command(flatten)]
+    task_params: TaskParamsArgs,
     /// First epoch they hold in [default: the earliest there is]
     #[arg(long, value_name = "EPOCH")]
     effective: Option<u64>,
@@ -40,16 +47,26 @@ pub(super) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
     let before: Revisions = sender.client.get("/v1/revisions")?;
-    let alone = class(&changes) == ParameterClass::Owner
+    let params = if args.task_params.is_given() {
+        let now: InForce = sender.client.get("/v1/parameters")?;
+        Some(args.task_params.resolve(&now, &before)?)
+    } else {
+        None
+    };
+    let alone = (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.coldkey.as_str());
-    let delay = if alone { before.owner_delay } else { before.revision_delay };
+    let delay = if alone && params.is_none() { before.owner_delay } else { before.revision_delay };
     let earliest = before.epoch.saturating_add(delay);
     let effective = args.effective.map_or(earliest, |epoch| epoch.max(earliest));
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest; asking for that."));
     }
     output::note(&who_decides(&changes, &before, &signer.coldkey, alone));
-    let operation = Operation::Revise { effective: Epoch::new(effective), changes };
+    let effective = Epoch::new(effective);
+    let operation = match params {
+        Some(params) => Operation::ReviseTaskParams { effective, params },
+        None => Operation::Revise { effective, changes },
+    };
     sender.send(&signer, operation, |sender| {
         let after: Revisions = sender.client.get("/v1/revisions")?;
         // The newest of this proposer that was not there before.

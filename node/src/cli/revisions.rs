@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::api::{ApiArgs, Rows, short, units};
 use super::exit::Failure;
 use super::pace::Pace;
-use super::{Global, output};
+use super::{Global, output, task_params};
 use crate::api::Client;
 use crate::api::types::{InForce, RevisionRow, Revisions};
 
@@ -47,7 +47,8 @@ pub(super) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
                 .chain([Cell::new(genesis)]),
         );
     }
-    output::print(&format!("In force in epoch {}\n\n{}", all.epoch, rows.render()))
+    let task = task_params::section(&all, args.changed)?;
+    output::print(&format!("In force in epoch {}\n\n{}{task}", all.epoch, rows.render()))
 }
 
 pub(super) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Failure> {
@@ -59,6 +60,7 @@ pub(super) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     let pace = Pace::now(&client)?;
     let mut text = String::new();
     for one in &all.revisions {
+        let _ = write!(text, "revision {}  {}", one.id, changes(&client, one)?);
         describe(&mut text, one, &all, pace);
     }
     if all.revisions.is_empty() {
@@ -87,13 +89,22 @@ fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
     output::print_json(&value)
 }
 
-fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
+/// What a revision changes, as one or more whole lines.
+fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
+    if let Some(proposed) = &one.task_params {
+        let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
+        let (from, to) = (task_params::from_json(&current)?, task_params::from_json(proposed)?);
+        return Ok(format!("task params\n{}", task_params::difference(&from, &to, "    ")));
+    }
     let changes: Vec<String> = one
         .changes
         .iter()
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
-    let _ = writeln!(text, "revision {}  {}", one.id, changes.join(", "));
+    Ok(changes.join(", ") + "\n")
+}
+
+fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
     let proposer = short(&one.proposer);
     let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", one.proposed_at);
     if let Some(epoch) = one.decided_at {

@@ -60,9 +60,15 @@ touches committee, stake, emission or time needs approvals by coldkeys whose val
 than 2/3 of the committee's stake, and holds revision_delay epochs after that at the earliest. To
 propose is to approve. `ganglion subnet parameters` says which is which.
 
+--params, --param and --unset-param replace the task params, in a subnet whose manifest has
+[task.params]. The owner decides that alone, or the committee as above; either way it takes effect
+revision_delay epochs later at the earliest, and each node then passes the params to its worker.
+
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner
   ganglion subnet revise epoch_length=30s --effective 5000 --coldkey treasury
+  ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
+  ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
     Revise(revise::ReviseArgs),
     /// Show the revisions that wait, with the stake behind them

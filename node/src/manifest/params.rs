@@ -227,6 +227,24 @@ impl Assignment {
     }
 }
 
+/// Removes the value of a key, which may be dotted.
+///
+/// # Errors
+/// When there is no such key.
+pub fn remove(params: &mut TaskParams, key: &str) -> Result<(), ParamError> {
+    let removed = key_path(key).and_then(|path| {
+        let (last, parents) = path.split_last()?;
+        let table =
+            parents.iter().try_fold(params, |table, key| match table.0.get_mut(key)? {
+                ParamValue::Table(inner) => Some(inner),
+                _ => None,
+            })?;
+        table.0.remove(last)
+    });
+    let hint = "`ganglion subnet parameters` shows the task params in force.";
+    removed.map(drop).ok_or_else(|| ParamError::new(&quoted(key), "there is no such key", hint))
+}
+
 fn dotted(path: &[String]) -> String {
     path.iter().map(|key| render_key(key)).collect::<Vec<_>>().join(".")
 }

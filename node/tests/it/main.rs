@@ -35,6 +35,7 @@ mod resuming;
 mod run;
 mod snapshots;
 mod taking_part;
+mod task_params;
 mod testnet;
 mod tree;
 mod verifiers;

@@ -7,6 +7,7 @@ use ganglion_types::{Parameter, Parameters};
 use crate::api::types::{Amount, InForce, ParameterRow};
 use crate::http::Shared;
 use crate::parameters;
+use crate::workers::params_json;
 
 /// The parameters in force.
 #[utoipa::path(
@@ -32,5 +33,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
     Json(InForce {
         epoch: state.next_epoch().get(),
         parameters: Parameter::ALL.iter().map(row).collect(),
+        task_params: state.task_params().map(params_json),
+        task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
     })
 }

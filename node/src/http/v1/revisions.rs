@@ -12,6 +12,7 @@ use super::status::stake_to_certify;
 use crate::api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use crate::http::Shared;
 use crate::parameters;
+use crate::workers::params_json;
 
 /// Revisions that wait, with approvals and the stake behind them.
 #[utoipa::path(
@@ -73,6 +74,7 @@ fn row(
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),
         approvals: approvers(voices, |coldkey| revision.approvals.contains(coldkey)),
         support_rao: Amount(state.support(revision).get()),
+        task_params: revision.task_params.as_ref().map(params_json),
     }
 }
 
