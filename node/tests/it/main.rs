@@ -6,6 +6,7 @@ mod asking;
 mod audit;
 mod bundles;
 mod config;
+mod custom_task;
 mod db;
 mod docs;
 mod doctor;
