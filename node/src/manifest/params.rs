@@ -335,6 +335,12 @@ pub(super) mod tests {
     }
 
     #[test]
+    fn line_endings_do_not_change_a_multi_line_string() {
+        let params = parse("p.toml", "p = \"\"\"a\r\nb\\r\"\"\"\r\n").unwrap();
+        assert_eq!(params.0["p"], ParamValue::Text("a\nb\r".into()));
+    }
+
+    #[test]
     fn floats_and_dates_are_named_with_key_and_line() {
         let text = "ok = 1\n[a]\n\"b c\" = [1, 0.5]\n[[l]]\nday = 2026-01-31\n";
         let problems = parse("p.toml", text).unwrap_err();

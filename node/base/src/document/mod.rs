@@ -56,14 +56,16 @@ impl Notes {
     /// # Errors
     /// The problem, with its line.
     pub fn parse(file: &str, text: &str) -> Result<(Document<String>, Self), Problems> {
+        // The parser keeps CRLF inside multi-line strings, which would give a manifest another id on Windows.
+        let text = text.replace("\r\n", "\n");
         let starts = std::iter::once(0)
             .chain(
                 text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1),
             )
             .collect();
         let mut notes =
-            Self { starts, text: text.into(), lines: BTreeMap::new(), problems: Vec::new() };
-        match Document::parse(text.to_owned()) {
+            Self { starts, text: text.clone(), lines: BTreeMap::new(), problems: Vec::new() };
+        match Document::parse(text) {
             Ok(document) => Ok((document, notes)),
             Err(error) => {
                 let line = notes.line(error.span().map_or(0, |span| span.start));
