@@ -17,8 +17,8 @@ use super::progress::ProgressLine;
 use super::{Global, output};
 use crate::fault::Code;
 use crate::models::{self, DEFAULT_PACK};
-use crate::testnet::trial::{last_line, worker_spec};
 use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
+use crate::workers::worker_spec;
 
 /// The probe is seeded, so every check shows the same images and two models compare.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
@@ -197,7 +197,7 @@ async fn first_start<'a>(
 
 /// Cut to the terminal's width, because a line that wraps cannot be written over.
 fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String {
-    let last = last_line(handle).map(|line| format!(": {line}")).unwrap_or_default();
+    let last = handle.last_line().map(|line| format!(": {line}")).unwrap_or_default();
     let line = format!("the {name} is loading, {} s{last}", elapsed.as_secs());
     let terminal = terminal_size::terminal_size_of(std::io::stderr());
     let width = terminal.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));

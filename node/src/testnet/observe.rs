@@ -84,6 +84,9 @@ pub struct NodeView {
     /// What cost it score, one entry per cause.
     #[serde(default)]
     pub problems: Vec<NodeProblem>,
+    /// What keeps it from working, as it last reported.
+    #[serde(default)]
+    pub obstacle: Option<String>,
 }
 
 impl NodeView {
@@ -105,6 +108,7 @@ impl NodeView {
             unbalanced: BTreeMap::new(),
             accuracy: None,
             problems: Vec::new(),
+            obstacle: None,
         }
     }
 
@@ -117,8 +121,7 @@ impl NodeView {
     /// The last line that its worker logged, safe to print.
     #[must_use]
     pub fn worker_log(&self) -> Option<String> {
-        let status = serde_json::to_value(self.status.as_ref()?).ok()?;
-        status["worker_log"].as_str().map(problems::plain)
+        self.status.as_ref()?.worker_log.as_deref().map(problems::plain)
     }
 
     /// A new life begins: what it holds has to be shown anew.
@@ -250,6 +253,8 @@ pub fn ask(question: &Question) -> Reply {
     if !reply.held.is_empty() {
         reply.metagraph = client.get("/v1/metagraph").ok();
         reply.usage = usage::ask(&client);
+    }
+    if !reply.held.is_empty() || status.worker == "failing" {
         // The new epochs, the running round, and one that may have been unfinished last time.
         let limit = reply.held.len().min(ROUNDS_MAX - 2) + 2;
         reply.rounds = client.get(&format!("/v1/rounds?limit={limit}")).ok();

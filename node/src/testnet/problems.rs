@@ -52,8 +52,11 @@ pub(super) fn plain(text: &str) -> String {
     spaced.filter(|c| !c.is_control()).take(MESSAGE_CHARS_MAX).collect()
 }
 
-/// Records the finished rounds that the node `name` reports.
+/// Records the current problem and the finished rounds that the node `name` reports.
 pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
+    if let Some(node) = seen.node_mut(name) {
+        node.obstacle = rounds.problem.as_ref().map(|problem| plain(&problem.message));
+    }
     for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
         for problem in &round.problems {
             if let Some(node) = seen.node_mut(name) {

@@ -8,6 +8,7 @@ use ganglion_types::TaskSpec;
 
 use super::accuracy::{self, Measured};
 use super::spec::Model;
+use crate::keys::KeyPair;
 use crate::models::{self, Pack};
 use crate::worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
 
@@ -41,7 +42,9 @@ impl Launcher {
                 .map_err(|error| WorkerError::NotReady { reason: error.to_string() })?,
             Model::Command(words) => words.clone(),
         };
-        let mut spec: WorkerSpec = worker_spec(command, role, &self.subnet, &self.task);
+        let mut spec: WorkerSpec =
+            crate::workers::worker_spec(command, role, &self.subnet, &self.task);
+        spec.hotkey = Some(KeyPair::from_seed(&[1; 32]).hotkey().to_string());
         if let Some(ms) = self.startup_ms {
             spec.limits.hello = Duration::from_millis(ms);
         }
@@ -65,7 +68,7 @@ impl Trial {
     pub(crate) fn progress(&self) -> Option<String> {
         let loading = *self.handle.state().borrow() == WorkerState::Starting;
         loading.then(|| {
-            let line = last_line(&self.handle).map(|line| format!(": {line}"));
+            let line = self.handle.last_line().map(|line| format!(": {line}"));
             format!(
                 "loading for {} s{}",
                 self.started.elapsed().as_secs(),
@@ -125,21 +128,4 @@ pub(crate) fn start_hint(reason: &str) -> &'static str {
     } else {
         "Run the command in a terminal to see all of its output; docs/spec/worker.md has the protocol."
     }
-}
-
-/// A worker of this task, which may load for 15 minutes.
-pub(crate) fn worker_spec(
-    command: Vec<String>,
-    role: Role,
-    subnet: &str,
-    task: &TaskSpec,
-) -> WorkerSpec {
-    let mut spec = WorkerSpec::new(command, role, subnet, &task.task_type);
-    spec.limits.hello = Duration::from_secs(900);
-    spec
-}
-
-/// Workers do not report their last line yet.
-pub(crate) const fn last_line(_: &WorkerHandle) -> Option<String> {
-    None
 }

@@ -10,6 +10,8 @@ use serde_json::value::RawValue;
 
 /// The version both sides name in `hello`.
 pub const PROTOCOL: u32 = 1;
+/// The task type in `hello` where any is accepted.
+pub const ANY_TASK: &str = "any";
 /// Longest line in either direction, newline not counted, unless `hello` names another limit.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
 /// Longest task input, secret or output, unless `hello` names other limits.

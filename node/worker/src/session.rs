@@ -23,8 +23,6 @@ use crate::queue::{Call, CallResult, Class};
 
 /// Characters of a worker's own words that reach an error or the log.
 const QUOTE_CHARS_MAX: usize = 300;
-/// The task type in `hello` where any is accepted.
-const ANY_TASK: &str = "any";
 
 /// Why a process was ended.
 pub(crate) struct Down {
@@ -175,7 +173,11 @@ impl Session {
             protocol: PROTOCOL,
             role,
             subnet: spec.subnet.clone(),
-            task: if spec.task.is_empty() { ANY_TASK.into() } else { spec.task.clone() },
+            task: if spec.task.is_empty() {
+                crate::protocol::ANY_TASK.into()
+            } else {
+                spec.task.clone()
+            },
             dir: spec.dir.clone(),
             hotkey: spec.hotkey.clone(),
             params,

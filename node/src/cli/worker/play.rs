@@ -1,8 +1,9 @@
 //! Plays rounds between a validator's worker and a miner's, without a network.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::StreamExt as _;
+use tokio::time::Instant;
 
 use super::plan::Plan;
 use super::report::{Outcome, Started};
@@ -12,9 +13,9 @@ use crate::cli::progress::ProgressLine;
 use crate::fault::Code;
 use crate::keys::KeyPair;
 use crate::testnet::trial::start_hint;
-use crate::testnet::trial::worker_spec;
+use crate::worker::protocol::ANY_TASK;
 use crate::worker::{Answer, MadeTask, Role, WorkerError, WorkerHandle};
-const ANY_TASK: &str = "";
+use crate::workers::worker_spec;
 
 const DEFAULT_ROUNDS: u32 = 3;
 /// Without `--rounds`, no further round begins after this long.
@@ -24,6 +25,9 @@ const PLAY_TIME: Duration = Duration::from_secs(30);
 const GENEROUS: Duration = Duration::from_secs(60);
 /// Bytes of inputs and secrets of one round, which are all in memory.
 const ROUND_BYTES_MAX: usize = 1 << 30;
+
+/// Bytes of tasks asked for in one call, from a validator that can split a batch; as in a node.
+const CALL_BYTES: usize = 32 << 20;
 
 /// The two workers.
 struct Players {
@@ -60,8 +64,7 @@ fn hotkey(role: Role) -> String {
 
 fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
     let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
-    spec.limits.make_task = GENEROUS.max(Duration::from_millis(plan.times.answer_ms));
-    spec.limits.score = GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
+    spec.hotkey = Some(hotkey(role));
     if let Some(ms) = plan.startup_ms {
         spec.limits.hello = Duration::from_millis(ms);
     }
@@ -87,8 +90,21 @@ async fn make_batch(
 ) -> Result<Vec<MadeTask>, Failure> {
     // Fixed seeds, so that two miners are compared on the same tasks.
     let seed = blake3::hash(format!("ganglion worker check {round} {index}").as_bytes());
-    let made = validator.make_tasks(*seed.as_bytes(), round.into(), plan.task.batch_size).await;
-    made.map_err(|error| failed("the validator's make_task failed", &error))
+    let deadline = Instant::now() + GENEROUS.max(Duration::from_millis(plan.times.answer_ms));
+    let (count, limits) = (plan.task.batch_size, validator.payloads());
+    let step = match validator.makes_task_ranges() {
+        true => (CALL_BYTES / (limits.input + limits.secret())).max(1),
+        false => usize::MAX,
+    };
+    let mut tasks = Vec::new();
+    for start in (0..count).step_by(step) {
+        let end = count.min(start.saturating_add(u32::try_from(step).unwrap_or(count)));
+        let made = validator.make_tasks_until(*seed.as_bytes(), round.into(), start..end, deadline);
+        tasks.extend(
+            made.await.map_err(|error| failed("the validator's make_task failed", &error))?,
+        );
+    }
+    Ok(tasks)
 }
 
 fn fingerprints(tasks: &[MadeTask]) -> Vec<[blake3::Hash; 2]> {
@@ -122,7 +138,7 @@ impl Players {
             let answers = self.answer(&tasks, limit, making, &mut outcome, progress).await;
             let mut answered = tasks.into_iter().zip(answers).peekable();
             while answered.peek().is_some() {
-                self.score(answered.by_ref().take(batch_size), &mut outcome, progress).await;
+                self.score(plan, answered.by_ref().take(batch_size), &mut outcome, progress).await;
             }
             // After a late round the miner may still be busy with it.
             if outcome.late > 0 || (plan.rounds.is_none() && began.elapsed() > PLAY_TIME) {
@@ -182,7 +198,7 @@ impl Players {
                 let (asked, left) = (Instant::now(), limit.saturating_sub(began.elapsed()));
                 let result = match left.is_zero() {
                     true => Err(WorkerError::Timeout { method: "forward", limit }),
-                    false => self.miner.forward(input, None, left).await,
+                    false => self.miner.forward_until(input, None, began + limit).await,
                 };
                 (index, result, asked.elapsed())
             }
@@ -225,33 +241,32 @@ impl Players {
     /// Scores one validator's batch.
     async fn score(
         &self,
+        plan: &Plan,
         batch: impl Iterator<Item = (MadeTask, Option<(Vec<u8>, Duration)>)>,
         outcome: &mut Outcome,
         progress: &mut ProgressLine,
     ) {
+        progress.show(&format!("round {}: scoring", outcome.rounds));
         let (miner, absent) = (hotkey(Role::Miner), hotkey(Role::Validator));
         let began = Instant::now();
-        for (task, answer) in batch {
-            let Some((output, latency)) = answer else { continue };
-            progress.show(&format!("round {}: scoring", outcome.rounds));
-            let response = |uid, _hotkey: &String, output: Option<Vec<u8>>| Answer {
-                uid,
-                latency_ms: u64::try_from(latency.as_millis()).unwrap_or(u64::MAX),
-                error: output.is_none().then(|| "no answer".into()),
-                output,
-            };
+        let deadline = began + GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
+        let calls = batch.filter_map(|(task, answer)| {
+            let (output, latency) = answer?;
+            let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
+            let given = Answer { uid: 0, output: Some(output), latency_ms, error: None };
             // Real rounds have miners without an answer, and a scorer must survive them.
-            let responses = vec![response(0, &miner, Some(output)), response(1, &absent, None)];
-            match self.validator.score(task.input, task.secret, responses).await.as_deref() {
+            let missing =
+                Answer { uid: 1, output: None, latency_ms, error: Some("no answer".into()) };
+            let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
+            Some(self.validator.score_until(task, responses, deadline))
+        });
+        let at_once = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
+        let mut calls = futures::stream::iter(calls).buffer_unordered(at_once.max(1));
+        while let Some(scores) = calls.next().await {
+            match scores.as_deref() {
                 Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
                 Ok(_) => outcome.scorer_errors.add("the score is not a number from 0 to 1".into()),
-                Err(error) => {
-                    outcome.scorer_errors.add(explain(error));
-                    if error.is_transient() {
-                        // It hangs or crashes: every further call would take as long.
-                        break;
-                    }
-                }
+                Err(error) => outcome.scorer_errors.add(explain(error)),
             }
         }
         outcome.scoring = outcome.scoring.max(began.elapsed());

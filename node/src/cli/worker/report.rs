@@ -43,7 +43,7 @@ impl Errors {
 pub(super) struct Outcome {
     /// The task type, if anybody named one.
     task: Option<String>,
-    validator: Started,
+    pub(super) validator: Started,
     pub(super) miner: Started,
     pub(super) rounds: u32,
     pub(super) tasks: u32,

@@ -31,8 +31,8 @@ impl Narrator {
         for node in seen.nodes.iter().filter(|node| node.worker_is("failing")) {
             let name = &node.record.name;
             if self.problems.insert((name.clone(), "failing".into())) {
-                let line = node.worker_log().map(|line| format!(": {line}")).unwrap_or_default();
-                screen.note(&format!("{name}: the worker failed{line}"));
+                let why = node.obstacle.as_deref().unwrap_or("the worker failed");
+                screen.note(&format!("{name}: {why}"));
             }
         }
         // One epoch late, so that a miner's own report has arrived before a validator's is used.
