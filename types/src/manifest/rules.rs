@@ -101,11 +101,12 @@ impl Manifest {
             let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
             (1..=64).contains(&text.len()) && text.chars().all(fits)
         };
+        let cure = "write it in lower case with hyphens, such as my-task";
         if !word(&task.task_type) {
-            reject(found, "task.type", "must be 1 to 64 of a-z, 0-9 and -", "use digits");
+            reject(found, "task.type", "must be 1 to 64 of a-z, 0-9 and -", cure);
         }
         if !word(&task.scorer) {
-            reject(found, "task.scorer", "must be 1 to 64 of a-z, 0-9 and -", "use digits-scorer");
+            reject(found, "task.scorer", "must be 1 to 64 of a-z, 0-9 and -", cure);
         }
         let batch = usize::try_from(task.batch_size).unwrap_or(usize::MAX);
         if !(1..=limits::BATCH_TASKS).contains(&batch) {

@@ -6,7 +6,7 @@ area! { WORKERS "Workers and tasks"
     WORKER_UNNAMED "worker-unnamed" "No worker is named."
         "See the built-in ones with `ganglion worker list`.";
     WORKER_UNKNOWN "worker-unknown" "There is no built-in worker of that name."
-        "See with `ganglion worker list` what each of them does.";
+        "Set worker_command to the subnet's own program, or choose one of `ganglion worker list`.";
     WORKER_TASK "worker-task" "The worker answers tasks of another type than the subnet's."
         "See those that come with the node with `ganglion worker list`; worker_command takes any program.";
     WORKER_MISSING "worker-missing" "The program of the worker is not there."
