@@ -53,7 +53,6 @@ SPEC = Spec(
         node("scorer-slow", "validator", score_time=4, max_concurrency=16, threaded=True),
         {"name": "unregistered", "role": "observer"},
     ],
-    genesis_in=8,
 )
 
 

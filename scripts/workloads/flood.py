@@ -42,21 +42,22 @@ def slow(seconds: float) -> Json:
 class Flood:
     # Each sender repeats its requests in turn.
     senders: list[list[Json]]
-    # The kinds of task that must get through to every worker, or the run proves nothing.
-    kinds: set[str]
+    # The kind of task that must get through to every worker, or the run proves nothing.
+    kind: str
 
 
 MALFORMED = [request({"external": "raise"}, 1_000), request([1, 2], 1_000), request(None, 1_000)]
 CRASH = [request({"external": "crash"}, 1_000)]
 # A miner refuses a caller for a while after a crash or an overrun, so each flood has its own
 # testnet: otherwise the first kind of task would keep the others away from the worker.
+RAISING = Flood([MALFORMED] * 6, "raise")
 SLOW = Flood(
     [MALFORMED, MALFORMED, *[[request(slow(0.8), 1_000)], [request(slow(4), 5_000)]] * 2],
-    {"raise", "slow"},
+    "slow",
 )
-CRASHING = Flood([MALFORMED, CRASH, CRASH], {"crash"})
+CRASHING = Flood([MALFORMED, CRASH, CRASH], "crash")
 OVERRUNNING = Flood(
-    [MALFORMED, *[[request(slow(30), 1_000)], [request(slow(30), 8_000)]] * 2], {"slow"}
+    [MALFORMED, *[[request(slow(30), 1_000)], [request(slow(30), 8_000)]] * 2], "slow"
 )
 
 
@@ -98,7 +99,7 @@ def require_reached(miner: Node, flood: Flood) -> int:
     seen = miner.journal("external")
     kinds, callers = {one["kind"] for one in seen}, {one["registered"] for one in seen}
     require(
-        kinds >= flood.kinds and callers == {True, False},
+        flood.kind in kinds and callers == {True, False},
         f"the flood did not test {miner.name}: its worker saw {kinds}, registered in {callers}",
         miner.name,
     )
@@ -147,7 +148,8 @@ def long_task(context: Context) -> Figures:
 
 
 SCENARIOS = [
-    Scenario("flood-slow", "flood", "tasks that raise or are slow", partial(survive, SLOW)),
+    Scenario("flood-raise", "flood", "tasks that raise an error", partial(survive, RAISING)),
+    Scenario("flood-slow", "flood", "tasks that take 0.8 s and 4 s", partial(survive, SLOW)),
     Scenario("flood-crash", "flood", "tasks that crash the worker", partial(survive, CRASHING)),
     Scenario(
         "flood-overrun",

@@ -40,7 +40,7 @@ def slow_startup(context: Context) -> Figures:
             node("miner", "miner", startup_time=STARTUP_SECONDS),
         ],
         task(8),
-        genesis_in=STARTUP_SECONDS + 6,
+        genesis_in=STARTUP_SECONDS + 10,
     )
     with running(context, spec) as net:
         began = time.monotonic()
@@ -95,7 +95,7 @@ SCENARIOS = [
             times(8, 5),
             [node("validator", "validator", 12), node("miner", "miner", 3)],
             task(300),
-            genesis_in=10,
+            genesis_in=16,
         ),
     ),
     scenario(
@@ -105,7 +105,7 @@ SCENARIOS = [
             times(8, 5),
             [node("validator", "validator", 9, output_bytes=40), node("miner", "miner", 3)],
             task(385),
-            genesis_in=10,
+            genesis_in=16,
         ),
     ),
     scenario(

@@ -45,8 +45,8 @@ class Spec:
     params: Json = field(default_factory=dict)
     hyperparameters: Json = field(default_factory=dict)
     manual: list[Json] = field(default_factory=list)
-    # Seconds from the start of the nodes to the first round.
-    genesis_in: int = 6
+    # Seconds until the first round. If the nodes need longer, a scenario waits for the second.
+    genesis_in: int = 10
 
     def toml(self) -> str:
         tables = [

@@ -40,7 +40,7 @@ def wait_for_quiet(net: Testnet, epoch: int) -> None:
         status = validator.get("/v1/status")
         require(status["epoch"] < epoch, f"missed the sampling point of epoch {epoch}")
         left = status["deadline_in_ms"] / 1000
-        return bool(status["epoch"] == epoch - 1 and left < 0.22 * net.epoch_seconds)
+        return bool(status["epoch"] == epoch - 1 and left < 0.15 * net.epoch_seconds)
 
     limit = (WARM_UP_EPOCHS + 4) * net.epoch_seconds + 10
     wait_for(f"the end of epoch {epoch}", is_quiet, limit, pause=0.05)
@@ -71,7 +71,7 @@ def measure(net: Testnet, nodes: list[Node]) -> dict[tuple[str, int], Traffic]:
 
 def bandwidth(context: Context) -> Figures:
     spec = Spec(
-        {"epoch_length": "6s"},
+        times(2, 2),
         [node("validator", "validator", 4, output_bytes=SMALL), node("miner", "miner", 3)],
         task(TASKS, max_output_bytes=256_000),
     )
@@ -114,6 +114,7 @@ def memory(context: Context) -> Figures:
         times(20, 40),
         [node("validator", "validator", output_bytes=size), node("miner", "miner", 8)],
         task(tasks, max_output_bytes=size),
+        genesis_in=16,
     )
     with running(context, spec) as net:
         validator = net.nodes["validator"]

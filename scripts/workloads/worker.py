@@ -109,7 +109,8 @@ class Worker:
 
     def forward(self, call: Json, settings: Settings) -> Json:
         task = call["input"]
-        if kind := task.get("external"):
+        kind = task.get("external") if isinstance(task, dict) else "raise"
+        if kind:
             self.record("external", kind=kind, registered=call["caller"]["uid"] is not None)
         if kind == "crash":
             print(f"{PRIVATE}: fatal error", file=sys.stderr, flush=True)
