@@ -43,7 +43,9 @@ pub struct TaskClient {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TaskError {
     /// Nobody to ask.
-    #[error("the subnet has no miners; register one with `ganglion register`")]
+    #[error(
+        "the subnet has no miner besides this node; ask through another node, or register one with `ganglion register`"
+    )]
     NoMiners,
     /// Nobody answered.
     #[error("none of {asked} miners answered within {} ms: {}", limit.as_millis(), reasons.join("; "))]

@@ -59,7 +59,7 @@ pub struct MinerRound {
     pub failed: u32,
     /// Batches whose answers validators have to fetch from this node.
     pub bundles: u32,
-    /// Hotkeys of the validators that fetched theirs.
+    /// Hotkeys of the validators that fetched theirs in time.
     pub fetched_by: Vec<String>,
 }
 

@@ -18,8 +18,9 @@ const EARLY: Duration = Duration::from_millis(500);
 pub(crate) enum Audience {
     /// Tasks: every participant.
     Participants,
-    /// Answers: validators with a permit, once no commit counts any more.
-    Validators { from: Instant },
+    /// Answers: validators with a permit, once no commit counts any more. They score what they have
+    /// fetched by `until`.
+    Validators { from: Instant, until: Instant },
 }
 
 #[derive(Clone, Debug)]
@@ -100,7 +101,7 @@ impl Bundles {
         let offer = self.held().offers.get(&Digest::from_slice(&request.digest)?).cloned()?;
         let state = view.state();
         let permit = state.participant(state.uid_of(&peer)?)?.permit;
-        if let Audience::Validators { from } = offer.audience {
+        if let Audience::Validators { from, .. } = offer.audience {
             if !permit || from > Instant::now() + EARLY {
                 return None;
             }
@@ -111,7 +112,9 @@ impl Bundles {
         let bytes = body.read(part.clone()).await.ok()?;
         metrics::counter!("ganglion_bundle_bytes_total", "direction" => "sent")
             .increment(bytes.len() as u64);
-        if part.end == index.size() && offer.audience != Audience::Participants {
+        let in_time =
+            matches!(offer.audience, Audience::Validators { until, .. } if Instant::now() < until);
+        if part.end == index.size() && in_time {
             view.rounds().update(offer.epoch, |round| round.fetched_by(&peer));
         }
         let index = if part.start == 0 { index.to_bytes() } else { Vec::new() };
@@ -121,9 +124,12 @@ impl Bundles {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_types::Role;
+
     use super::*;
     use crate::bundles::BundleWriter;
     use crate::metrics::fixture::{genesis, hotkey};
+    use crate::rounds::Round;
 
     #[tokio::test]
     async fn answers_go_to_validators_only_and_not_before_their_release() {
@@ -132,6 +138,7 @@ mod tests {
             |permit| state.participants().find(|(_, one)| one.permit == permit).unwrap().1.hotkey;
         let peers = [of(true), of(false), hotkey(200)];
         let (view, bundles) = (View::new(hotkey(1), state.clone()), Bundles::default());
+        view.rounds().open(Round::new(&state, Some(Role::Miner)));
         let served = async |audience| {
             let mut writer = BundleWriter::new(&bundles.spool, 1, 100);
             writer.put(0, b"42".to_vec()).await.unwrap();
@@ -147,8 +154,15 @@ mod tests {
         };
         let now = Instant::now();
         assert_eq!(served(Audience::Participants).await, [true, true, false]);
-        assert_eq!(served(Audience::Validators { from: now }).await, [true, false, false]);
+        assert_eq!(
+            served(Audience::Validators { from: now, until: now }).await,
+            [true, false, false]
+        );
         let later = now + Duration::from_secs(3_600);
-        assert_eq!(served(Audience::Validators { from: later }).await, [false; 3]);
+        assert_eq!(served(Audience::Validators { from: later, until: later }).await, [false; 3]);
+        let fetched = || view.rounds().reports(1)[0].miner.as_ref().unwrap().fetched_by.len();
+        assert_eq!(fetched(), 0, "a bundle that is fetched too late is not scored");
+        served(Audience::Validators { from: now, until: later }).await;
+        assert_eq!(fetched(), 1);
     }
 }

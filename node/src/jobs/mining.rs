@@ -165,8 +165,9 @@ impl JobContext {
         }
         self.report(|round| round.bundled());
         let schedule = self.schedule();
-        let from = due + Duration::from_millis(schedule.batches - schedule.commit);
-        let audience = Audience::Validators { from };
+        let at = |ms: u64| due + Duration::from_millis(ms.saturating_sub(schedule.commit));
+        let audience =
+            Audience::Validators { from: at(schedule.batches), until: at(schedule.score) };
         Ok(vec![self.blobs.bundles.offer(self.epoch(), Arc::new(answers), audience)])
     }
 

@@ -104,8 +104,8 @@ fn void(round: &mut Round, reason: VoidReason) {
         VoidReason::NoMiners => (Cause::NoAnswers, "the round is void: no miner is registered"),
         VoidReason::NoAnswers => (
             Cause::NoAnswers,
-            "the round is void: no miner answered. Check that miners run and that this node can \
-             reach them",
+            "the round is void: no miner answered. Check that miners run, that this node can \
+             reach them, and that its link can fetch their answers in time",
         ),
         VoidReason::FewAnswers => (
             Cause::NoAnswers,
@@ -171,7 +171,7 @@ fn finish_mining(round: &mut Round, unpaid: bool) {
     } else if round.sent && fetched < bundles {
         let message = format!(
             "this node was unreachable or too slow for {} of {bundles} validators, which did not \
-             fetch their answers. Check `external`, the firewall and the upload rate",
+             fetch their answers in time. Check `external`, the firewall and the upload rate",
             bundles - fetched
         );
         round.problem(Cause::Unreachable, message);

@@ -29,7 +29,7 @@ impl RoundLog {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn open(&self, round: Round) {
+    pub(crate) fn open(&self, round: Round) {
         let mut rounds = self.rounds();
         // A participant that is taken up again opens its epoch a second time.
         rounds.retain(|kept| kept.epoch() < round.epoch());

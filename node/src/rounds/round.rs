@@ -44,7 +44,7 @@ fn narrow(count: usize) -> u32 {
 
 impl Round {
     /// The round of the epoch after `state`.
-    pub(super) fn new(state: &State, role: Option<Role>) -> Self {
+    pub(crate) fn new(state: &State, role: Option<Role>) -> Self {
         let miners = state.participants().filter(|(_, one)| one.role == Role::Miner);
         let miners = miners.filter(|_| role == Some(Role::Validator)).map(|(uid, one)| {
             let (uid, hotkey) = (uid.get(), one.hotkey.to_string());
