@@ -1,11 +1,13 @@
 //! A miner's job: answers the tasks of one validator.
 
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use ganglion_subnet::Caller;
 use ganglion_types::{Payload, limits};
+use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 
 use super::{JobContext, SHARED_BYTES, calls_at_once};
@@ -22,11 +24,20 @@ struct Batch<'a> {
     /// The inputs, if they came as a bundle.
     bundle: Option<Bundle>,
     deadline: Instant,
+    /// Held until one of these tasks crashes the worker; the others then wait for the batches that
+    /// still hold theirs.
+    harmless: Mutex<Option<OwnedRwLockReadGuard<()>>>,
+    crashed: AtomicBool,
 }
+
+/// Inputs count this much less against the bytes under way than a scorer's answers: a model may need
+/// large batches, and one call holds one input.
+const INPUT_DISCOUNT: usize = 8;
 
 /// Why a task has no answer.
 enum Failure {
     Worker(WorkerError),
+    Crash(String),
     Input(String),
     Storage(String),
     Late,
@@ -48,7 +59,9 @@ impl JobContext {
             return Vec::new();
         };
         let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
-        let mut batch = Batch { caller, inputs, bundle: None, deadline };
+        let harmless = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
+        let crashed = AtomicBool::new(false);
+        let mut batch = Batch { caller, inputs, bundle: None, deadline, harmless, crashed };
         match self.prepare(worker, &mut batch, count).await {
             Ok(at_once) => self.answer_all(worker, &batch, (count, at_once), &mut answers).await,
             Err(failure) => self.failed(count, failure),
@@ -124,7 +137,11 @@ impl JobContext {
         if Instant::now() >= deadline {
             return Err(Failure::Late);
         }
-        let _reserved = self.reserve(batch.bundle.as_ref().map_or(0, |all| all.len(task))).await;
+        if batch.crashed.load(Ordering::Relaxed) {
+            drop(self.batches.write().await);
+        }
+        let bytes = batch.bundle.as_ref().map_or(0, |all| all.len(task));
+        let _reserved = self.reserve(bytes / INPUT_DISCOUNT).await;
         let input = match &batch.bundle {
             Some(bundle) => {
                 bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?
@@ -149,6 +166,14 @@ impl JobContext {
             WorkerError::NotJson { .. } | WorkerError::TooLarge { what: "the input", .. } => {
                 batch.input_failure(&error)
             }
+            WorkerError::WentDown { reason } => {
+                batch.crashed.store(true, Ordering::Relaxed);
+                batch.harmless.lock().unwrap_or_else(PoisonError::into_inner).take();
+                Failure::Crash(format!(
+                    "the worker went down on a task of validator uid {}: {reason}. See the node's log",
+                    batch.caller.uid
+                ))
+            }
             error => Failure::Worker(error),
         })
     }
@@ -171,9 +196,23 @@ impl JobContext {
         Ok(vec![self.blobs.bundles.offer(self.epoch(), Arc::new(answers), audience)])
     }
 
+    /// Whether an outside call took the worker down within the last epoch length.
+    fn was_disturbed(&self) -> bool {
+        let offence = self.workers.running().and_then(WorkerHandle::last_outside_offence);
+        offence.is_some_and(|at| at.elapsed() < Duration::from_millis(self.schedule().epoch))
+    }
+
     /// Counts tasks without an answer, and reports the cause.
     fn failed(&self, tasks: usize, failure: Failure) {
         let (outcome, cause, message) = match failure {
+            Failure::Late
+            | Failure::Worker(WorkerError::Timeout { .. } | WorkerError::NotReady { .. })
+                if self.was_disturbed() =>
+            {
+                let message = "answers were late because a task from outside crashed or blocked the \
+                               worker; its caller is throttled. See the node's log";
+                (Outcome::Late, Cause::Late, message.into())
+            }
             Failure::Worker(WorkerError::NotReady { .. } | WorkerError::Stopped) => {
                 self.report(|round| round.count(Outcome::Failed, tasks));
                 return self.worker_problem();
@@ -194,11 +233,7 @@ impl JobContext {
                 );
                 (Outcome::TooLarge, Cause::TooLarge, message)
             }
-            Failure::Worker(WorkerError::WentDown { reason }) => {
-                let message =
-                    format!("the worker went down on a task: {reason}. See the node's log");
-                (Outcome::Failed, Cause::WorkerDown, message)
-            }
+            Failure::Crash(message) => (Outcome::Failed, Cause::WorkerDown, message),
             Failure::Worker(error) => {
                 let message =
                     format!("the model raised an error: {}. See the node's log", error.detail());

@@ -17,7 +17,7 @@ use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 use ganglion_subnet::{Input, Job, Schedule};
 use ganglion_types::{Epoch, Payload, TaskSpec};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc};
+use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
 use self::validating::Made;
@@ -49,6 +49,8 @@ struct JobContext {
     /// A validator's tasks of the running round.
     made: Arc<Mutex<Option<Arc<Made>>>>,
     call_bytes: Arc<Semaphore>,
+    /// Held for reading by each batch that a miner is answering and that has not crashed the worker.
+    batches: Arc<RwLock<()>>,
     view: View,
     /// The state in which the job began.
     state: Arc<State>,
@@ -65,9 +67,19 @@ pub async fn run(
 ) {
     let fetcher = Fetcher::new(network.clone(), blobs.bundles.spool.clone());
     let call_bytes = Arc::new(Semaphore::new(CALL_BYTES as usize));
-    let (made, state) = (Arc::default(), view.state());
-    let mut context =
-        JobContext { workers, driver, network, blobs, fetcher, made, call_bytes, view, state };
+    let (made, batches, state) = (Arc::default(), Arc::default(), view.state());
+    let mut context = JobContext {
+        workers,
+        driver,
+        network,
+        blobs,
+        fetcher,
+        made,
+        call_bytes,
+        batches,
+        view,
+        state,
+    };
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
         context.blobs.bundles.expire(context.state.epoch());

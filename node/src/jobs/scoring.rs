@@ -43,6 +43,8 @@ struct Tally {
     scores: Vec<Vec<Option<i64>>>,
     /// Miners whose answer crashed the scorer; it is given no more of theirs.
     excluded: BTreeSet<usize>,
+    /// Miners whose answer made a call fail; theirs go in calls of their own from then on.
+    failing: BTreeSet<usize>,
     /// By task: calls that have not ended in time.
     open: Vec<usize>,
 }
@@ -56,6 +58,10 @@ enum ScoreError {
 }
 
 impl ScoreError {
+    const fn is_crash(&self) -> bool {
+        matches!(self, Self::Worker(WorkerError::WentDown { .. }))
+    }
+
     const fn is_late(&self) -> bool {
         matches!(self, Self::Worker(WorkerError::Timeout { .. } | WorkerError::NotReady { .. }))
     }
@@ -88,7 +94,12 @@ impl JobContext {
             fetched,
             deadline,
             alone: RwLock::new(()),
-            tally: Mutex::new(Tally { scores, excluded: BTreeSet::new(), open: vec![0; tasks] }),
+            tally: Mutex::new(Tally {
+                scores,
+                excluded: BTreeSet::new(),
+                failing: BTreeSet::new(),
+                open: vec![0; tasks],
+            }),
         };
         scoring.report_answers();
         let time = deadline - Instant::now().min(deadline);
@@ -190,32 +201,65 @@ impl Scoring<'_> {
 
     /// Scores some answers to a task; false if time ran out.
     async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
+        let is_failing = |miner: &usize| self.tally().failing.contains(miner);
+        let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
         let shared = self.alone.read().await;
-        let result = self.call(task, &miners).await;
+        let result = self.call(task, &together).await;
         drop(shared);
+        let mut crash = None;
         match result {
-            Ok(()) => return true,
+            Ok(()) => {}
             Err(error) if error.is_late() => return false,
-            Err(_) => {}
+            Err(error) => {
+                crash = Some(error).filter(ScoreError::is_crash);
+                singly.extend(together);
+            }
         }
-        let _alone = self.alone.write().await;
-        for miner in miners {
-            let Err(error) = self.call(task, &[miner]).await else { continue };
-            if error.is_late() {
+        if let Some(error) = &crash {
+            let message = format!("the scorer failed: {error}. See the node's log");
+            self.context.problem(Cause::ScorerFailed, message);
+        }
+        for miner in singly {
+            if !self.score_singly(task, miner, crash.is_some()).await {
                 return false;
             }
-            if matches!(error, ScoreError::Worker(WorkerError::WentDown { .. })) {
-                self.tally().excluded.insert(miner);
-            }
-            let Response { hotkey, uid, .. } = &self.responses[miner];
-            self.context.report(|round| {
-                round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
-                let message = format!(
-                    "the scorer failed on the answer of uid {uid}: {error}. See the node's log"
-                );
-                round.problem(Cause::ScorerFailed, message);
-            });
         }
+        true
+    }
+
+    /// Scores one answer; false if time ran out. After a crash no other call runs beside it.
+    async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
+        let mut result = None;
+        if !after_crash {
+            let _shared = self.alone.read().await;
+            let shared = self.call(task, &[miner]).await;
+            result =
+                Some(shared).filter(|result| !result.as_ref().is_err_and(ScoreError::is_crash));
+        }
+        let result = match result {
+            Some(result) => result,
+            None => {
+                let _alone = self.alone.write().await;
+                let result = self.call(task, &[miner]).await;
+                if result.as_ref().is_err_and(ScoreError::is_crash) {
+                    self.tally().excluded.insert(miner);
+                }
+                result
+            }
+        };
+        let Err(error) = result else { return true };
+        if error.is_late() {
+            return false;
+        }
+        self.tally().failing.insert(miner);
+        let Response { hotkey, uid, .. } = &self.responses[miner];
+        self.context.report(|round| {
+            round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
+            let message = format!(
+                "the scorer failed on the answer of uid {uid}: {error}. See the node's log"
+            );
+            round.problem(Cause::ScorerFailed, message);
+        });
         true
     }
 
@@ -223,6 +267,9 @@ impl Scoring<'_> {
     async fn call(&self, task: usize, miners: &[usize]) -> Result<(), ScoreError> {
         let included = |miner: &usize| !self.tally().excluded.contains(miner);
         let miners: Vec<usize> = miners.iter().copied().filter(included).collect();
+        if miners.is_empty() {
+            return Ok(());
+        }
         let bytes: usize = miners.iter().map(|miner| self.answer_bytes(task, *miner)).sum();
         let _reserved = self.context.reserve(bytes + self.task_bytes(task)).await;
         let mut answers = Vec::with_capacity(miners.len());

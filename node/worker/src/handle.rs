@@ -131,6 +131,11 @@ impl WorkerHandle {
         self.shared.link.facts().start_failure.clone()
     }
 
+    /// When an outside call last crashed or blocked the worker.
+    pub fn last_outside_offence(&self) -> Option<Instant> {
+        self.shared.link.isolation().last_offence
+    }
+
     /// Whether the worker can make a round's tasks in several calls.
     pub fn makes_task_ranges(&self) -> bool {
         self.shared.link.facts().features.has(TASK_RANGES)

@@ -18,8 +18,10 @@ use crate::protocol::Caller;
 
 /// Allowance for a busy machine in every estimate.
 const JITTER: Duration = Duration::from_millis(250);
+/// Time that a call may take before any round task was timed.
+const UNKNOWN_CALL: Duration = Duration::from_secs(60);
 const THROTTLE_MIN: Duration = Duration::from_secs(5);
-/// Also the time after which a caller's offences are forgotten.
+/// Where doubling ends, and the time after which a caller's offences are forgotten.
 const THROTTLE_MAX: Duration = Duration::from_secs(3_600);
 
 /// When a miner's worker is needed next.
@@ -46,6 +48,8 @@ pub(crate) struct Isolation {
     /// Time spent on tasks in this round, and in the last one that had any.
     work: Duration,
     last_work: Option<Duration>,
+    /// When an outside call last crashed or blocked the worker.
+    pub(crate) last_offence: Option<Instant>,
     /// By hotkey; unregistered callers share the entry `None`, since keys are free. Bounded by the uids.
     offenders: BTreeMap<Option<String>, Offender>,
 }
@@ -97,6 +101,11 @@ impl Isolation {
         since + self.typical.map_or(left / 2, |typical| (typical * 2 + JITTER).max(left / 4))
     }
 
+    /// How long an outside call may take, whatever its deadline, before it can count as hung.
+    pub(crate) fn patience(&self) -> Duration {
+        self.typical.map_or(UNKNOWN_CALL, |typical| typical * 2)
+    }
+
     /// Whether a worker that is restarted now is back before the answers of the next round are due.
     pub(crate) fn restart_helps(&self, now: Instant) -> bool {
         self.round.is_none_or(|round| now + self.startup < round.due)
@@ -110,14 +119,16 @@ impl Isolation {
     ) {
         let lost = self.round.filter(|round| now + self.startup * 2 > round.due);
         let cost = self.startup.max(lost.map_or(Duration::ZERO, |round| round.period));
+        self.last_offence = Some(now);
         self.offenders.retain(|_, offender| now < offender.until + THROTTLE_MAX);
         for caller in callers {
             let fresh = Offender { until: now, offences: 0 };
             let offender = self.offenders.entry(key(caller)).or_insert(fresh);
             // Several calls of one caller are one offence.
             if offender.until <= now {
-                let time = (cost * 20).max(THROTTLE_MIN) * (1 << offender.offences.min(10));
-                offender.until = now + time.min(THROTTLE_MAX);
+                let first = (cost * 20).max(THROTTLE_MIN);
+                let doubled = first * (1 << offender.offences.min(10));
+                offender.until = now + doubled.min(THROTTLE_MAX).max(first);
                 offender.offences += 1;
             }
         }
@@ -185,5 +196,9 @@ mod tests {
         assert!(!isolation.restart_helps(now));
         isolation.punish([None].into_iter(), now);
         assert_eq!(isolation.throttled(None, now), Some(secs(2_000)));
+        isolation.offenders.clear();
+        isolation.reserve(NextRound { period: secs(1_200), ..round(start, 0) });
+        isolation.punish([None].into_iter(), now);
+        assert_eq!(isolation.throttled(None, now), Some(secs(24_000)), "also beyond an hour");
     }
 }

@@ -147,17 +147,18 @@ impl Session {
     }
 
     async fn step(&mut self) -> Result<(), String> {
-        if self.assignment.has_changed().unwrap_or(false) {
-            self.configure().await?;
+        // New parameters wait for the calls under way, and hold back the others.
+        let reassigned = self.assignment.has_changed().unwrap_or(false);
+        if reassigned && (self.flights.is_empty() || self.outside().next().is_some()) {
+            return self.configure().await;
         }
-        let closed_until = self.load();
-        let hung_at = self.flights.values().map(|flight| flight.call.deadline).min();
-        let hung_at = hung_at.map(|deadline| deadline + self.link.spec.limits.hung);
+        let closed_until = if reassigned { None } else { self.load() };
+        let hung_at = self.hung_at();
         tokio::select! {
             pipes = self.child.pump() => self.on_pipes(pipes).await?,
             () = self.link.queue.added() => {}
             () = until(closed_until) => {}
-            Ok(()) = self.assignment.changed() => self.assignment.mark_changed(),
+            Ok(()) = self.assignment.changed(), if !reassigned => self.assignment.mark_changed(),
             () = until(blocked_at(&self.link, &self.flights, self.served_at)) => self.on_blocked()?,
             () = until(hung_at) => return Err(self.hung()),
         }
@@ -228,6 +229,9 @@ impl Session {
         }
         if !self.link.facts().features.has(CONFIGURE) {
             return Err("the task's parameters changed, and it does not offer configure".into());
+        }
+        if !self.flights.is_empty() {
+            return Err("the task's parameters changed while an outside call was running".into());
         }
         self.exchange(Request::Configure { params }).await?;
         self.reconfiguring = false;
@@ -330,6 +334,10 @@ impl Session {
         if self.link.isolation().restart_helps(Instant::now()) {
             return Err("an outside call was in the way of the round's tasks".into());
         }
+        tracing::warn!(
+            target: "ganglion::worker::process", worker = self.link.spec.label(),
+            "an outside call blocks the worker, and a restart would take too long; its caller is throttled"
+        );
         self.throttle_outside();
         self.flights.values_mut().for_each(|flight| flight.tolerated = true);
         Ok(())
@@ -423,6 +431,18 @@ impl Session {
             self.child.gate.log(&log.level, &message);
             self.link.facts().last_line = Some(message);
         }
+    }
+
+    /// When the worker counts as hung. An outside caller chooses its own deadline, so its call gets the
+    /// time that tasks usually take, and never ends a worker that is busy with a round.
+    fn hung_at(&self) -> Option<Instant> {
+        let in_round = self.flights.values().any(|flight| flight.call.class == Class::Round);
+        let patience = self.link.isolation().patience();
+        let due = self.flights.values().filter_map(|flight| match flight.call.class {
+            Class::Outside => (!in_round).then(|| flight.call.deadline.max(flight.sent + patience)),
+            Class::Plain | Class::Round => Some(flight.call.deadline),
+        });
+        Some(due.min()? + self.link.spec.limits.hung)
     }
 
     /// One call that hangs is reason enough: it holds its slot, and mostly the CPU or GPU, for good.

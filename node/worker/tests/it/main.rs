@@ -25,6 +25,7 @@ while read -r line; do
     *'"input":"told"'*) reply "{\"output\":$told}";;
     *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
     *'"input":"hang"'*) echo hanging >&2; sleep 600;;
+    *'"input":"slow"'*) sleep 1; reply "{\"output\":$$}";;
     *'"input":"huge"'*) reply "{\"output\":\"$(head -c 3000000 /dev/zero | tr '\0' x)\"}";;
     *) reply "{\"output\":$$}";;
     esac
@@ -114,6 +115,27 @@ async fn a_serial_worker_that_an_outside_call_blocks_is_restarted_for_the_round(
     let answer = worker.forward_until(b"1".to_vec(), None, deadline).await.expect("answered");
     assert_ne!(answer, process.to_string().into_bytes());
     assert!(matches!(hostile.await.expect("ends"), Err(WorkerError::WentDown { .. })));
+}
+
+#[tokio::test]
+async fn an_outside_caller_cannot_have_a_healthy_worker_killed_by_a_short_timeout() {
+    let mut spec = spec(1, "");
+    spec.limits.hung = Duration::from_millis(100);
+    let worker = WorkerHandle::spawn(spec);
+    worker.ready(PATIENCE).await.expect("starts");
+    let hasty = worker.forward_outside(br#""slow""#.to_vec(), None, Duration::from_millis(100));
+    assert!(matches!(hasty.await, Err(WorkerError::Timeout { .. })));
+    assert_eq!(outside(worker.clone(), None, "fine").await, Ok(()));
+    assert_eq!(worker.last_outside_offence(), None);
+}
+
+#[tokio::test]
+async fn new_params_do_not_wait_for_an_outside_call_that_hangs() {
+    let worker = WorkerHandle::spawn(spec(1, r#""configure""#));
+    let _hostile = tokio::spawn(outside(worker.clone(), None, "hang"));
+    says(&worker, "hanging").await;
+    worker.configure(Some(json!({"model": "b"})));
+    assert_eq!(ask(&worker, "told").await["params"]["params"], json!({"model": "b"}));
 }
 
 #[tokio::test]
