@@ -223,6 +223,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from parameters" -s v -l verbose -d 'Log more; twice for everything'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from parameters" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from parameters" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l params -d 'Replace all task params with the contents of this TOML file' -r -F
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l param -d 'Set one task param, such as model=org/name or limits.tokens=256; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l unset-param -d 'Remove one task param; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l effective -d 'First epoch they hold in [default: the earliest there is]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l coldkey -d 'Coldkey that signs: a name here, or the path of its file' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from revise" -l api -d 'API of the node to ask, such as 127.0.0.1:7880 [default: that of --node]' -r
