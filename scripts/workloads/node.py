@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from . import worker
-from .scenario import Json, ScenarioError, require
+from .scenario import Json, require
 
 
 def environment(home: Path) -> dict[str, str]:
@@ -69,12 +69,11 @@ class Node:
         rounds: list[Json] = self.get("/v1/rounds")["rounds"]
         return next((one for one in rounds if one["epoch"] == epoch and one["finished"]), None)
 
-    def metric(self, series: str) -> float:
-        """Returns the value of one series, written with its labels as in `/metrics`."""
-        for line in self.text("/metrics").splitlines():
-            if line.startswith(f"{series} "):
-                return float(line.split()[-1])
-        raise ScenarioError(f"{self.name} has no metric {series}", self.name)
+    def metrics(self) -> dict[str, float]:
+        """Returns every series of `/metrics`. A second call within 0.5 s waits for that long."""
+        lines = self.text("/metrics").splitlines()
+        pairs = (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))
+        return {series: float(value) for series, value in pairs}
 
     def cli(self, *arguments: str, binary: Path | None = None) -> str:
         """Runs a `ganglion` command against this node; it must succeed."""

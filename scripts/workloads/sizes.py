@@ -16,7 +16,7 @@ def check_round(net: Testnet, spec: Spec, epoch: int) -> Figures:
     tasks = spec.task["batch_size"]
     answers = net.require_no_loss(epoch, tasks)
     for one in validators + miners:
-        restarts = one.metric("ganglion_worker_restarts_total")
+        restarts = one.metrics()["ganglion_worker_restarts_total"]
         require(restarts == 0, f"{one.name} restarted its worker {restarts:.0f} times", one.name)
     return {
         "validators": len(validators),

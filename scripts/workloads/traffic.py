@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 from statistics import mean
 
@@ -14,7 +15,8 @@ SMALL, LARGE = 2_000, 200_000
 TASKS = 16
 # One testnet serves both sizes, so the gossip mesh is the same. The symmetric order cancels drift.
 SIZES = [SMALL] * 3 + [LARGE] * 6 + [SMALL] * 3
-WARM_UP_EPOCHS = 2
+# Peer discovery adds traffic to the first epochs.
+WARM_UP_EPOCHS = 5
 OBSERVER_CHANGE_MAX = 0.10
 VALIDATOR_RATIO_MAX = 1.2
 MIB = 1 << 20
@@ -29,7 +31,8 @@ class Traffic:
 
 def counters(one: Node) -> Traffic:
     series = 'ganglion_p2p_bytes_total{{direction="{}"}}'
-    return Traffic(one.metric(series.format("in")), one.metric(series.format("out")))
+    metrics = one.metrics()
+    return Traffic(metrics[series.format("in")], metrics[series.format("out")])
 
 
 def wait_for_quiet(net: Testnet, epoch: int) -> None:
@@ -46,23 +49,31 @@ def wait_for_quiet(net: Testnet, epoch: int) -> None:
     wait_for(f"the end of epoch {epoch}", is_quiet, limit, pause=0.05)
 
 
+def sample(net: Testnet, nodes: list[Node], epoch: int, next_size: int) -> dict[str, Traffic]:
+    """Reads the counters at the end of an epoch, and sets the answer size of the next one."""
+    wait_for_quiet(net, epoch)
+    for validator in net.role("validator"):
+        validator.override(output_bytes=next_size)
+    totals = {one.name: counters(one) for one in nodes}
+    net.require_no_loss(epoch, TASKS)
+    return totals
+
+
 def measure(net: Testnet, nodes: list[Node]) -> dict[tuple[str, int], Traffic]:
     """Returns the mean traffic per epoch by node name and answer size."""
-    first = net.first_round() + WARM_UP_EPOCHS
-    wait_for_quiet(net, first - 1)
-    before = {one.name: counters(one) for one in nodes}
+    last_warm_up = net.first_round() + WARM_UP_EPOCHS - 1
+    totals = [
+        sample(net, nodes, epoch, next_size)
+        for epoch, next_size in enumerate([*SIZES, SMALL], last_warm_up)
+    ]
     samples: dict[tuple[str, int], list[Traffic]] = {}
-    for epoch, size in enumerate(SIZES, first):
-        for validator in net.role("validator"):
-            validator.override(output_bytes=size)
-        net.require_no_loss(epoch - 1, TASKS)
-        wait_for_quiet(net, epoch)
-        for one in nodes:
-            old, new = before[one.name], counters(one)
-            before[one.name] = new
-            used = Traffic(new.received - old.received, new.sent - old.sent)
-            samples.setdefault((one.name, size), []).append(used)
-    net.require_no_loss(first + len(SIZES) - 1, TASKS)
+    for size, (old, new) in zip(SIZES, pairwise(totals), strict=True):
+        for name in new:
+            used = Traffic(new[name].received - old[name].received, new[name].sent - old[name].sent)
+            samples.setdefault((name, size), []).append(used)
+    # For whoever looks into a kept directory.
+    lines = [f"{name} {size} {used}\n" for (name, size), used in samples.items()]
+    (net.home.parent / "traffic.txt").write_text("".join(lines))
     return {
         key: Traffic(mean(one.received for one in used), mean(one.sent for one in used))
         for key, used in samples.items()
@@ -121,11 +132,11 @@ def memory(context: Context) -> Figures:
         epoch = net.first_round()
         samples: list[float] = []
 
-        def sample() -> bool:
-            samples.append(validator.metric("ganglion_process_resident_memory_bytes"))
+        def is_finished() -> bool:
+            samples.append(validator.metrics()["ganglion_process_resident_memory_bytes"])
             return validator.finished_round(epoch) is not None
 
-        wait_for(f"round {epoch}", sample, (epoch + 1) * net.epoch_seconds, pause=0.5)
+        wait_for(f"round {epoch}", is_finished, (epoch + 1) * net.epoch_seconds, pause=0.5)
         answers = net.require_no_loss(epoch, tasks)
         peak = max(peak_memory(net, validator), *samples)
         require(peak < MEMORY_MAX, f"the validator used {peak / MIB:.0f} MiB", validator.name)
@@ -137,6 +148,8 @@ def memory(context: Context) -> Figures:
 
 
 SCENARIOS = [
-    Scenario("bandwidth", "traffic", "bytes per epoch with 2 KB and 200 KB answers", bandwidth),
+    Scenario(
+        "bandwidth", "traffic", "bytes per epoch with 2 KB and 200 KB answers", bandwidth, limit=420
+    ),
     Scenario("memory", "traffic", "a validator's memory while it scores 1 GB", memory, limit=420),
 ]
