@@ -10,7 +10,7 @@ OLD, NEW = {"salt": "old"}, {"salt": "new"}
 
 def revise(context: Context) -> Figures:
     spec = Spec(
-        {"epoch_length": "4s"},
+        {"epoch_length": "6s"},
         [
             node("validator", "validator", configure=True),
             node("configured", "miner", configure=True),
