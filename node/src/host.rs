@@ -1,5 +1,7 @@
 //! The participant's world in a real node: the store, the network, the worker, the view.
 
+mod partners;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,6 +20,7 @@ use ganglion_subnet::{
 use ganglion_types::{Epoch, Fork, Hotkey, Item, ItemId, proto};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
+use self::partners::prefer_committee;
 use crate::bridge::not_the_peers;
 use crate::driver::{Clock, Mail};
 use crate::http::health::stranded_text;
@@ -568,29 +571,6 @@ impl NodeHost {
             }
         });
     }
-}
-
-/// Reserves connections for the committee and, in round format 2, for the participants that this node exchanges bundles with.
-fn prefer_committee(network: &p2p::Handle, state: &State) {
-    network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
-    if state.manifest().task.uses_bundles() {
-        network.set_partners(transfer_partners(state, &network.local_hotkey()));
-    }
-}
-
-/// A miner exchanges bundles with the committee; a committee member with the miners and the other members.
-fn transfer_partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
-    let Some(own) = state.uid_of(me).and_then(|uid| state.participant(uid)) else {
-        return Vec::new();
-    };
-    let all = state.participants().map(|(_, other)| other);
-    all.filter(|other| match (own.is_member(), other.is_member()) {
-        (true, true) => true,
-        (true, false) => other.role == ganglion_types::Role::Miner,
-        (false, member) => member && own.role == ganglion_types::Role::Miner,
-    })
-    .map(|other| other.hotkey)
-    .collect()
 }
 
 /// Does `work` on a thread of its own once it has a place.

@@ -53,7 +53,7 @@ pub struct Server {
     pub task: String,
     /// The model.
     pub workers: Workers,
-    /// Who is who.
+    /// The registry, for callers' uids and stakes.
     pub view: View,
     /// Large payloads.
     pub blobs: Blobs,
@@ -67,7 +67,7 @@ impl std::fmt::Debug for Server {
     }
 }
 
-/// Who is being answered.
+/// Slots of the requests under way, by caller.
 #[derive(Clone, Debug, Default)]
 struct Places {
     taken: Arc<Mutex<Vec<Seat>>>,

@@ -509,6 +509,28 @@ async fn dropping_the_last_handle_kills_a_worker_that_will_not_go() {
     timeout(PATIENCE, gone).await.expect("killed in time");
 }
 
+#[tokio::test]
+async fn a_worker_gets_none_of_its_nodes_secrets_and_dies_when_the_node_is_killed() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let (pipe, seen) = (dir.path().join("pipe"), dir.path().join("env"));
+    assert!(Command::new("mkfifo").arg(&pipe).status().expect("runs").success());
+    // Ends once the worker no longer holds the pipe open.
+    let (gone, ended) = tokio::sync::oneshot::channel();
+    let read = pipe.clone();
+    std::thread::spawn(move || gone.send(std::fs::read(read)));
+    let body = r#"exec 3> "$1"; env > "$2.new"; mv "$2.new" "$2"; exec sleep 120"#;
+    let mut node = Command::new(ganglion());
+    node.args(["worker", "check", "--", "/bin/sh", "-c", body, "sh"]).args([&pipe, &seen]);
+    node.env("GANGLION_ANCHOR_RPC", "secret-url").env("HF_TOKEN", "for-the-worker");
+    let mut node = node.spawn().expect("runs");
+    exists(&seen).await;
+    node.kill().expect("is killed");
+    node.wait().expect("ends");
+    let seen = std::fs::read_to_string(seen).expect("reads");
+    assert!(seen.contains("for-the-worker") && !seen.contains("secret-url"));
+    timeout(PATIENCE, ended).await.expect("killed in time").expect("read").expect("a pipe");
+}
+
 fn python_miner() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python/miner.py")
 }

@@ -1,0 +1,28 @@
+//! Tells the network which peers always get a connection.
+
+use ganglion_consensus::ledger::State;
+use ganglion_p2p as p2p;
+use ganglion_types::{Hotkey, Role};
+
+/// Reserves connections for the committee and, in round format 2, for the participants that this node exchanges bundles with.
+pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
+    network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
+    if state.manifest().task.uses_bundles() {
+        network.set_partners(transfer_partners(state, &network.local_hotkey()));
+    }
+}
+
+/// A miner exchanges bundles with the committee; a committee member with the miners and the other members.
+fn transfer_partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
+    let Some(own) = state.uid_of(me).and_then(|uid| state.participant(uid)) else {
+        return Vec::new();
+    };
+    let all = state.participants().map(|(_, other)| other);
+    all.filter(|other| match (own.is_member(), other.is_member()) {
+        (true, true) => true,
+        (true, false) => other.role == Role::Miner,
+        (false, member) => member && own.role == Role::Miner,
+    })
+    .map(|other| other.hotkey)
+    .collect()
+}
