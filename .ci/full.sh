@@ -121,7 +121,8 @@ step_operators() {
 step_install() {
     local from=(--git "file://$PWD" --rev "$(git rev-parse HEAD)")
     new_scratch
-    run env --chdir "$scratch" CARGO_TARGET_DIR="$OUT/other-target" \
+    # A new target directory: cargo would take the crates of another commit in an old one for fresh.
+    run env --chdir "$scratch" CARGO_TARGET_DIR="$scratch/target" \
         cargo install --locked "${from[@]}" --root "$scratch" ganglion
     limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
 }
@@ -159,9 +160,9 @@ step_mixed() {
             fail "commit $RELEASE is missing: run 'git fetch --unshallow' or set GANGLION_RELEASE"
         mkdir -p "$source"
         git archive "$RELEASE" | tar -xC "$source"
-        run env --chdir "$source" CARGO_TARGET_DIR="$OUT/other-target" GANGLION_COMMIT="$RELEASE" \
+        run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$RELEASE" \
             cargo build --release --locked --bin ganglion
-        cp "$OUT/other-target/release/ganglion" "$built"
+        cp "$source/target/release/ganglion" "$built"
     fi
     GANGLION_RELEASE=${GANGLION_RELEASE:-$built} workloads mixed
 }
