@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tables of a testnet's report, as docs/evidence has them.
+"""Tables of a testnet's report, for docs/MEASUREMENTS.md.
 
 Usage: ganglion testnet up [FILE] --epochs N --json > report.json
        scripts/figures.py report.json [report.json ...]

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Simulates many seeds over several sittings, and keeps the figures.
 
-  scripts/seeds.py run --to 100000 [--from 0] [--chunk 1000]    goes on where the table of evidence ends
+  scripts/seeds.py run --to 100000 [--from 0] [--chunk 1000]    continues target/measurements/seeds.tsv
   scripts/seeds.py run --again COMMIT ...                       what those commits ran, or what showed something, anew
   scripts/seeds.py build [--profdata FILE]                      a simulator for this processor, guided by a profile
   scripts/seeds.py run --binary FILE                            with a simulator that was built otherwise
@@ -23,9 +23,9 @@ from collections import Counter
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-TABLE = ROOT / "docs" / "evidence" / "seeds.tsv"
-PAGE = TABLE.with_suffix(".md")
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
+TABLE = TARGET / "measurements" / "seeds.tsv"
+PAGE = TABLE.with_suffix(".md")
 COLUMNS = ["from", "to", "commit", "load", "seconds", "violations", "epochs", "hours", "stored", "mandatory",
            "lost", "replayed", "demanded", "given", "beyond", "faults", "liars"]
 
@@ -65,6 +65,7 @@ def chunks(arguments):
 def add(made):
     """Adds a row."""
     if not TABLE.exists():
+        TABLE.parent.mkdir(parents=True, exist_ok=True)
         TABLE.write_text("\t".join(COLUMNS) + "\n")
     with TABLE.open("a") as table:
         table.write("\t".join(str(one) for one in made) + "\n")
@@ -115,6 +116,8 @@ def run(arguments):
 def page():
     """The sums of the last run of each chunk, and what every commit showed."""
     done = newest()
+    if not done:
+        sys.exit(f"no runs in {TABLE}: run `scripts/seeds.py run` first")
     total = {name: sum(float(one[name]) for one in done) for name in COLUMNS[4:15]}
     seeds = sum(int(one["to"]) - int(one["from"]) for one in done)
     sums = {"faults": Counter(), "liars": Counter()}
@@ -133,8 +136,8 @@ def page():
     loads = [float(one["load"]) for one in done]
     text = f"""# Seeds
 
-Worlds of [SIMULATION.md](../SIMULATION.md), below the fault bound, each run twice to one trace. Made by `scripts/seeds.py page` from [seeds.tsv](seeds.tsv), which has a row for each
-run; the runs by `scripts/seeds.py run`, in several sittings and at several commits, with a load average of {min(loads):.0f} to {max(loads):.0f} on two cores.
+Simulation runs below the fault bound, from seeds.tsv. Each seed ran twice and had to leave the same trace.
+The load average was {min(loads):.0f} to {max(loads):.0f}.
 
 | | |
 |---|---|
@@ -148,22 +151,11 @@ run; the runs by `scripts/seeds.py run`, in several sittings and at several comm
 | messages lost, replayed | {total['lost']:,.0f}, {total['replayed']:,.0f} |
 | seeds per second | {seeds / max(total['seconds'], 1):.1f} |
 
-What was run at each commit; some seeds were run again, after what older ones had shown was mended.
+Seeds per commit, including repeated runs:
 
 | commit | seeds | with violations |
 |---|---|---|
 {each}
-What a seed has shown has a test of its own beside the code that was mended: a change of what is drawn gives each seed another world.
-
-Seeds 1976, 4116 and 4815 showed [two flaws of the node](../SIMULATION.md#what-it-has-found), which were mended before 1b3822f. Seed 51123 showed one of the checker `justice`: it demanded a punishment for two votes of
-round 1000, which nodes [must drop unread](../spec/limits.md). Since 7fe887c it demands that much less; worlds and node are the same, so what had held before was not run again.
-
-A row names the commit that was checked out. Those of 2e12802 and be7bb14 were made by the simulator of 1b3822f, from which they differ by tests, evidence and the name of a function; those of 13b6f25 by that of 7fe887c. Both simulators were built
-with a profile, and that of 7fe887c was laid out by BOLT as well: a plain release build is slower.
-
-Until December 20 another simulator ran 100,000 worlds, the last run of each without a violation. Readers then found that it showed less than it seemed to: who equivocated was stopped by its own process within some epochs, and half of the
-worlds had empty cuts. Those figures are in this repository's history, and count for nothing here.
-
 | fault | injected | | dishonest behaviour | worlds |
 |---|---|---|---|---|
 """
