@@ -83,13 +83,13 @@ step_sim() {
     echo "with and without optimisation: ${plain##*$'\n'}"
 }
 
-# A checker must find each injected bug: docs/PLANTED.md.
+# A checker must find each injected bug: docs/TESTING.md.
 step_planted() {
     run cargo test "${SIM_TEST[@]}" --test it planted::
     run cargo run "${SIM[@]}" -- --planted all --known --seeds 0..200
 }
 
-# Short fault trials with real processes: docs/SOAK.md.
+# Short fault trials with real processes: docs/TESTING.md.
 step_faults() {
     need nft nftables
     need ip iproute2
