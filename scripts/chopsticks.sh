@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A node with the real runtime of a Substrate chain, for the tests of anchors: docs/anchors/substrate.md.
+# A node with the real runtime of a Substrate chain, for the tests of anchors: docs/ANCHORS.md.
 #
 #   scripts/chopsticks.sh install DIRECTORY         gets chopsticks and a chain specification, some 280 MB
 #   scripts/chopsticks.sh run DIRECTORY [PORT]      runs a node on loopback until it is ended; says its address

@@ -41,8 +41,8 @@ def lint_rules(root, known):
             for case in test["promql_expr_test"]:
                 name = re.search(r'alertname="(\w+)"', case["expr"]).group(1)
                 tested.setdefault(name, set()).add(bool(case["exp_samples"]))
-    operating = root / "docs/OPERATING.md"
-    text = operating.read_text() if operating.exists() else ""
+    page = root / "docs/ALERTS.md"
+    text = page.read_text() if page.exists() else ""
     headings = {line.strip("# ").lower() for line in text.splitlines() if line.startswith("#")}
     names = set()
     for rule in rules(root):
@@ -55,10 +55,10 @@ def lint_rules(root, known):
         notes = rule.get("annotations", {})
         if len(notes.get("runbook", "")) < 80 or not notes.get("summary"):
             yield f"{name} needs a summary and a runbook that helps"
-        if notes.get("runbook_url") != f"docs/OPERATING.md#{name.lower()}":
-            yield f"{name} has another runbook_url than its section of OPERATING.md"
+        if notes.get("runbook_url") != f"docs/ALERTS.md#{name.lower()}":
+            yield f"{name} has another runbook_url than its section of ALERTS.md"
         if name.lower() not in headings:
-            yield f"docs/OPERATING.md has no section {name}"
+            yield f"docs/ALERTS.md has no section {name}"
         if rule.get("labels", {}).get("severity") not in ("critical", "warning", "info"):
             yield f"{name} has no severity"
         for metric in METRIC.findall(rule["expr"]):

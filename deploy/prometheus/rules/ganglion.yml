@@ -1,6 +1,6 @@
-# What wakes somebody, and what to do then. Thresholds are for epochs of seconds to minutes on machines as in
-# the capacity table of docs/OPERATING.md, which also has every runbook under the name of its alert.
-# `promtool test rules deploy/prometheus/tests/*.yml` shows each of them firing and not firing.
+# Alert rules for Ganglion nodes. The thresholds assume epochs of seconds to minutes.
+# docs/ALERTS.md has each runbook under the name of its alert; change both together.
+# `promtool test rules deploy/prometheus/tests/*.yml` tests that each rule fires when it should, and only then.
 ---
 groups:
   - name: ganglion-subnet
@@ -12,12 +12,11 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            no node is scraped
+            Prometheus scrapes no Ganglion node
           runbook: >-
-            Prometheus sees no node at all. Look at its target page: wrong addresses, a firewall, or
-            nodes that serve /metrics on loopback only (setting api). Until it is mended no other
-            alert can fire.
-          runbook_url: docs/OPERATING.md#ganglionnodata
+            Prometheus scrapes no node. Check its targets page, the firewall and the `api` setting,
+            which defaults to loopback. Other alerts depend on these metrics.
+          runbook_url: docs/ALERTS.md#ganglionnodata
       - alert: GanglionEpochStalled
         expr: >-
           (ganglion_epoch_phase{job="ganglion",phase=~"lists|agreement"} == 1)
@@ -29,27 +28,23 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} closes an epoch, and none was certified for two epoch lengths and
-            five minutes
+            {{ $labels.instance }} has certified no epoch for two epoch lengths plus five minutes
           runbook: >-
-            Ask `ganglion status --api` of two validators: do they name the same epoch and a stake
-            above the 2/3 line? If stake is missing, see GanglionStakeBelowQuorum: bring those
-            validators back. If all are there, look for refused connections (GanglionPeersLow) and
-            for clocks that differ by seconds (GanglionClockSkew).
-          runbook_url: docs/OPERATING.md#ganglionepochstalled
+            Epochs are not being certified. Compare `ganglion status` on two validators. If stake is
+            missing, see GanglionStakeBelowQuorum. Otherwise check connections (GanglionPeersLow)
+            and clocks (GanglionClockSkew).
+          runbook_url: docs/ALERTS.md#ganglionepochstalled
       - alert: GanglionEpochsMissed
         expr: increase(ganglion_epochs_missed_total{job="ganglion"}[15m]) > 0
         labels:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} missed epochs in the last quarter of an hour
+            {{ $labels.instance }} missed epochs in the last 15 minutes
           runbook: >-
-            An epoch counts as missed here if its certificate was not there two epoch lengths after
-            the deadline. If one node says so, it alone is slow or cut off: see its peers, its disk
-            (GanglionStoreSlow) and its processor. If all say so, the subnet stood still: see
-            GanglionStakeNearHalt and GanglionRoundsHigh.
-          runbook_url: docs/OPERATING.md#ganglionepochsmissed
+            A certificate was over two epoch lengths late. If one node reports this, check its
+            peers, disk and CPU. If all do, see GanglionStakeNearHalt and GanglionRoundsHigh.
+          runbook_url: docs/ALERTS.md#ganglionepochsmissed
       - alert: GanglionStakeBelowQuorum
         expr: ganglion_stake_online_ratio{job="ganglion"} <= 2 / 3
         for: 1m
@@ -57,13 +52,13 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            lists of only {{ $value | humanizePercentage }} of the stake came to {{ $labels.instance
-            }}
+            {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online, too
+            little to certify epochs
           runbook: >-
-            With 2/3 of the stake or less nothing is certified. `ganglion metagraph` shows which
-            validators' weights grow old; call their operators. If only this node says so, its own
-            connections are at fault.
-          runbook_url: docs/OPERATING.md#ganglionstakebelowquorum
+            At most 2/3 of stake is online, so nothing is certified. Find validators with ageing
+            weights in `ganglion metagraph` and contact their operators. If only one node reports
+            this, check its connections.
+          runbook_url: docs/ALERTS.md#ganglionstakebelowquorum
       - alert: GanglionStakeNearHalt
         expr: ganglion_stake_online_ratio{job="ganglion"} < 0.8
         for: 5m
@@ -71,13 +66,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            lists of only {{ $value | humanizePercentage }} of the stake came to {{ $labels.instance
-            }}
+            {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online
           runbook: >-
-            Every epoch still closes, but one more validator that goes may halt the subnet. See
-            `ganglion status` (stake needed to halt) and find out who is missing before any planned
-            restart.
-          runbook_url: docs/OPERATING.md#ganglionstakenearhalt
+            Under 80% of stake is online. Losing another validator may halt the subnet. Check
+            `ganglion status`, and postpone restarts until the missing validators return.
+          runbook_url: docs/ALERTS.md#ganglionstakenearhalt
       - alert: GanglionRoundsHigh
         expr: >-
           increase(ganglion_agreement_rounds_total{job="ganglion"}[15m])
@@ -87,12 +80,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} needs more than 1.5 rounds of agreement an epoch
+            {{ $labels.instance }} averages more than 1.5 agreement rounds per epoch
           runbook: >-
-            Proposers are silent or late. `ganglion epoch list` shows the round of each epoch: if
-            every n-th epoch takes two, one validator is down or slow; if all do, the phases
-            `propose` and `vote` of the manifest are too short for the distances in this subnet.
-          runbook_url: docs/OPERATING.md#ganglionroundshigh
+            Agreement averages over 1.5 rounds. Check `ganglion epoch list`. Periodic extra rounds
+            mean one validator is down or slow. Constant ones mean the manifest's `propose` and
+            `vote` phases are too short.
+          runbook_url: docs/ALERTS.md#ganglionroundshigh
       - alert: GanglionRoundStuck
         expr: ganglion_agreement_round{job="ganglion"} >= 4
         for: 1m
@@ -100,13 +93,12 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} is in round {{ $value }} of one epoch's agreement
+            {{ $labels.instance }} has reached agreement round {{ $value }} without a decision
           runbook: >-
-            Four proposers in turn brought no decision. More than 1/3 of the stake is away, cut off,
-            or disagrees. Compare `ganglion status` of validators in different places; a validator
-            that stopped with exit code 4 found a difference in results: keep its data directory and
-            see RECOVERY.md.
-          runbook_url: docs/OPERATING.md#ganglionroundstuck
+            Four consecutive rounds failed. Over 1/3 of stake is offline, partitioned or
+            disagreeing. Compare `ganglion status` across validators. If one exited with code 4, see
+            GanglionResultsDiffer.
+          runbook_url: docs/ALERTS.md#ganglionroundstuck
       - alert: GanglionCertifySlow
         expr: >-
           histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_epoch_certify_seconds_bucket{job="ganglion"}[15m]))) > 2
@@ -115,13 +107,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            decisions on {{ $labels.instance }} take {{ $value | humanizeDuration }} (p95) after the
+            {{ $labels.instance }} certifies epochs {{ $value | humanizeDuration }} (p95) after the
             deadline
           runbook: >-
-            Usually it is one slow part: GanglionStoreSlow (disk), GanglionExecuteSlow (processor),
-            or rounds (GanglionRoundsHigh). If none of these fires, it is the way between
-            validators: compare round-trip times.
-          runbook_url: docs/OPERATING.md#ganglioncertifyslow
+            Certification takes over 2 s (p95). Check GanglionStoreSlow, GanglionExecuteSlow and
+            GanglionRoundsHigh. If none is firing, compare round-trip times between validators.
+          runbook_url: docs/ALERTS.md#ganglioncertifyslow
       - alert: GanglionNothingPaid
         expr: >-
           increase(ganglion_emission_rao_total{job="ganglion"}[30m]) == 0
@@ -131,12 +122,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} certifies epochs that pay nothing
+            {{ $labels.instance }} certifies epochs that pay no rewards
           runbook: >-
-            An epoch without weights of active validators pays nobody. `ganglion epoch show` of the
-            last one tells why; `ganglion weights` shows whose rows count. A subnet with `emission =
-            0` is meant to be like this: drop the rule there.
-          runbook_url: docs/OPERATING.md#ganglionnothingpaid
+            Epochs pay no rewards. Usually no active validator has set weights: check
+            `ganglion epoch show` and `ganglion weights`. Remove this rule if `emission = 0`.
+          runbook_url: docs/ALERTS.md#ganglionnothingpaid
       - alert: GanglionNoMiners
         expr: ganglion_participants{job="ganglion",role="miner"} == 0
         for: 15m
@@ -144,51 +134,48 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the subnet of {{ $labels.instance }} has no miner
+            The subnet of {{ $labels.instance }} has no miners
           runbook: >-
-            Nobody can earn by mining, and validators have nothing to weigh. See the cost of a
-            registration (`ganglion register --dry-run`) and whether miners were replaced or went.
-          runbook_url: docs/OPERATING.md#ganglionnominers
+            The subnet has no miners. Check the registration cost with
+            `ganglion register --dry-run`, and whether miners deregistered or were replaced.
+          runbook_url: docs/ALERTS.md#ganglionnominers
       - alert: GanglionRoundsVoid
         expr: increase(ganglion_rounds_void_total{job="ganglion"}[30m]) >= 3
         labels:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} had rounds of tasks in which too few miners answered
+            {{ $labels.instance }} had void scoring rounds, in which no score changed
           runbook: >-
-            Nobody's score moves in such a round. If one validator says so, miners do not reach it,
-            or it does not reach them: see its peers and address. If all do, the miners are down, or
-            too slow for `commit_deadline`.
-          runbook_url: docs/OPERATING.md#ganglionroundsvoid
+            Scoring rounds changed no scores. `ganglion rounds` shows whether the miners or the
+            scorer failed. If one validator reports this, check its connectivity. If all do, miners
+            are down or missing `commit_deadline`.
+          runbook_url: docs/ALERTS.md#ganglionroundsvoid
       - alert: GanglionEquivocation
         expr: increase(ganglion_equivocations_total{job="ganglion"}[15m]) > 0
         labels:
           severity: critical
         annotations:
           summary: >-
-            somebody signed two contradicting statements ({{ $labels.kind }}), as {{
-            $labels.instance }} saw
+            {{ $labels.instance }} saw evidence of double signing ({{ $labels.kind }})
           runbook: >-
-            The evidence took effect in a certified epoch; two votes or proposals cost stake. Ask
-            first whether it is a key of yours: does one hotkey run in two places, or did a node
-            start from a copy of a data directory? Then stop one of them at once (RECOVERY.md,
-            moving a key). If it is somebody else's key, the subnet has dealt with it; `ganglion
-            epoch show` of that epoch names the offender.
-          runbook_url: docs/OPERATING.md#ganglionequivocation
+            A hotkey signed conflicting messages. `ganglion epoch show` names it. If it is yours,
+            look for a second node with that key or a copied data directory, and stop it
+            immediately. Otherwise no action is needed, because the ledger has already applied the
+            evidence.
+          runbook_url: docs/ALERTS.md#ganglionequivocation
       - alert: GanglionForked
         expr: ganglion_forks{job="ganglion"} > 0
         labels:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} holds {{ $value }} epochs with two certified cuts and is frozen
+            {{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts
           runbook: >-
-            More than 1/3 of the stake signed twice. Every honest node that sees both certificates
-            freezes and only answers. The proof is in `/v1/status`; the committee has to decide
-            together which branch is the subnet's and goes on under a new id. Restart nothing and
-            delete nothing before. See RECOVERY.md.
-          runbook_url: docs/OPERATING.md#ganglionforked
+            An epoch has two certified cuts, and the node is frozen. Over 1/3 of stake
+            double-signed; `/v1/status` has the proof. Restart and delete nothing. The validators'
+            operators must choose a branch and continue as a new subnet.
+          runbook_url: docs/ALERTS.md#ganglionforked
       - alert: GanglionResultsDiffer
         expr: >-
           increase(ganglion_root_disagreements_total{job="ganglion",by=~"proposed|certified"}[15m]) > 0
@@ -196,14 +183,12 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} computed another result than a {{ $labels.by }} cut states
+            {{ $labels.instance }} computed a result that differs from a {{ $labels.by }} cut
           runbook: >-
-            If one node says so, its own execution or its state is at fault: it stops by itself once
-            such a cut is certified (exit code 4); keep its data directory, compare with `ganglion
-            epoch diff` and see RECOVERY.md. If all say so of one proposer, that validator is broken
-            or lies, and its cuts are voted down. Different versions are the usual cause: see
-            GanglionVersionsDiffer.
-          runbook_url: docs/OPERATING.md#ganglionresultsdiffer
+            The node's result differs from a cut. Compare versions first. If all nodes reject one
+            proposer, that validator is faulty. A node that disagrees with a certified cut exits
+            with code 4: keep its data directory and run `ganglion epoch diff`.
+          runbook_url: docs/ALERTS.md#ganglionresultsdiffer
       - alert: GanglionAnchorLag
         expr: >-
           (ganglion_anchor_lag_epochs{job="ganglion"} > 100)
@@ -213,13 +198,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $value }} epochs of {{ $labels.instance }} wait for an anchor, and none became final
-            for an hour
+            {{ $labels.instance }} has {{ $value }} unanchored epochs and finalized no anchor for an
+            hour
           runbook: >-
-            Nothing in the subnet waits for it. `ganglion anchor status` says what fails and who
-            mends it: the chain cannot be reached, fees are above the cap, or the account is empty
-            (GanglionAnchorParked). A node without anchors has no such metric.
-          runbook_url: docs/OPERATING.md#ganglionanchorlag
+            Over 100 epochs await anchoring. The subnet is unaffected. `ganglion anchor status`
+            shows whether the chain is unreachable, fees exceed the cap or the account is empty.
+          runbook_url: docs/ALERTS.md#ganglionanchorlag
       - alert: GanglionAnchorParked
         expr: >-
           ganglion_anchor_parked{job="ganglion"} == 1 or ganglion_anchor_held{job="ganglion"} == 1
@@ -228,13 +212,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            anchoring of {{ $labels.instance }} waits for its operator
+            Anchoring on {{ $labels.instance }} needs operator action
           runbook: >-
-            `ganglion anchor status` names the reason. Parked: another program uses the account's
-            key, the contract or chain is another one, or a transaction was refused; mend it, then
-            `ganglion anchor retry`. Held: the account has too little money; it goes on by itself
-            once it has. See ANCHORS.md.
-          runbook_url: docs/OPERATING.md#ganglionanchorparked
+            Anchoring needs attention. Run `ganglion anchor status`. If anchoring is parked, fix the
+            reported cause and run `ganglion anchor retry`. If it is held, fund the account or raise
+            `anchor_fee_cap`.
+          runbook_url: docs/ALERTS.md#ganglionanchorparked
       - alert: GanglionRegistryDiffers
         expr: >-
           increase(ganglion_registry_differs_total{job="ganglion"}[2h]) > 0
@@ -242,14 +225,15 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} reads another registry than the subnet took at the same block
+            {{ $labels.instance }} read a registry that differs from the subnet's snapshot of the
+            same block
           runbook: >-
-            Either the node of the chain that this node asks lies or is on a fork, or members with
-            more than 1/3 of stake had the subnet take what the chain does not say. Ask a second
-            node of the chain: `ganglion registry show --height` with the block of `ganglion
-            registry status`. If it agrees with the subnet, change registry_rpc; if not, tell the
-            other operators, with both digests.
-          runbook_url: docs/OPERATING.md#ganglionregistrydiffers
+            The node's registry differs from the subnet's. Either its RPC node is wrong or
+            validators with over 1/3 of stake reported false data. Query another RPC node with
+            `ganglion registry show --height`, using the block from `ganglion registry status`. If
+            it matches the subnet, change `registry_rpc`. Otherwise send both digests to the other
+            operators.
+          runbook_url: docs/ALERTS.md#ganglionregistrydiffers
       - alert: GanglionRegistryUnread
         expr: >-
           increase(ganglion_registry_reads_total{job="ganglion",result="failed"}[1h]) > 0
@@ -260,12 +244,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} cannot read the chain that registers participants
+            {{ $labels.instance }} cannot read the registry chain
           runbook: >-
-            The last snapshot stays in force, so nothing stops; but if members with 2/3 of stake are
-            in the same place, stake and permits grow old. `ganglion registry status` has the reason:
-            the node at registry_rpc is away, is of another chain, or its runtime is too old.
-          runbook_url: docs/OPERATING.md#ganglionregistryunread
+            The registry chain is unreadable. The last snapshot stays in force, so stake and permits
+            may become stale. `ganglion registry status` shows whether the `registry_rpc` node is
+            down, serves another chain or has an outdated runtime.
+          runbook_url: docs/ALERTS.md#ganglionregistryunread
   - name: ganglion-node
     rules:
       - alert: GanglionDown
@@ -275,13 +259,11 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} does not answer
+            {{ $labels.instance }} is not responding
           runbook: >-
-            See whether the process runs (`systemctl status ganglion@NAME`, `docker ps`, `kubectl
-            get pod`) and the end of its log. Exit code 3 is the machine (port, lock, permissions,
-            space), 4 a result that cannot be reproduced: then do not just restart, see RECOVERY.md.
-            Every failure is logged with its cure.
-          runbook_url: docs/OPERATING.md#gangliondown
+            A node is not responding. Check the process and its log. Exit code 3 means a port, lock,
+            permission or disk problem. After code 4, read RECOVERY.md before restarting.
+          runbook_url: docs/ALERTS.md#gangliondown
       - alert: GanglionGone
         expr: >-
           group by (job, instance) (max_over_time(up{job="ganglion"}[1h]))
@@ -291,24 +273,23 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} is no longer found
+            {{ $labels.instance }} has disappeared from service discovery
           runbook: >-
-            Service discovery does not list a node any more that it listed within the hour: its
-            container, pod or name is gone. Ends by itself an hour after a node was removed on
-            purpose. Otherwise as GanglionDown.
-          runbook_url: docs/OPERATING.md#gangliongone
+            A node left service discovery. If you removed it deliberately, the alert clears after an
+            hour. Otherwise see GanglionDown.
+          runbook_url: docs/ALERTS.md#gangliongone
       - alert: GanglionRestarting
         expr: resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 3
         labels:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} was restarted {{ $value }} times in half an hour
+            {{ $labels.instance }} restarted {{ $value }} times in 30 minutes
           runbook: >-
-            Look at the end of the log before each start. Common: too little memory (the kernel's
-            log says so), an exhausted disk, a worker whose own crash is no reason: see
-            GanglionWorkerFailing for that.
-          runbook_url: docs/OPERATING.md#ganglionrestarting
+            A node keeps restarting. Read the last log lines before each restart, and check the
+            kernel log for out-of-memory kills and disk errors. Worker crashes do not restart the
+            node.
+          runbook_url: docs/ALERTS.md#ganglionrestarting
       - alert: GanglionBehind
         expr: scalar(max(ganglion_epoch_certified{job="ganglion"})) - ganglion_epoch_certified{job="ganglion"} > 3
         for: 5m
@@ -316,12 +297,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} is {{ $value }} epochs behind the others
+            {{ $labels.instance }} is {{ $value }} epochs behind the other nodes
           runbook: >-
-            A node that was away catches up by itself; `ganglion status` shows the rate. If the
-            number grows, see GanglionSyncStuck. A Prometheus that watches nodes of several subnets
-            needs a label for the subnet, and `by` it in this rule.
-          runbook_url: docs/OPERATING.md#ganglionbehind
+            A node lags by over three epochs. It normally catches up; `ganglion status` shows the
+            rate. Otherwise see GanglionSyncStuck. If you monitor several subnets, group this rule
+            by subnet.
+          runbook_url: docs/ALERTS.md#ganglionbehind
       - alert: GanglionSyncStuck
         expr: >-
           ganglion_sync_epochs_left{job="ganglion"} > 0
@@ -331,12 +312,12 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} has {{ $value }} epochs to fetch and fetches none
+            {{ $labels.instance }} has {{ $value }} epochs to sync and is making no progress
           runbook: >-
-            No connected peer has the next epoch's items, or none answers. `/readyz` says which.
-            Connect to an archive node (`ganglion peers` shows which are), or begin anew with a data
-            directory of its own and --checkpoint.
-          runbook_url: docs/OPERATING.md#ganglionsyncstuck
+            Syncing has stopped. `/readyz` shows whether peers lack the next epoch or are not
+            responding. Connect to an archive node, or start with a new data directory and
+            `--checkpoint`.
+          runbook_url: docs/ALERTS.md#ganglionsyncstuck
       - alert: GanglionPeersNone
         expr: ganglion_p2p_peers_connected{job="ganglion"} == 0
         for: 2m
@@ -344,12 +325,12 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} has no peer
+            {{ $labels.instance }} has no peers
           runbook: >-
-            Check that the bootnodes of `ganglion config show` run and can be reached from this host
-            (`nc -vz HOST 7800`), that `listen` is not on loopback, and that the manifest is that of
-            the others: a foreign subnet is refused at once.
-          runbook_url: docs/OPERATING.md#ganglionpeersnone
+            A node has no peers. Check that its bootnodes are reachable, that `listen` is not on
+            loopback, and that its manifest matches the subnet's. `ganglion doctor` helps with these
+            checks.
+          runbook_url: docs/ALERTS.md#ganglionpeersnone
       - alert: GanglionPeersLow
         expr: ganglion_p2p_peers_connected{job="ganglion"} < 3
         for: 10m
@@ -359,10 +340,10 @@ groups:
           summary: >-
             {{ $labels.instance }} has only {{ $value }} peers
           runbook: >-
-            Others may be unable to dial it: set `external` to an address that they reach, open TCP
-            7800, and see ganglion_p2p_connections_total for dial_failed and denied. A subnet of
-            four nodes or fewer needs a lower bound in this rule.
-          runbook_url: docs/OPERATING.md#ganglionpeerslow
+            A node has under three peers. Others may be unable to dial it. Open TCP port 7800, set
+            `external`, and check `ganglion_p2p_connections_total` for failures. Lower the threshold
+            for very small subnets.
+          runbook_url: docs/ALERTS.md#ganglionpeerslow
       - alert: GanglionUnreachable
         expr: >-
           ganglion_p2p_reach{job="ganglion",state="behind_nat"} == 1
@@ -372,13 +353,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            Nobody can connect to {{ $labels.instance }}, directly or through a relay
+            {{ $labels.instance }} accepts no inbound connections, directly or through a relay
           runbook: >-
-            A router lets nobody in, and no public peer gave a slot: only those whom the node dials
-            itself can ask it. Forward TCP 7800 and set `external`, or see to it that a public node of
-            the subnet relays (`relay` is not off there, and ganglion_p2p_relay_slots_served is below
-            64).
-          runbook_url: docs/OPERATING.md#ganglionunreachable
+            A node behind NAT has no relay. Forward TCP port 7800 and set `external`, or make sure
+            that a public node has `relay` enabled and free slots.
+          runbook_url: docs/ALERTS.md#ganglionunreachable
       - alert: GanglionVersionsDiffer
         expr: count(count by (version) (ganglion_build_info{job="ganglion"})) > 1
         for: 1h
@@ -386,11 +365,11 @@ groups:
           severity: info
         annotations:
           summary: >-
-            nodes run {{ $value }} different versions
+            Nodes run {{ $value }} different versions
           runbook: >-
-            Fine during an upgrade; afterwards some node was forgotten. `ganglion status` prints its
-            version.
-          runbook_url: docs/OPERATING.md#ganglionversionsdiffer
+            Nodes run different versions. This is expected during an upgrade. Afterwards, find the
+            outdated node with `ganglion status`.
+          runbook_url: docs/ALERTS.md#ganglionversionsdiffer
       - alert: GanglionHttpErrors
         expr: >-
           sum by (job, instance, route) (rate(ganglion_http_requests_total{job="ganglion",status=~"5..",route!="/readyz"}[10m])) > 0.1
@@ -399,12 +378,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} answers {{ $labels.route }} with errors
+            {{ $labels.instance }} returns server errors on {{ $labels.route }}
           runbook: >-
-            500 means that the node cannot read its own data: `ganglion db verify` of a stopped node
-            says what is wrong. 503 and 504 mean that more is asked than it can answer: put a cache
-            or another observer in front.
-          runbook_url: docs/OPERATING.md#ganglionhttperrors
+            The API returns server errors. Status 500 means unreadable data: stop the node and run
+            `ganglion db verify`. Statuses 503 and 504 mean overload: add a cache or another
+            observer.
+          runbook_url: docs/ALERTS.md#ganglionhttperrors
       - alert: GanglionNotReady
         expr: ganglion_ready{job="ganglion"} == 0
         for: 10m
@@ -412,12 +391,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} has not done its part for ten minutes
+            {{ $labels.instance }} has not been ready for 10 minutes
           runbook: >-
-            `GET /readyz` or `ganglion status --ready` gives each reason with its cure: catching up,
-            no peer, a worker that fails, a disk that takes no writes or does not answer, a key that
-            may not sign yet. A node that joins or catches up becomes ready by itself.
-          runbook_url: docs/OPERATING.md#ganglionnotready
+            A node stays unready. `ganglion status --ready` gives each reason with a hint: syncing,
+            no peers, a failing worker, a failing disk or a key that may not sign yet. A syncing
+            node becomes ready without intervention.
+          runbook_url: docs/ALERTS.md#ganglionnotready
       - alert: GanglionSigningStopped
         expr: >-
           (ganglion_signing{job="ganglion"} == 0)
@@ -428,13 +407,13 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} is a validator with stake and signs nothing
+            {{ $labels.instance }} is a staked validator but is not signing
           runbook: >-
-            `ganglion status` says why after `signing`. `listening` and `mute` end by themselves
-            within an epoch or two; `the disk takes no writes` needs room; `no seat in the
-            committee` means that its stake was not enough for a permit, or only just came: see
-            `ganglion metagraph`. Until then the subnet lacks its stake, see GanglionStakeNearHalt.
-          runbook_url: docs/OPERATING.md#ganglionsigningstopped
+            A staked validator is not signing. `ganglion status` gives the reason. `listening` and
+            `mute` clear within about two epochs. If the disk rejects writes, free some space. If
+            the node is not in the committee, its stake is too low for a permit or has only just
+            arrived: check `ganglion metagraph`.
+          runbook_url: docs/ALERTS.md#ganglionsigningstopped
       - alert: GanglionNotEarning
         expr: >-
           (ganglion_role{job="ganglion",role!="observer"} == 1)
@@ -446,16 +425,14 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }}, a {{ $labels.role }}, was paid nothing for an hour while the
-            subnet paid
+            {{ $labels.instance }} ({{ $labels.role }}) earned nothing for an hour while the subnet
+            paid rewards
           runbook: >-
-            `ganglion epoch show N --explain` says how each reward of an epoch came about. A
-            validator: does it set weights (GanglionWeightsOld), does it hold a permit, do its
-            scores agree with the majority's (validator trust near 0 means that its weights are
-            clipped away)? A miner: does `ganglion worker check` say that it is right and in time,
-            and do validators reach it (GanglionPeersLow)? With epochs longer than a quarter of an
-            hour widen the window.
-          runbook_url: docs/OPERATING.md#ganglionnotearning
+            A participant earned nothing for an hour. Run `ganglion epoch show N --explain`. For a
+            validator, check its permit, GanglionWeightsOld and its validator trust, which is near 0
+            when its weights are clipped. For a miner, run `ganglion rounds` and
+            `ganglion worker check`. Widen the rule's window for epochs over 15 minutes.
+          runbook_url: docs/ALERTS.md#ganglionnotearning
       - alert: GanglionWeightsOld
         expr: >-
           ganglion_own_weight_age_epochs{job="ganglion"} > 0.5 * ganglion_activity_cutoff_epochs{job="ganglion"}
@@ -464,14 +441,13 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the weights of {{ $labels.instance }} are {{ $value }} epochs old, more than half of
-            what still counts
+            The weights of {{ $labels.instance }} are {{ $value }} epochs old, more than half the
+            activity cutoff
           runbook: >-
-            At the cutoff (`activity_cutoff` of the manifest) its row counts no more and it earns
-            nothing. Its worker does not score (GanglionWorkerFailing), every round is void
-            (GanglionRoundsVoid), or its rows are not taken: see ganglion_reveals_total and
-            `ganglion weights`.
-          runbook_url: docs/OPERATING.md#ganglionweightsold
+            A validator's weights are going stale. At `activity_cutoff` it stops earning. Check
+            whether scoring fails (GanglionWorkerFailing, GanglionRoundsVoid) or its weights are not
+            being applied (`ganglion_reveals_total`, `ganglion weights`).
+          runbook_url: docs/ALERTS.md#ganglionweightsold
   - name: ganglion-machine
     rules:
       - alert: GanglionStoreSuspended
@@ -481,11 +457,11 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            the disk of {{ $labels.instance }} takes no writes, so nothing is signed
+            {{ $labels.instance }} cannot write to its disk and has stopped signing
           runbook: >-
-            Make room, or mount it writable; the node goes on by itself within seconds. `/readyz`
-            names the reason.
-          runbook_url: docs/OPERATING.md#ganglionstoresuspended
+            The disk rejects writes, so signing has stopped. Free some space or remount the disk
+            writable; `/readyz` gives the reason. The node resumes within seconds.
+          runbook_url: docs/ALERTS.md#ganglionstoresuspended
       - alert: GanglionStoreSlow
         expr: >-
           histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_store_sync_seconds_bucket{job="ganglion"}[15m]))) > 0.25
@@ -494,12 +470,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} needs {{ $value | humanizeDuration }} (p95) to make a signature
-            durable
+            Disk syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} (p95)
           runbook: >-
-            Every vote waits for this. Use a local SSD, not a network disk; look for a neighbour
-            that writes much (`iostat -x 1`), and for a nearly full or failing disk.
-          runbook_url: docs/OPERATING.md#ganglionstoreslow
+            Disk syncs take over 0.25 s (p95). Every vote waits for one. Use a local SSD, and check
+            for competing writers or a failing disk.
+          runbook_url: docs/ALERTS.md#ganglionstoreslow
       - alert: GanglionExecuteSlow
         expr: >-
           histogram_quantile(0.95, sum by (job, instance, le) (rate(ganglion_execute_seconds_bucket{job="ganglion"}[15m]))) > 1
@@ -508,23 +483,22 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} needs {{ $value | humanizeDuration }} (p95) to execute a cut
+            Executing a cut on {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p95)
           runbook: >-
-            The processor is busy with something else, throttled by a limit of its container, or too
-            slow for a subnet of this size: see the capacity table of OPERATING.md.
-          runbook_url: docs/OPERATING.md#ganglionexecuteslow
+            Executing a cut takes over 1 s (p95). The CPU is busy, throttled by a container limit,
+            or too slow for a subnet of this size.
+          runbook_url: docs/ALERTS.md#ganglionexecuteslow
       - alert: GanglionOverloaded
         expr: increase(ganglion_driver_mail_lost_total{job="ganglion"}[10m]) > 0
         labels:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} loses events because it is too slow
+            {{ $labels.instance }} is overloaded and drops internal events
           runbook: >-
-            The machine is overloaded: give it more processor time or move other work away. What was
-            lost is asked of peers again, so this alone breaks nothing, but such a node misses
-            votes.
-          runbook_url: docs/OPERATING.md#ganglionoverloaded
+            The node drops internal events. Give it more CPU or move other work away. It fetches
+            lost data again, but misses votes meanwhile.
+          runbook_url: docs/ALERTS.md#ganglionoverloaded
       - alert: GanglionMemoryHigh
         expr: ganglion_process_resident_memory_bytes{job="ganglion"} > 512 * 1024 * 1024
         for: 10m
@@ -532,11 +506,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} holds {{ $value | humanize1024 }}B of memory
+            {{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory
           runbook: >-
-            A node of a subnet of 256 uids needs well below 256 MiB without its worker. If it grows
-            without end, note the curve and restart the node; a rolling restart misses no epoch.
-          runbook_url: docs/OPERATING.md#ganglionmemoryhigh
+            The node uses over 512 MiB. Compare its usage with MEASUREMENTS.md. If it keeps growing,
+            save the graph and restart the node.
+          runbook_url: docs/ALERTS.md#ganglionmemoryhigh
       - alert: GanglionFilesHigh
         expr: ganglion_process_open_fds{job="ganglion"} > 900
         for: 5m
@@ -544,11 +518,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} has {{ $value }} files and connections open
+            {{ $labels.instance }} has {{ $value }} open file descriptors
           runbook: >-
-            The usual limit is 1024. The units of deploy/ set LimitNOFILE=16384; otherwise raise it,
-            or lower max_connections.
-          runbook_url: docs/OPERATING.md#ganglionfileshigh
+            Over 900 file descriptors are open. The usual limit is 1024; the supplied unit allows
+            16384. Raise the limit or lower `max_connections`.
+          runbook_url: docs/ALERTS.md#ganglionfileshigh
       - alert: GanglionClockSkew
         expr: abs(ganglion_clock_offset_seconds{job="ganglion"}) > 2
         for: 5m
@@ -556,13 +530,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off the
-            committee's
+            The clock of {{ $labels.instance }} differs from the committee's by
+            {{ $value | humanizeDuration }}
           runbook: >-
-            Epochs are timed by decisions, so this breaks nothing at once; peer records, genesis and
-            every log depend on it. See `timedatectl` and `chronyc tracking`. If all nodes but one
-            say so, that one is the committee's median: look at theirs first.
-          runbook_url: docs/OPERATING.md#ganglionclockskew
+            A clock is over 2 s off. Epochs continue, but peer records and genesis depend on it.
+            Check `timedatectl`. If all nodes but one report this, check that one first.
+          runbook_url: docs/ALERTS.md#ganglionclockskew
       - alert: GanglionDiskLow
         expr: ganglion_store_free_bytes{job="ganglion"} < 1024 * 1024 * 1024
         for: 5m
@@ -570,12 +543,11 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left
+            {{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left
           runbook: >-
-            A node on a full disk signs nothing until there is room. `ganglion db info` shows what
-            takes it (ganglion_store_bytes by part): logs, what was put aside, items of an archive.
-            Make room or grow the volume; nothing has to be restarted.
-          runbook_url: docs/OPERATING.md#gangliondisklow
+            Under 1 GiB is free. A node with a full disk cannot sign. Check usage with
+            `ganglion db info`, then free space or grow the volume. No restart is needed.
+          runbook_url: docs/ALERTS.md#gangliondisklow
       - alert: GanglionDiskSoonFull
         expr: predict_linear(ganglion_store_free_bytes{job="ganglion"}[6h], 4 * 86400) < 0
         for: 15m
@@ -583,27 +555,23 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            at the pace of the last six hours the disk of {{ $labels.instance }} is full within four
-            days
+            The disk of {{ $labels.instance }} will be full within four days at the current rate
           runbook: >-
-            See what grows: ganglion_store_bytes by part, and what else lives on that file system.
-            `archive = false` lets items of old epochs go; snapshots and the certificate log stay
-            small. Grow the volume before it is full.
-          runbook_url: docs/OPERATING.md#gangliondisksoonfull
+            The disk will fill within four days. Check `ganglion_store_bytes` and other users of the
+            file system. Grow the volume, or set `archive = false` so that old items are pruned.
+          runbook_url: docs/ALERTS.md#gangliondisksoonfull
       - alert: GanglionStoreDamaged
         expr: ganglion_store_set_aside{job="ganglion"} > 0
         labels:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} put {{ $value }} damaged parts of its data aside
+            {{ $labels.instance }} has quarantined {{ $value }} damaged parts of its data
           runbook: >-
-            The node made its tables anew from the certificate log and goes on, but a disk that
-            damaged a file once will do it again: look at its health (`smartctl -a`, the kernel's
-            log) and move the node if in doubt. `ganglion db verify` of the stopped node checks all
-            the rest. Remove `*.corrupt-*` from the data directory once you know why; the alert ends
-            then. See RECOVERY.md.
-          runbook_url: docs/OPERATING.md#ganglionstoredamaged
+            The node quarantined damaged data. It continues with rebuilt tables, but the disk may
+            fail again. Check the disk with `smartctl -a`, then stop the node and run
+            `ganglion db verify`. Deleting `*.corrupt-*` from the data directory clears the alert.
+          runbook_url: docs/ALERTS.md#ganglionstoredamaged
       - alert: GanglionMemoryNearLimit
         expr: >-
           ganglion_process_resident_memory_bytes{job="ganglion"} > 0.9 * ganglion_process_memory_limit_bytes{job="ganglion"}
@@ -612,13 +580,12 @@ groups:
           severity: critical
         annotations:
           summary: >-
-            {{ $labels.instance }} holds {{ $value | humanize1024 }}B, more than nine tenths of what
-            it may
+            {{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, more than 90% of its
+            limit
           runbook: >-
-            At the limit the kernel ends the process. Raise the limit of the container or unit
-            (capacity table of OPERATING.md), and see GanglionMemoryHigh for growth without end. The
-            worker is a process of its own, but counts in the same group.
-          runbook_url: docs/OPERATING.md#ganglionmemorynearlimit
+            Memory use exceeds 90% of the limit. Raise the container's or unit's limit before the
+            kernel kills the node. The worker counts towards the same limit.
+          runbook_url: docs/ALERTS.md#ganglionmemorynearlimit
       - alert: GanglionRuntimeBusy
         expr: >-
           rate(ganglion_runtime_busy_seconds_total{job="ganglion"}[5m]) > 0.9 * ganglion_runtime_workers{job="ganglion"}
@@ -627,12 +594,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the threads of {{ $labels.instance }} for network and HTTP are busy all the time
+            The network and HTTP threads of {{ $labels.instance }} are saturated
           runbook: >-
-            Answers come late, and messages are dropped soon (GanglionEventsDropped). See
-            ganglion_http_requests_total for who asks so much, ganglion_libp2p_bandwidth_bytes_total
-            for traffic, and whether the container has too few processors.
-          runbook_url: docs/OPERATING.md#ganglionruntimebusy
+            Network and HTTP threads are saturated. Check `ganglion_http_requests_total` and
+            `ganglion_libp2p_bandwidth_bytes_total` for the source of the load, or add CPUs.
+          runbook_url: docs/ALERTS.md#ganglionruntimebusy
   - name: ganglion-worker
     rules:
       - alert: GanglionWorkerRestarts
@@ -641,11 +607,11 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            the worker of {{ $labels.instance }} went down {{ $value }} times in half an hour
+            The worker of {{ $labels.instance }} restarted {{ $value }} times in 30 minutes
           runbook: >-
-            Run its command by hand with `ganglion worker check -- COMMAND` and see what it prints.
-            While it is away a miner answers nothing and a validator scores nothing.
-          runbook_url: docs/OPERATING.md#ganglionworkerrestarts
+            The worker keeps restarting. The node cannot answer or score tasks meanwhile. Run
+            `ganglion worker check -- COMMAND` and read its output.
+          runbook_url: docs/ALERTS.md#ganglionworkerrestarts
       - alert: GanglionWorkerFailing
         expr: >-
           sum by (job, instance) (rate(ganglion_worker_calls_total{job="ganglion",result!="ok"}[15m]))
@@ -655,12 +621,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            more than a fifth of the calls to the worker of {{ $labels.instance }} fail
+            More than 20% of worker calls on {{ $labels.instance }} fail
           runbook: >-
-            ganglion_worker_calls_total says how: timeout and late mean that the model is too slow
-            for the time an answer has, malformed that it answers with something else. `ganglion
-            worker check` measures both.
-          runbook_url: docs/OPERATING.md#ganglionworkerfailing
+            Over 20% of worker calls fail. In `ganglion_worker_calls_total`, `timeout` and `late`
+            mean a slow model, and `malformed` means invalid replies. `ganglion worker check` tests
+            both.
+          runbook_url: docs/ALERTS.md#ganglionworkerfailing
   - name: ganglion-network
     rules:
       - alert: GanglionGossipUndelivered
@@ -671,11 +637,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} could not send {{ $value }} of its messages
+            {{ $labels.instance }} failed to publish {{ $value }} gossip messages
           runbook: >-
-            no_peers: nobody listened for five seconds, see GanglionPeersNone. queues_full: the way
-            out is too narrow for this subnet. Peers ask for what they lack, so a few are no harm.
-          runbook_url: docs/OPERATING.md#gangliongossipundelivered
+            Publishing gossip fails. In `ganglion_p2p_gossip_published_total`, `no_peers` means no
+            subscribers and `queues_full` means insufficient bandwidth. Occasional failures are
+            harmless, because peers request what they lack.
+          runbook_url: docs/ALERTS.md#gangliongossipundelivered
       - alert: GanglionGossipRejected
         expr: >-
           sum by (job, instance) (increase(ganglion_p2p_gossip_messages_total{job="ganglion",verdict=~"reject|flood"}[10m])) > 20
@@ -684,33 +651,33 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} was sent {{ $value }} messages that break the rules
+            {{ $labels.instance }} received {{ $value }} invalid or flooding gossip messages
           runbook: >-
-            Somebody floods or forges. The node bans who does, so this needs nothing as long as
-            epochs close; with many addresses see GanglionPeersBanned.
-          runbook_url: docs/OPERATING.md#gangliongossiprejected
+            Peers send invalid or excessive gossip. The node bans the senders, so no action is
+            needed while epochs are being certified.
+          runbook_url: docs/ALERTS.md#gangliongossiprejected
       - alert: GanglionPeersBanned
         expr: increase(ganglion_p2p_bans_total{job="ganglion"}[15m]) >= 3
         labels:
           severity: info
         annotations:
           summary: >-
-            {{ $labels.instance }} banned {{ $value }} peers in a quarter of an hour
+            {{ $labels.instance }} banned {{ $value }} peers in 15 minutes
           runbook: >-
-            One ban may be a broken node; several are an attack or a release that speaks
-            differently. `ganglion peers` and the log say who; block the addresses at the firewall
-            if they come back.
-          runbook_url: docs/OPERATING.md#ganglionpeersbanned
+            Several peers were banned. Suspect an attack or an incompatible release. Find the
+            addresses in the log, and block them at the firewall if they return.
+          runbook_url: docs/ALERTS.md#ganglionpeersbanned
       - alert: GanglionEventsDropped
         expr: increase(ganglion_p2p_events_dropped_total{job="ganglion"}[10m]) > 0
         labels:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} is too slow for what its peers send
+            {{ $labels.instance }} drops network events because it cannot keep up with its peers
           runbook: >-
-            As GanglionOverloaded: more processor time, or fewer connections (max_connections).
-          runbook_url: docs/OPERATING.md#ganglioneventsdropped
+            The node drops network events. It cannot keep up with its peers' traffic. Give it more
+            CPU or lower `max_connections`.
+          runbook_url: docs/ALERTS.md#ganglioneventsdropped
       - alert: GanglionRequestsFailing
         expr: >-
           sum by (job, instance) (rate(ganglion_p2p_requests_total{job="ganglion",result!="answered"}[15m]))
@@ -720,11 +687,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            more than half of what {{ $labels.instance }} asks its peers fails
+            More than half of the requests from {{ $labels.instance }} to its peers fail
           runbook: >-
-            unreachable and timed_out point to this node's network, refused and busy to overloaded
-            peers. See ganglion_p2p_requests_total by result.
-          runbook_url: docs/OPERATING.md#ganglionrequestsfailing
+            Most requests to peers fail. In `ganglion_p2p_requests_total`, `unreachable` and
+            `timed_out` suggest a local network problem; `refused` and `busy` suggest overloaded
+            peers.
+          runbook_url: docs/ALERTS.md#ganglionrequestsfailing
       - alert: GanglionMeshThin
         expr: >-
           (ganglion_p2p_mesh_peers{job="ganglion"} < 2)
@@ -734,14 +702,12 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} has {{ $value }} peers in the mesh of {{ $labels.topic }} though
-            more are connected
+            {{ $labels.instance }} has only {{ $value }} peers in the gossip mesh of
+            {{ $labels.topic }}
           runbook: >-
-            Messages reach it late or only when it asks. Peers that refuse it have a reason: its
-            score with them (it sent too much, or what they rejected), or another version that
-            listens to other topics. See GanglionPeerScores, GanglionVersionsDiffer and
-            ganglion_libp2p_gossipsub_mesh_peer_churn_events_total.
-          runbook_url: docs/OPERATING.md#ganglionmeshthin
+            A gossip mesh has under two peers. Messages arrive late. Peers may score this node
+            poorly or run another version: see GanglionPeerScores and GanglionVersionsDiffer.
+          runbook_url: docs/ALERTS.md#ganglionmeshthin
       - alert: GanglionPeerScores
         expr: >-
           ganglion_p2p_peers_below_zero{job="ganglion"} > 0.25 * ganglion_p2p_peers_connected{job="ganglion"}
@@ -750,10 +716,9 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $value }} peers of {{ $labels.instance }} have a gossip score below 0
+            {{ $value }} peers of {{ $labels.instance }} have a negative gossip score
           runbook: >-
-            They sent what was rejected, broke promises, or share one address (beyond ten, a
-            penalty). One peer is its operator's trouble; many at once mean an attack, or that this
-            node rejects what others accept: compare versions and see
-            ganglion_p2p_gossip_messages_total by verdict. Below -80 a peer is not listened to.
-          runbook_url: docs/OPERATING.md#ganglionpeerscores
+            Many peers have negative gossip scores. Suspect an attack, many peers on one address, or
+            this node rejecting valid messages. Compare versions and check
+            `ganglion_p2p_gossip_messages_total` by verdict. Peers that score below -80 are ignored.
+          runbook_url: docs/ALERTS.md#ganglionpeerscores
