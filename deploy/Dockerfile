@@ -1,15 +1,15 @@
-# A node in an image without a shell: the program, the C library, and a user who may nothing.
+# A minimal node image: the binary, the C library and an unprivileged user, with no shell.
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
 #
-# Build with BuildKit (DOCKER_BUILDKIT=1 where it is not the default). BINARY names a stage or an image that has
-# /out/ganglion: a binary that is built already needs no compiler here (scripts/deploy/images.sh).
+# Build with BuildKit (set DOCKER_BUILDKIT=1 before Docker 23). To skip compilation, set BINARY to a stage or image
+# that contains /out/ganglion and /out/data, as scripts/deploy/images.sh does.
 ARG RUST=docker.io/library/rust:1.95-slim-bookworm
 ARG RUNTIME=gcr.io/distroless/cc-debian12:nonroot
 ARG BINARY=build
 
 FROM ${RUST} AS build
-# What ganglion_build_info says; the context has no repository to ask.
+# The commit that ganglion_build_info reports. The build context has no git repository to read it from.
 ARG COMMIT=unknown
 WORKDIR /src
 COPY . .
@@ -25,10 +25,10 @@ LABEL org.opencontainers.image.title="ganglion" \
       org.opencontainers.image.description="A node for decentralized AI subnets" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=binary --chown=0:0 /out/ganglion /usr/local/bin/ganglion
-# Open to the group, so that a user of compose with an id of their own can write into a new volume.
+# Group-writable, so that a container run under another user id can write to a new volume.
 COPY --from=binary --chown=65532:65532 /out/data /var/lib/ganglion
 USER 65532:65532
-# TMPDIR: `recover --dry-run` and `db info` copy the tables, for which a /tmp in memory has no room.
+# TMPDIR: `recover --dry-run` and `db info` copy the tables, which may not fit in an in-memory /tmp.
 ENV TMPDIR=/var/lib/ganglion \
     GANGLION_DATA_DIR=/var/lib/ganglion/node \
     GANGLION_HOME=/var/lib/ganglion \
@@ -39,7 +39,7 @@ ENV TMPDIR=/var/lib/ganglion \
 VOLUME ["/var/lib/ganglion"]
 EXPOSE 7800 7880
 STOPSIGNAL SIGTERM
-# Whether the process answers; whether it does its part is `status --ready`.
+# This checks liveness only. Use `status --ready` for readiness.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s --retries=3 \
     CMD ["/usr/local/bin/ganglion", "status", "--live"]
 ENTRYPOINT ["/usr/local/bin/ganglion"]

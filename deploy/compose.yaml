@@ -1,11 +1,11 @@
-# A whole testnet with Prometheus and Grafana, in the part of the format that compose 1.29 and `docker compose` both
-# read. docs/OPERATING.md explains it:
+# A complete testnet with Prometheus and Grafana. The file works with both docker-compose 1.29 and `docker compose`.
+# See docs/OPERATING.md.
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
-#   docker run --rm -u "$(id -u)" -v "$PWD:/net" ganglion:local testnet keys --out /net/net --miners 3
+#   docker run --rm -u "$(id -u)" -v "$PWD:$PWD" -w "$PWD" ganglion:local testnet keys --out net --miners 3
 #   docker compose --env-file net/compose.env -f deploy/compose.yaml up -d
 #
-# GANGLION_NET is the directory of `ganglion testnet keys`, GANGLION_UID the user who owns the keys in it.
+# GANGLION_NET is the output directory of `ganglion testnet keys`. GANGLION_UID is the user who owns the keys in it.
 ---
 x-hardened: &hardened
   read_only: true
@@ -44,7 +44,7 @@ services:
     depends_on: []
     healthcheck:
       <<: *ready
-      # It has no peers before the others run.
+      # Liveness only: the bootnode has no peers, and so is not ready, until the other nodes start.
       test: [CMD, /usr/local/bin/ganglion, status, --live]
     environment:
       GANGLION_API: 0.0.0.0:7880
@@ -142,7 +142,7 @@ services:
       GANGLION_HOTKEY: /run/secrets/observer
       GANGLION_EXTERNAL: /dns4/observer/tcp/7800
     secrets: [observer]
-    # The one whose API this machine can ask.
+    # The only node whose API is published on the host.
     ports: ["127.0.0.1:${GANGLION_PORT:-7880}:7880"]
     volumes:
       - ${GANGLION_NET}/subnet.toml:/etc/ganglion/subnet.toml:ro

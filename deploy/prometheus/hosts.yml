@@ -1,4 +1,4 @@
-# For nodes on hosts: a Prometheus beside them, or one that reaches their API through a tunnel or a private network.
+# Scrapes nodes that run directly on hosts. Run Prometheus on the same host, or use a tunnel or a private network.
 ---
 global:
   scrape_interval: 15s
@@ -7,7 +7,7 @@ global:
 rule_files:
   - rules/ganglion.yml
 
-# Where alerts go:
+# Uncomment to send alerts to an Alertmanager:
 # alerting:
 #   alertmanagers:
 #     - static_configs:
@@ -16,8 +16,8 @@ rule_files:
 scrape_configs:
   - job_name: ganglion
     static_configs:
-      # Addresses, not names: a node answers to no host name but `localhost`. `instance` is what alerts and
-      # dashboards show.
+      # Use IP addresses: a node rejects every host name except `localhost`. Alerts and dashboards show the
+      # `instance` label.
       - targets: [127.0.0.1:7880]
         labels: {instance: v1}
       # - targets: [10.0.0.2:7880]

@@ -1,4 +1,4 @@
-# For deploy/compose.yaml: every node of the testnet by the name of its container.
+# Scrapes the testnet of deploy/compose.yaml, finding each node by its service name.
 ---
 global:
   scrape_interval: 5s
@@ -9,8 +9,8 @@ rule_files:
 
 scrape_configs:
   - job_name: ganglion
-    # Nodes answer to addresses and `localhost`, not to other host names (docs/API.md: wrong_host), so that a
-    # name is looked up here and the address asked. A name without an address is a node that is down.
+    # A node rejects every host name except `localhost`, so Prometheus resolves the names and scrapes the IP
+    # addresses. A name that does not resolve means that the node is down.
     dns_sd_configs:
       - names:
           - bootnode

@@ -1,4 +1,5 @@
-# Peers may be anywhere; the API, which has no passwords, is for this namespace and for monitoring.
+# Peers may connect from anywhere. Most API routes need no token, so only this namespace and the `monitoring`
+# namespace may reach the API.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -16,7 +17,7 @@ spec:
         - namespaceSelector:
             matchLabels: {kubernetes.io/metadata.name: monitoring}
   egress:
-    # Bootnodes and peers of others may listen at any port.
+    # Other operators' nodes may listen on any unprivileged port.
     - ports: [{protocol: TCP, port: 1024, endPort: 65535}]
     - ports:
         - {protocol: UDP, port: 53}

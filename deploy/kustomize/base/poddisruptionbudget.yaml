@@ -1,4 +1,4 @@
-# At most one validator at a time: with two of four away nothing is certified.
+# Evict at most one pod at a time: with two of four validators down, no epoch is certified.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -4,7 +4,7 @@ kind: Service
 metadata:
   name: ganglion
 spec:
-  # A name for every pod. Peers have to find one before it is ready: it gets ready through them.
+  # Headless, so that each pod has a DNS name. Unready pods are published because a node needs peers to become ready.
   clusterIP: None
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: ganglion}

@@ -1,4 +1,4 @@
-# One node or several of one kind. An overlay says which image, manifest, keys and bootnodes.
+# One or more nodes of the same role. An overlay supplies the image, manifest, keys and bootnodes.
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -7,10 +7,10 @@ metadata:
 spec:
   replicas: 1
   serviceName: ganglion
-  # Nodes need each other to get ready: none waits for the one before it.
+  # Nodes need each other to become ready, so they must start in parallel.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
-  # Data and signing history stay, whatever becomes of the set.
+  # Keep the data, including slashing-protection data, when the set is deleted or scaled down.
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
     matchLabels: {app.kubernetes.io/name: ganglion}
@@ -75,7 +75,7 @@ spec:
             - {name: data, mountPath: /var/lib/ganglion}
             - {name: tmp, mountPath: /tmp}
             - {name: manifest, mountPath: /etc/ganglion, readOnly: true}
-            # The key of this pod and of no other.
+            # Mount only this pod's key.
             - name: keys
               mountPath: /run/secrets/hotkey.json
               subPathExpr: $(POD_NAME).json

@@ -2,7 +2,7 @@
 apiVersion: 1
 datasources:
   - name: Prometheus
-    # The dashboards name it by this uid.
+    # The dashboards refer to the data source by this uid.
     uid: ganglion-prometheus
     type: prometheus
     access: proxy
@@ -10,6 +10,6 @@ datasources:
     isDefault: true
     editable: false
     jsonData:
-      # As scrape_interval of deploy/prometheus: $__rate_interval follows from it.
+      # Must match scrape_interval in deploy/prometheus, because Grafana derives $__rate_interval from it.
       timeInterval: 5s
       httpMethod: POST

@@ -11,6 +11,6 @@ spec:
       path: /metrics
       interval: 15s
       relabelings:
-        # The names that alerts and dashboards of deploy/ use.
+        # The alerts and dashboards in deploy/ expect these labels.
         - {targetLabel: job, replacement: ganglion}
         - {sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}

@@ -1,5 +1,10 @@
-# One node of a subnet that exists. Beside this file, and not in git: net/subnet.toml from its people, net/hotkey.json
-# of `ganglion keys new --no-password`, and net/bootnodes.env with GANGLION_BOOTNODES=/dns4/...
+# One node that joins an existing subnet. Put these files next to this one, and keep them out of git:
+#
+#   net/subnet.toml     the subnet's manifest
+#   net/hotkey.json     a key from `ganglion keys new --no-password`
+#   net/bootnodes.env   GANGLION_BOOTNODES=/dns4/...
+#
+# The namespace `ganglion` must exist. Remove the monitoring component if the cluster has no Prometheus operator.
 ---
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,4 +1,4 @@
-# The host that `ganglion testnet keys` writes into the bootnode's address.
+# Provides the host name that `ganglion testnet keys` puts in the bootnode's address.
 ---
 apiVersion: v1
 kind: Service

@@ -1,4 +1,4 @@
-# A whole testnet: a bootnode, four validators, three miners. First, beside this file:
+# A complete testnet: a bootnode, four validators and three miners. Run from the repository root:
 #
 #   ganglion testnet keys --out deploy/kustomize/overlays/testnet/net --miners 3 --genesis-in 5m
 #   kubectl create namespace ganglion
