@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_fuzz::{LEFT_OUT, TARGETS, target};
 
-const CRATES: [&str; 11] = [
+const CRATES: &[&str] = &[
     "types",
     "consensus",
     "subnet",
@@ -18,6 +18,7 @@ const CRATES: [&str; 11] = [
     "node/base",
     "node/packs",
     "node/worker",
+    "node/config",
 ];
 /// A function of one of these names decodes, and so does one of them with more behind an underscore.
 const NAMES: [&str; 6] = ["decode", "parse", "from_bytes", "from_hex", "from_rows", "from_text"];

@@ -20,7 +20,7 @@ pub mod fuzzing;
 mod pack;
 
 pub use digits::Accuracy;
-pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, pack};
+pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task, pack};
 
 /// A worker that comes with the node.
 #[derive(Clone, Copy, Debug)]

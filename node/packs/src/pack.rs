@@ -1,7 +1,7 @@
 //! The interface of a built-in task type. The node has no task-specific code outside of it.
 
 use futures::future::BoxFuture;
-use ganglion_types::TaskSpec;
+use ganglion_types::{TaskParams, TaskSpec, limits};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use serde_json::Value;
 
@@ -92,4 +92,36 @@ pub static PACKS: [&dyn Pack; 1] = [&Digits];
 #[must_use]
 pub fn pack(task: &str) -> Option<&'static dyn Pack> {
     PACKS.iter().copied().find(|pack| pack.task() == task)
+}
+
+/// The `[task]` table of a new subnet. A task without a pack gets round format 2, and empty parameters
+/// so that they can be revised later.
+#[must_use]
+pub fn default_task(task_type: &str) -> TaskSpec {
+    if let Some(pack) = pack(task_type) {
+        return pack.defaults();
+    }
+    let scorer = format!("{task_type}-scorer");
+    TaskSpec {
+        task_type: task_type.to_owned(),
+        // Names have at most 64 characters.
+        scorer: if scorer.len() <= 64 { scorer } else { task_type.to_owned() },
+        max_input_bytes: Some(limits::DEFAULT_PAYLOAD_BYTES),
+        max_output_bytes: Some(limits::DEFAULT_PAYLOAD_BYTES),
+        params: Some(TaskParams::default()),
+        ..TaskSpec::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_task_without_a_pack_gets_size_limits_and_parameters() {
+        assert_eq!(default_task("digits"), TaskSpec::default());
+        let task = default_task("sentiment");
+        assert!(task.uses_bundles() && task.params == Some(TaskParams::default()));
+        assert_eq!(default_task(&"x".repeat(64)).scorer.len(), 64);
+    }
 }

@@ -15,7 +15,7 @@ use super::{Global, output, revise, revisions};
 use crate::fault::Code;
 use crate::files::{Access, write_whole};
 use crate::keys::{KeyFile, KeyKind};
-use crate::manifest::{self, Committee, Genesis, round, timetable};
+use crate::manifest::{self, Committee, Genesis, timetable};
 use crate::{models, units};
 
 /// Manifests, and the parameters of a running subnet.
@@ -181,7 +181,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     genesis.accounts.sort_by_key(|account| account.0);
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
-    let mut task = round::default_task(&args.task);
+    let mut task = crate::models::default_task(&args.task);
     task.scorer = args.scorer.unwrap_or(task.scorer);
     args.flags.apply(&mut task)?;
     let schedule = args.flags.schedule(&task, None)?;

@@ -287,7 +287,7 @@ mod tests {
         let written = std::fs::read_to_string(handout.dir.join("workers/v.env")).unwrap();
         assert_eq!(written, "GANGLION_WORKER_COMMAND=\"python3 'my \\$v.py'\"\n");
         let manifest = manifest::load(&handout.dir.join(MANIFEST_NAME)).unwrap();
-        assert_eq!(manifest.task, manifest::round::default_task("echo"));
+        assert_eq!(manifest.task, crate::models::default_task("echo"));
     }
 
     #[test]

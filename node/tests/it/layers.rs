@@ -8,7 +8,7 @@ use std::process::Command;
 
 /// Every crate of the workspace, the crates of ours that it imports, and all else that it depends on
 /// directly.
-const LAYERS: [Layer; 14] = [
+const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-types",
         ours: &[],
@@ -123,10 +123,44 @@ const LAYERS: [Layer; 14] = [
         build: &[],
     },
     Layer {
+        name: "ganglion-config",
+        ours: &[
+            "ganglion-base",
+            "ganglion-p2p",
+            "ganglion-persist",
+            "ganglion-subnet",
+            "ganglion-types",
+        ],
+        others: &[
+            "argon2",
+            "bip39",
+            "blake2",
+            "blake3",
+            "chacha20poly1305",
+            "clap",
+            "ed25519-dalek",
+            "getrandom",
+            "hex",
+            "hmac",
+            "multiaddr",
+            "pbkdf2",
+            "rpassword",
+            "serde",
+            "serde_json",
+            "sha2",
+            "thiserror",
+            "toml_edit",
+            "tracing-subscriber",
+            "zeroize",
+        ],
+        build: &[],
+    },
+    Layer {
         name: "ganglion",
         ours: &[
             "ganglion-base",
             "ganglion-chain",
+            "ganglion-config",
             "ganglion-consensus",
             "ganglion-p2p",
             "ganglion-packs",
@@ -138,12 +172,8 @@ const LAYERS: [Layer; 14] = [
         ],
         others: &[
             "anyhow",
-            "argon2",
             "axum",
-            "bip39",
-            "blake2",
             "blake3",
-            "chacha20poly1305",
             "clap",
             "clap_complete",
             "clap_mangen",
@@ -154,22 +184,18 @@ const LAYERS: [Layer; 14] = [
             "futures",
             "getrandom",
             "hex",
-            "hmac",
+            "libp2p",
             "metrics",
             "metrics-exporter-prometheus",
             "multiaddr",
-            "pbkdf2",
             "prost",
-            "rpassword",
             "serde",
             "serde_json",
             "serde_path_to_error",
-            "sha2",
             "tempfile",
             "terminal_size",
             "thiserror",
             "tokio",
-            "toml",
             "toml_edit",
             "tracing",
             "tracing-appender",
@@ -255,13 +281,13 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
     (
         "tokio",
         &[
-            "ganglion-p2p",
-            "ganglion-chain",
             "ganglion",
-            "ganglion-worker",
+            "ganglion-chain",
+            "ganglion-fuzz",
+            "ganglion-p2p",
             "ganglion-packs",
             "ganglion-soak",
-            "ganglion-fuzz",
+            "ganglion-worker",
         ],
     ),
     ("subxt", &["ganglion-chain"]),
@@ -271,17 +297,18 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
     (
         "serde_json",
         &[
-            "ganglion-chain",
-            "ganglion-base",
             "ganglion",
-            "ganglion-worker",
+            "ganglion-base",
+            "ganglion-chain",
+            "ganglion-config",
+            "ganglion-fuzz",
             "ganglion-packs",
             "ganglion-sim",
             "ganglion-soak",
-            "ganglion-fuzz",
+            "ganglion-worker",
         ],
     ),
-    ("getrandom", &["ganglion"]),
+    ("getrandom", &["ganglion", "ganglion-config"]),
 ];
 
 struct Layer {
@@ -391,7 +418,7 @@ fn the_workspace_has_exactly_the_crates_of_the_table() {
 #[test]
 fn crates_import_each_other_as_the_table_says() {
     let found = workspace();
-    for layer in &LAYERS {
+    for layer in LAYERS {
         let ours: Vec<&String> =
             found[layer.name].normal.iter().filter(|name| is_ours(name)).collect();
         assert_eq!(ours, layer.ours, "{} imports other crates of ours", layer.name);
@@ -404,7 +431,7 @@ fn crates_import_each_other_as_the_table_says() {
 #[test]
 fn direct_dependencies_are_those_listed() {
     let found = workspace();
-    for layer in &LAYERS {
+    for layer in LAYERS {
         let others: Vec<&String> =
             found[layer.name].normal.iter().filter(|name| !is_ours(name)).collect();
         assert_eq!(others, layer.others, "dependencies of {}", layer.name);

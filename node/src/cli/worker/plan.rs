@@ -8,7 +8,7 @@ use ganglion_types::{Manifest, Phases, Role, TaskSpec};
 use crate::cli::exit::Failure;
 use crate::cli::subnet::task::TaskFlags;
 use crate::fault::Code;
-use crate::manifest::round::{self, DEFAULT_EPOCH_MS, RoundTimes};
+use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::testnet::{setup, spec};
 use crate::{config, manifest};
 
@@ -69,7 +69,7 @@ impl Plan {
             Failure::input(Code::COMMAND_FORM, format!("invalid validator command {validator:?}"))
                 .cured("Give it as --validator 'python3 validator.py'.")
         })?;
-        let mut task = round::default_task(args.task.as_deref().unwrap_or_default());
+        let mut task = crate::models::default_task(args.task.as_deref().unwrap_or_default());
         let mut plan = Self {
             validator: words,
             subnet: "00".repeat(32),

@@ -19,7 +19,7 @@ use super::assertions::{self, Assertion};
 use super::behaviour::Behaviour;
 use super::load::{Plan, SETTLE_EPOCHS};
 use crate::document::{Field, Found, Notes, Section, take};
-use crate::manifest::{fields, params, round};
+use crate::manifest::{fields, params};
 use crate::{files, models, units};
 
 /// The last epoch that a file can speak of.
@@ -341,7 +341,8 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
     parent.finish(notes);
     let named = overrides.iter().find(|one| (one.table, one.key) == ("task", "type"));
     let named = named.and_then(|one| one.value.as_str());
-    let mut task = round::default_task(named.unwrap_or_else(|| models::DEFAULT_PACK.task()));
+    let mut task =
+        crate::models::default_task(named.unwrap_or_else(|| models::DEFAULT_PACK.task()));
     if let Some(given) = given {
         if let Some(rule) = given.violation() {
             let hint = "Keep large data in the workers, and name it here.".into();

@@ -222,7 +222,11 @@ fn answer_time_and_scoring_time_determine_the_schedule_in_either_round_format() 
     for task in ["", "max_output_bytes = 100", "type = 'echo'"] {
         let spec = Spec::parse("t.toml", &format!("{times}{task}"), &Flags::default()).unwrap();
         let manifest = crate::testnet::setup::base_manifest(&spec).unwrap();
-        let given = round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
+        let given = crate::manifest::round::RoundTimes::of(
+            manifest.epoch_ms,
+            &manifest.phases,
+            &manifest.task,
+        );
         assert_eq!((given.answer_ms / 1_000, given.scoring_ms / 1_000), (45, 60), "{task}");
     }
 }

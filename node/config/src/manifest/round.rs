@@ -2,9 +2,7 @@
 //! given times.
 
 use ganglion_subnet::Schedule;
-use ganglion_types::{Phases, TaskParams, TaskSpec, limits};
-
-use crate::models;
+use ganglion_types::{Phases, TaskSpec};
 
 /// Epoch length of a new subnet.
 pub const DEFAULT_EPOCH_MS: u64 = 10_000;
@@ -14,25 +12,6 @@ const DEFAULT_ANSWER_MS: u64 = 3_000;
 const DEFAULT_SCORING_MS: u64 = 1_000;
 /// The largest `least_window` of a manifest.
 const WINDOW_MAX: u64 = 950;
-
-/// The `[task]` table of a new subnet. A task without a pack gets round format 2, and empty parameters
-/// so that they can be revised later.
-#[must_use]
-pub fn default_task(task_type: &str) -> TaskSpec {
-    if let Some(pack) = models::pack(task_type) {
-        return pack.defaults();
-    }
-    let scorer = format!("{task_type}-scorer");
-    TaskSpec {
-        task_type: task_type.to_owned(),
-        // Names have at most 64 characters.
-        scorer: if scorer.len() <= 64 { scorer } else { task_type.to_owned() },
-        max_input_bytes: Some(limits::DEFAULT_PAYLOAD_BYTES),
-        max_output_bytes: Some(limits::DEFAULT_PAYLOAD_BYTES),
-        params: Some(TaskParams::default()),
-        ..TaskSpec::default()
-    }
-}
 
 /// The time that workers have in every round, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,12 +119,16 @@ mod tests {
         (0..=23_u32).prop_flat_map(|bits| 0..=1_u64 << bits)
     }
 
+    fn with_bundles() -> TaskSpec {
+        TaskSpec { max_input_bytes: Some(1 << 16), ..TaskSpec::default() }
+    }
+
     proptest! {
         #[test]
         fn a_derived_schedule_is_valid_and_tight_and_gives_the_times(
             answer in times(), scoring in times(), bundles in any::<bool>(),
         ) {
-            let task = if bundles { default_task("other") } else { TaskSpec::default() };
+            let task = if bundles { with_bundles() } else { TaskSpec::default() };
             let (epoch_ms, phases) = derive_schedule(Some(answer), Some(scoring), &task).unwrap();
             let given = RoundTimes::of(epoch_ms, &phases, &task);
             prop_assert!(given.answer_ms >= answer && given.scoring_ms >= scoring, "{given:?}");
@@ -175,7 +158,7 @@ mod tests {
 
     #[test]
     fn agreement_timeouts_stay_short_in_a_long_epoch() {
-        let task = default_task("other");
+        let task = with_bundles();
         let (epoch_ms, phases) = derive_schedule(Some(600_000), Some(240_000), &task).unwrap();
         let schedule = Schedule::new(epoch_ms, &phases);
         assert!(schedule.propose < 12_000 && schedule.vote < 7_000, "{schedule:?}");
@@ -183,19 +166,15 @@ mod tests {
 
     #[test]
     fn times_beyond_a_day_are_refused() {
-        let task = default_task("other");
+        let task = with_bundles();
         for (answer, scoring) in [(86_400_000, 1), (1, 43_200_000), (u64::MAX, u64::MAX)] {
             assert_eq!(derive_schedule(Some(answer), Some(scoring), &task), Err(TimesTooLong));
         }
     }
 
     #[test]
-    fn only_a_task_without_a_pack_gets_the_new_fields() {
-        assert_eq!(default_task("digits"), TaskSpec::default());
-        let task = default_task("sentiment");
-        assert!(task.uses_bundles() && task.params == Some(TaskParams::default()));
-        let times = RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &task);
+    fn the_default_schedule_gives_the_default_times() {
+        let times = RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &with_bundles());
         assert_eq!((times.answer_ms, times.scoring_ms), (DEFAULT_ANSWER_MS, DEFAULT_SCORING_MS));
-        assert_eq!(default_task(&"x".repeat(64)).scorer.len(), 64);
     }
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::resolve::{Resolver, number};
-use super::settings::*;
+use super::table::*;
 
 /// Where and how epochs are anchored.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -166,14 +166,14 @@ fn url(text: &str, schemes: &[&str]) -> Result<String, String> {
 }
 
 /// Hash of a block.
-pub(crate) fn genesis(text: &str) -> Result<[u8; 32], String> {
+pub fn genesis(text: &str) -> Result<[u8; 32], String> {
     let bytes = hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok();
     let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
     bytes.ok_or_else(|| "must be 0x and 64 hexadecimal digits".into())
 }
 
 /// An address of 20 bytes.
-pub(crate) fn contract(text: &str) -> Result<[u8; 20], String> {
+pub fn contract(text: &str) -> Result<[u8; 20], String> {
     let bytes = hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok();
     let bytes = bytes.and_then(|bytes| <[u8; 20]>::try_from(bytes).ok());
     bytes.ok_or_else(|| "must be 0x and 40 hexadecimal digits".into())

@@ -6,24 +6,23 @@
 mod anchor;
 mod reach;
 mod resolve;
-mod settings;
+mod table;
 
 use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use crate::fault::{Code, Curable, Fault, Told};
-use crate::files::FileError;
-use crate::keys::PasswordSource;
-use crate::snapshots::Checkpoint;
-
-pub use ganglion_p2p::{Nat, Relay};
-
 pub use anchor::{AnchorBackend, AnchorConfig, EvmConfig, SubstrateConfig, SubstratePlace};
-pub(crate) use anchor::{contract, genesis};
+pub use anchor::{contract, genesis};
+use ganglion_base::fault::{Code, Curable, Fault, Told};
+use ganglion_base::files::FileError;
+pub use ganglion_p2p::{Nat, Relay};
+use ganglion_persist::snapshots::Checkpoint;
 pub use resolve::resolve;
-pub(crate) use resolve::split_words;
-pub use settings::{ConfigArgs, SETTINGS, Setting, render};
+pub use resolve::split_words;
+pub use table::{ConfigArgs, SETTINGS, Setting, render};
+
+use crate::keys::PasswordSource;
 
 /// The file in the data directory.
 pub const FILE_NAME: &str = "node.toml";

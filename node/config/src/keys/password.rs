@@ -3,10 +3,10 @@
 use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
+use ganglion_base::files;
 use zeroize::Zeroizing;
 
 use super::KeyError;
-use crate::files;
 
 /// A password file holds one line.
 const FILE_BYTES_MAX: u64 = 4 * 1024;
@@ -141,8 +141,9 @@ pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyError> {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_base::files::{Access, write_whole};
+
     use super::*;
-    use crate::files::{Access, write_whole};
 
     #[test]
     fn the_first_line_of_a_file_is_the_password() {

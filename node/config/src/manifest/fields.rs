@@ -1,7 +1,7 @@
 //! Every field of the manifest: key, unit, bounds, default, meaning, origin. The file that
 //! `ganglion subnet new` writes and `docs/spec/manifest.md` both tell exactly this.
 
-use crate::document::Field;
+use ganglion_base::document::Field;
 
 macro_rules! field {
     ($key:literal, $unit:literal, $bounds:literal, $default:literal, $about:literal, $origin:literal) => {

@@ -4,10 +4,9 @@ use std::fmt::Write as _;
 use std::ops::Range;
 use std::str::FromStr;
 
+use ganglion_base::document::{Field, Notes, Problems, Section};
 use ganglion_types::{ParamValue, TaskParams, limits};
 use toml_edit::{Item, Key, TableLike, Value};
-
-use crate::document::{Field, Notes, Problems, Section};
 
 const FLOAT_HINT: &str = "Write an integer in millionths (0.25 is 250000), or a string in quotes.";
 const DATE_HINT: &str = "Write it as a string in quotes, or as an integer in unix milliseconds.";
@@ -60,7 +59,7 @@ pub fn parse(file: &str, text: &str) -> Result<TaskParams, Problems> {
 }
 
 /// Reads the table `field` of a section whose path is `parent`; `None` if it is absent or invalid.
-pub(crate) fn read(
+pub fn read(
     notes: &mut Notes,
     section: &mut Section<'_>,
     parent: &str,

@@ -3,15 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ganglion_base::document::{Notes, Problems, Section};
+use ganglion_base::fault::Curable as _;
+use ganglion_base::files;
+use ganglion_base::files::FileError;
 use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
 use super::anchor::socket_url;
-use super::settings::*;
+use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
-use crate::document::{Notes, Problems, Section};
-use crate::fault::Curable as _;
-use crate::files::{self, FileError};
 use crate::home::Home;
 use crate::keys::{KeyKind, PasswordSource, Prompt};
 
@@ -98,7 +99,8 @@ pub fn resolve(
 }
 
 fn startup_timeout(text: &str) -> Result<Duration, String> {
-    let ms = crate::units::parse_ms(text).ok().filter(|ms| (1_000..=86_400_000).contains(ms));
+    let ms =
+        ganglion_base::units::parse_ms(text).ok().filter(|ms| (1_000..=86_400_000).contains(ms));
     ms.map(Duration::from_millis).ok_or_else(|| "must be 1s to 24h, such as 90s or 15m".into())
 }
 
@@ -371,7 +373,7 @@ const fn is_host(part: &Protocol<'_>) -> bool {
 
 /// Splits a command line as a POSIX shell splits words: quotes and backslashes, nothing else.
 /// `None` for an open quote.
-pub(crate) fn split_words(line: &str) -> Option<Vec<String>> {
+pub fn split_words(line: &str) -> Option<Vec<String>> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut quote = None;
@@ -529,7 +531,7 @@ mod tests {
     #[cfg(feature = "evm")]
     #[test]
     fn anchors_on_an_evm_chain_need_a_node_a_number_and_a_contract() {
-        use crate::config::AnchorBackend;
+        use crate::settings::AnchorBackend;
         let case = Case::new("anchor = \"evm\"\nanchor_contract = \"0x12\"\n");
         assert_eq!(
             case.problems(),
@@ -554,7 +556,7 @@ mod tests {
     #[cfg(feature = "substrate")]
     #[test]
     fn anchors_on_a_substrate_chain_need_a_node_a_first_block_and_a_netuid_for_commitments() {
-        use crate::config::{AnchorBackend, SubstratePlace};
+        use crate::settings::{AnchorBackend, SubstratePlace};
         let case = Case::new("anchor = \"substrate\"\nanchor_rpc = \"http://127.0.0.1:1\"\n");
         assert_eq!(
             case.problems(),

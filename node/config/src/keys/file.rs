@@ -12,12 +12,13 @@ use std::path::Path;
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::{Aead as _, Payload};
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
+use ganglion_base::files;
+use ganglion_base::files::Access;
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize as _, Zeroizing};
 
 use super::password::PasswordSource;
 use super::{KeyError, KeyKind, KeyPair, Password};
-use crate::files::{self, Access};
 
 /// The one version there is.
 const VERSION: u32 = 1;
@@ -150,7 +151,7 @@ impl KeyFile {
     }
 
     /// The text of a key file; `path` is what errors call it.
-    pub(crate) fn parse(path: &Path, text: &str) -> Result<Self, KeyError> {
+    pub fn parse(path: &Path, text: &str) -> Result<Self, KeyError> {
         let format = |reason: String| KeyError::Format { path: path.into(), reason };
 
         #[derive(Deserialize)]

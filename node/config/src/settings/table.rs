@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use crate::document::{Field, comment};
+use ganglion_base::document::{Field, comment};
+
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.

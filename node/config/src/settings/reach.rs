@@ -23,7 +23,7 @@ pub(super) fn relay(text: &str) -> Result<Relay, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::SETTINGS;
+    use crate::settings::SETTINGS;
 
     /// The words in the reference are those that are taken, and the default is one of them.
     #[test]

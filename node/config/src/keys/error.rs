@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::files::{FileError, shell_word};
+
 use super::KeyKind;
-use crate::fault::{Code, Curable, Fault};
-use crate::files::{FileError, shell_word};
 
 /// What goes wrong with keys.
 #[derive(Debug, thiserror::Error)]

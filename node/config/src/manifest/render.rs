@@ -2,12 +2,12 @@
 
 use std::fmt::Write as _;
 
+use ganglion_base::document::{Field, comment};
+use ganglion_base::units;
 use ganglion_types::ids::hex;
 use ganglion_types::{GenesisParticipant, Manifest, Role};
 
 use super::{Committee, Genesis, fields, params, timetable};
-use crate::document::{Field, comment};
-use crate::units;
 
 /// The manifest as TOML that [`super::parse()`] reads back to the same manifest, with a comment on
 /// every field: what it does, unit, bounds, default.

@@ -1,11 +1,11 @@
 //! The parameters of a subnet as people write them: names and units of the manifest's file.
 
+use ganglion_base::document::Field;
+use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::units;
 use ganglion_types::{Change, Parameter, Rao};
 
-use crate::document::Field;
-use crate::fault::{Code, Curable, Fault};
 use crate::manifest::fields;
-use crate::units;
 
 /// Text that is no change of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

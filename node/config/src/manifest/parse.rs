@@ -1,12 +1,12 @@
 //! From TOML to a manifest that can be run.
 
+use ganglion_base::document::{Field, Notes, Problems, Section, take};
 use ganglion_types::{
     Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao,
     RegistrySource, Role, TaskSpec, limits,
 };
 
 use super::{fields, params};
-use crate::document::{Field, Notes, Problems, Section, take};
 
 /// Who and what a subnet begins with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -9,7 +9,8 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::files;
+use ganglion_base::files;
+
 use crate::keys::{KeyError, KeyFile, KeyKind};
 
 /// Longest key or node name.

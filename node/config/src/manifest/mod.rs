@@ -14,12 +14,11 @@ mod timetable;
 
 use std::path::Path;
 
+use ganglion_base::document::Problems;
+use ganglion_base::fault::{Code, Curable, Fault, Told};
+use ganglion_base::files;
+use ganglion_base::files::FileError;
 use ganglion_types::Manifest;
-
-use crate::document::Problems;
-use crate::fault::{Code, Curable, Fault, Told};
-use crate::files::{self, FileError};
-
 pub use parse::{Genesis, parse, parse_genesis};
 pub use render::{render, render_genesis};
 pub use timetable::{Committee, Moment, timetable};

@@ -1,0 +1,12 @@
+//! What a node is configured with: settings, keys and the subnet's manifest.
+//!
+//! [`settings`] merges flags, environment variables, the settings file and defaults. [`manifest`] and
+//! [`parameters`] read and write a subnet's rules as TOML. [`keys`] handles key files and mnemonics,
+//! [`home`] locates them, and [`pow`] solves the registration proof of work.
+
+pub mod home;
+pub mod keys;
+pub mod manifest;
+pub mod parameters;
+pub mod pow;
+pub mod settings;
