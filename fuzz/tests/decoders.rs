@@ -18,6 +18,7 @@ const CRATES: &[&str] = &[
     "node/base",
     "node/packs",
     "node/worker",
+    "node/api",
     "node/config",
 ];
 /// A function of one of these names decodes, and so does one of them with more behind an underscore.

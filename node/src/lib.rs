@@ -1,7 +1,6 @@
 //! Wires the parts into a process: keys, manifest, configuration, the command line.
 
 pub mod anchors;
-pub mod api;
 pub mod audit;
 pub mod blobs;
 pub mod bridge;
@@ -32,6 +31,7 @@ pub mod view;
 pub mod workers;
 pub mod yuma;
 
+pub use ganglion_api as api;
 pub use ganglion_base::{document, files, units};
 pub use ganglion_config::{home, keys, manifest, parameters, pow, settings as config};
 pub use ganglion_packs as models;

@@ -18,9 +18,9 @@ use ganglion_types::{
     Body, Canonical as _, Digest, Epoch, ExternalRegistry, Hotkey, Item, Operation, RegistryOp,
 };
 use metrics::{counter, gauge};
-use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+pub use crate::api::Seen;
 use crate::http::Submit;
 use crate::keys::KeyPair;
 use crate::view::View;
@@ -40,17 +40,6 @@ const DOUBLINGS: u32 = 7;
 pub(crate) trait Source: Send + Sync {
     /// The newest final snapshot that the subnet reads, or why it cannot be had.
     fn newest(&self) -> BoxFuture<'_, Result<ExternalRegistry, String>>;
-}
-
-/// What this node knows of the registry that the subnet follows.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct Seen {
-    /// Height of the newest block that this node read.
-    pub height: Option<u64>,
-    /// Digest of what it read there.
-    pub digest: Option<String>,
-    /// Why the last reading failed, if it did.
-    pub error: Option<String>,
 }
 
 /// Shared with the API.

@@ -4,9 +4,9 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use ganglion_types::{Hotkey, Manifest, ParamValue, Role, TaskParams, TaskSpec};
-use serde_json::Value;
+use ganglion_types::{Hotkey, Manifest, Role, TaskParams, TaskSpec};
 
+use crate::api::params_json;
 use crate::config::Worker;
 use crate::http::WorkerHealth;
 use crate::models::{self, UnknownBuiltin};
@@ -29,21 +29,6 @@ pub fn worker_spec(
         PayloadLimits { input: task.input_limit() as usize, output: task.output_limit() as usize };
     spec.limits.hello = STARTUP_TIMEOUT;
     spec
-}
-
-/// A task's parameters as workers and the API get them.
-#[must_use]
-pub fn params_json(params: &TaskParams) -> Value {
-    fn json(value: &ParamValue) -> Value {
-        match value {
-            ParamValue::Text(text) => text.as_str().into(),
-            ParamValue::Integer(integer) => (*integer).into(),
-            ParamValue::Boolean(boolean) => (*boolean).into(),
-            ParamValue::Array(values) => values.iter().map(json).collect(),
-            ParamValue::Table(table) => params_json(table),
-        }
-    }
-    params.0.iter().map(|(key, value)| (key.clone(), json(value))).collect()
 }
 
 /// What a running node knows about its worker beyond the manifest.

@@ -1,22 +1,7 @@
 //! Verdicts in the words of the API.
 
-use ganglion_consensus::ledger::stages::{StageDifference, show_key, stage_name};
-use ganglion_types::hex;
-
 use super::replay::Verdict;
 use crate::api::types::{ReplayReport, RootReport, RowReport, StageReport};
-
-impl From<&StageDifference> for RowReport {
-    fn from(found: &StageDifference) -> Self {
-        Self {
-            stage: stage_name(found.number).into(),
-            item: show_key(found.number, &found.key),
-            key: hex(&found.key),
-            ours: found.ours.as_deref().map(hex),
-            theirs: found.theirs.as_deref().map(hex),
-        }
-    }
-}
 
 impl From<&Verdict> for ReplayReport {
     fn from(verdict: &Verdict) -> Self {

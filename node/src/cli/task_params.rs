@@ -148,7 +148,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::workers::params_json;
+    use crate::api::params_json;
 
     #[test]
     fn params_survive_the_api_and_other_json_is_refused() {

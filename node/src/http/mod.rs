@@ -31,18 +31,17 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use ganglion_storage::Reader;
-use ganglion_types::{Fork, Hotkey, ItemId, proto};
+use ganglion_types::{Fork, Hotkey, ItemId};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 
 use self::rendering::Rendering;
-use crate::api::types::TaskAnswers;
 use crate::library::Library;
 use crate::view::{Snapshot, View};
 
+pub use crate::api::{ApiToken, AskMiners, TokenError};
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
-pub use token::{ApiToken, TokenError};
 
 /// Bytes of a request's body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -75,29 +74,6 @@ pub trait Submit: Send + Sync {
 
     /// Takes two certified cuts of one epoch, verified: the node keeps both and freezes. False if it cannot take them now.
     fn forked(&self, fork: Fork) -> bool;
-}
-
-/// Asks miners.
-pub trait AskMiners: Send + Sync {
-    /// Sends `input`, JSON, to the best `miners` (1 to 16) and waits at most `timeout`. Miners that do
-    /// not answer are among the failures.
-    ///
-    /// # Errors
-    /// In words for people, if nobody answered.
-    fn ask(
-        &self,
-        input: Vec<u8>,
-        miners: u16,
-        timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>>;
-
-    /// One of a validator's latest tasks, by its number modulo their count.
-    ///
-    /// # Errors
-    /// In words for people, if no validator gives one.
-    fn sample(&self, _number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
-        Box::pin(std::future::ready(Err("this node cannot ask validators".into())))
-    }
 }
 
 /// A peer as the network knows it.

@@ -7,10 +7,10 @@ use ganglion_types::{Epoch, Role};
 use tokio::time::Instant;
 
 use super::{Cause, Round, current_problem};
+use crate::api::params_json;
 use crate::driver::Clock;
 use crate::view::View;
 use crate::worker::{self, NextRound};
-use crate::workers::params_json;
 
 /// Faultless rounds in a row after which a miner must have incentive: weights are revealed an epoch
 /// after their round.

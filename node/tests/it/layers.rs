@@ -156,8 +156,25 @@ const LAYERS: &[Layer] = &[
         build: &[],
     },
     Layer {
+        name: "ganglion-api",
+        ours: &["ganglion-base", "ganglion-chain", "ganglion-consensus", "ganglion-types"],
+        others: &[
+            "blake3",
+            "futures",
+            "getrandom",
+            "hex",
+            "serde",
+            "serde_json",
+            "thiserror",
+            "ureq",
+            "utoipa",
+        ],
+        build: &[],
+    },
+    Layer {
         name: "ganglion",
         ours: &[
+            "ganglion-api",
             "ganglion-base",
             "ganglion-chain",
             "ganglion-config",
@@ -200,7 +217,6 @@ const LAYERS: &[Layer] = &[
             "tracing",
             "tracing-appender",
             "tracing-subscriber",
-            "ureq",
             "utoipa",
             "utoipa-axum",
             "zeroize",
@@ -298,6 +314,7 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
         "serde_json",
         &[
             "ganglion",
+            "ganglion-api",
             "ganglion-base",
             "ganglion-chain",
             "ganglion-config",
@@ -308,7 +325,7 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
             "ganglion-worker",
         ],
     ),
-    ("getrandom", &["ganglion", "ganglion-config"]),
+    ("getrandom", &["ganglion", "ganglion-api", "ganglion-config"]),
 ];
 
 struct Layer {

@@ -178,7 +178,7 @@ pub(super) fn task_json(task: &TaskSpec) -> Value {
         "equal_answers_expected": task.equal_answers_expected,
         "max_input_bytes": task.input_limit(),
         "max_output_bytes": task.output_limit(),
-        "params": task.params.as_ref().map(crate::workers::params_json),
+        "params": task.params.as_ref().map(crate::api::params_json),
     })
 }
 

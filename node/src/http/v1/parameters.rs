@@ -4,10 +4,10 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_types::{Parameter, Parameters};
 
+use crate::api::params_json;
 use crate::api::types::{Amount, InForce, ParameterRow};
 use crate::http::Shared;
 use crate::parameters;
-use crate::workers::params_json;
 
 /// The parameters in force.
 #[utoipa::path(

@@ -9,10 +9,10 @@ use ganglion_consensus::ledger::{OWNER_DELAY, REVISION_EPOCHS, Revision, State a
 use ganglion_types::{Change, Coldkey, Parameter};
 
 use super::status::stake_to_certify;
+use crate::api::params_json;
 use crate::api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use crate::http::Shared;
 use crate::parameters;
-use crate::workers::params_json;
 
 /// Revisions that wait, with approvals and the stake behind them.
 #[utoipa::path(

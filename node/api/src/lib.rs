@@ -9,12 +9,21 @@ mod anchors;
 mod client;
 mod explanation;
 mod ledger;
+mod miners;
 mod registry;
 mod revisions;
 pub mod rounds;
+#[cfg(feature = "consensus")]
+mod row_report;
 mod stages;
+mod task_params;
+mod token;
 pub mod types;
 
 pub use client::{ApiError, Client, reachable};
 pub use explanation::{ExplainedRow, Explanation};
 pub use ledger::Ledger;
+pub use miners::AskMiners;
+pub use registry::Seen;
+pub use task_params::params_json;
+pub use token::{ApiToken, TokenError};

@@ -3,13 +3,13 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+use ganglion_base::fault::{Code, Curable, Fault};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::types::ErrorBody;
-use crate::fault::{Code, Curable, Fault};
-use crate::http::ApiToken;
+use crate::ApiToken;
 
 /// For everything but task calls, which say themselves how long they take.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -310,7 +310,6 @@ impl Client {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testnet::ports::Ports;
 
     #[test]
     fn addresses_are_read_with_and_without_scheme() {
@@ -325,7 +324,10 @@ mod tests {
 
     #[test]
     fn nobody_there_is_said_with_the_way_to_start_a_node() {
-        let closed = format!("127.0.0.1:{}", Ports::default().take().unwrap());
+        // Bound and not listening: connections are refused, and no other test can take the port.
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let closed = socket.local_addr().unwrap().to_string();
         let error = Client::new(&closed).unwrap().get_value("/v1/status").unwrap_err();
         assert!(matches!(error, ApiError::Unreachable { .. }), "{error}");
         assert!(error.cure().contains("ganglion run"));

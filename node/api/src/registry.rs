@@ -3,7 +3,16 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::observer::Seen;
+/// What this node knows of the registry that the subnet follows.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct Seen {
+    /// Height of the newest block that this node read.
+    pub height: Option<u64>,
+    /// Digest of what it read there.
+    pub digest: Option<String>,
+    /// Why the last reading failed, if it did.
+    pub error: Option<String>,
+}
 
 /// `GET /v1/registry`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -1,0 +1,19 @@
+//! Task parameters as JSON.
+
+use ganglion_types::{ParamValue, TaskParams};
+use serde_json::Value;
+
+/// A task's parameters as workers and the API get them.
+#[must_use]
+pub fn params_json(params: &TaskParams) -> Value {
+    fn json(value: &ParamValue) -> Value {
+        match value {
+            ParamValue::Text(text) => text.as_str().into(),
+            ParamValue::Integer(integer) => (*integer).into(),
+            ParamValue::Boolean(boolean) => (*boolean).into(),
+            ParamValue::Array(values) => values.iter().map(json).collect(),
+            ParamValue::Table(table) => params_json(table),
+        }
+    }
+    params.0.iter().map(|(key, value)| (key.clone(), json(value))).collect()
+}
