@@ -16,22 +16,10 @@ use crate::anchors::Anchors;
 use crate::driver::{Driver, Mail};
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
+use crate::tasks::refused;
 
 /// What the driver had no room for and must hear is offered to it again after this time.
 const OFFER: Duration = Duration::from_millis(100);
-/// Refusal codes of the node; the network's own are below 16.
-pub(crate) mod refused {
-    /// Never sent: see `not_the_peers`.
-    pub(crate) const OWN: u32 = 0;
-    pub(crate) const NO_WORKER: u32 = 16;
-    pub(crate) const BUSY: u32 = 17;
-    pub(crate) const FAILED: u32 = 18;
-    pub(crate) const UNKNOWN: u32 = 19;
-    /// The task is still running: ask again with the same nonce and an empty input.
-    pub(crate) const PENDING: u32 = 22;
-    /// The bundle is not held, not released yet, or not for this peer.
-    pub(crate) const NO_BUNDLE: u32 = 23;
-}
 
 /// What the driver must hear sooner or later: it waits for the end of each of its requests, and asks who is connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,15 +9,17 @@
 //! host does only hands over and never waits.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use ganglion_p2p as p2p;
 use ganglion_subnet::runner::{Runner, Stopped};
-use ganglion_subnet::{Channel, Input, Now, Participant};
+use ganglion_subnet::{Channel, Input, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
 use crate::host::NodeHost;
+
+pub use ganglion_services::clock::Clock;
 
 /// Inputs that wait. At 64 peers and 500 messages a second each this is a quarter of a second.
 const MAILBOX: usize = 8_192;
@@ -132,36 +134,6 @@ impl Driver {
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.
         let _ = self.mailbox.send(Mail::Stop);
-    }
-}
-
-/// Both clocks.
-#[derive(Clone, Copy, Debug)]
-pub struct Clock {
-    start: Instant,
-}
-
-impl Clock {
-    /// A clock whose monotonic zero is now.
-    #[must_use]
-    pub fn start() -> Self {
-        Self { start: Instant::now() }
-    }
-
-    /// The time.
-    #[must_use]
-    pub fn now(&self) -> Now {
-        let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Now {
-            mono: u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX),
-            wall: u64::try_from(wall.as_millis()).unwrap_or(u64::MAX),
-        }
-    }
-
-    /// The moment of a reading of the monotonic clock.
-    #[must_use]
-    pub fn instant(&self, mono: u64) -> Instant {
-        self.start + Duration::from_millis(mono)
     }
 }
 

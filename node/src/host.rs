@@ -25,8 +25,8 @@ use crate::bridge::not_the_peers;
 use crate::driver::{Clock, Mail};
 use crate::http::health::stranded_text;
 use crate::metrics::{DriverMetrics, Tally};
-use crate::rounds;
 use crate::view::{LATENCIES, RECENT, ScoreView, View};
+use ganglion_services::rounds;
 
 /// Gossip messages that wait for a verdict: as many as the network keeps.
 const TOKENS: usize = 8_192;

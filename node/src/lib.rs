@@ -1,7 +1,5 @@
 //! Wires the parts into a process: keys, manifest, configuration, the command line.
 
-pub mod anchors;
-pub mod audit;
 pub mod blobs;
 pub mod bridge;
 mod bundles;
@@ -15,19 +13,11 @@ pub mod history;
 pub mod host;
 pub mod http;
 pub mod jobs;
-pub mod library;
-pub mod metrics;
 pub mod node;
-pub mod observer;
-pub mod proof;
-mod rounds;
 pub mod snapshots;
 mod task_server;
-pub mod tasks;
-pub mod telemetry;
 #[cfg(unix)]
 pub mod testnet;
-pub mod view;
 pub mod workers;
 pub mod yuma;
 
@@ -35,4 +25,7 @@ pub use ganglion_api as api;
 pub use ganglion_base::{document, files, units};
 pub use ganglion_config::{home, keys, manifest, parameters, pow, settings as config};
 pub use ganglion_packs as models;
+pub use ganglion_services::{
+    anchors, audit, library, metrics, observer, proof, tasks, telemetry, view,
+};
 pub use ganglion_worker as worker;

@@ -18,7 +18,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::anchors::Anchors;
 use crate::blobs::Blobs;
-use crate::bridge::{refusal, refused};
+use crate::bridge::refusal;
+use crate::tasks::INPUT_BYTES;
+use crate::tasks::refused;
 use crate::units::now_ms;
 use crate::view::View;
 use crate::worker::WorkerError;
@@ -37,8 +39,6 @@ const CALL_LIMIT: Duration = Duration::from_secs(60);
 const HOLD: Duration = Duration::from_millis(7_500);
 /// A parked call whose caller does not ask again within this time is dropped.
 const PARKED: Duration = Duration::from_secs(5);
-/// Bytes of the input of a task from outside, or of a sample: what one request holds.
-pub(crate) const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
 /// Bytes of an answer: what one response holds.
 const OUTPUT_BYTES: usize = limits::RPC_BYTES - 4_096;
 

@@ -128,8 +128,9 @@ mod tests {
 
     use super::*;
     use crate::bundles::BundleWriter;
-    use crate::metrics::fixture::{genesis, hotkey};
-    use crate::rounds::Round;
+    use ganglion_services::fixture::genesis;
+    use ganglion_services::fixture::hotkey;
+    use ganglion_services::rounds::Round;
 
     #[tokio::test]
     async fn answers_go_to_validators_only_and_not_before_their_release() {

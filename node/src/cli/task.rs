@@ -16,7 +16,7 @@ use crate::api::types::{Status, TaskAnswers, TaskCall, TaskSample};
 use crate::fault::Code;
 use crate::files;
 use crate::models::{self, Pack, Sample};
-use crate::task_server::INPUT_BYTES;
+use crate::tasks::INPUT_BYTES;
 use crate::units::{parse_ms, show_bytes};
 use crate::worker::printable;
 

@@ -10,11 +10,11 @@ use axum::response::IntoResponse;
 use ganglion_subnet::Stranded;
 use ganglion_types::{Coldkey, Rao};
 
-use super::v1::status::stake_to_halt;
 use super::{App, Shared, WorkerHealth};
 use crate::api::rounds::RoundProblem;
 use crate::api::types::Ready;
 use crate::view::Snapshot;
+use ganglion_services::quorum::stake_to_halt;
 
 /// Above what the driver may take for one thing: the close of a large epoch, a write to a busy disk.
 const STILL: Duration = Duration::from_secs(15);
@@ -207,8 +207,9 @@ fn warnings(now: &Snapshot) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metrics::fixture::{genesis, hotkey};
     use crate::view::View;
+    use ganglion_services::fixture::genesis;
+    use ganglion_services::fixture::hotkey;
 
     #[test]
     fn a_driver_that_stands_still_is_told_soon_and_given_up_late() {

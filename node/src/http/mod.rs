@@ -31,7 +31,6 @@ use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use ganglion_storage::Reader;
-use ganglion_types::{Fork, Hotkey, ItemId};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 
@@ -42,6 +41,8 @@ use crate::view::{Snapshot, View};
 pub use crate::api::{ApiToken, AskMiners, TokenError};
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
+pub use ganglion_services::network::{Network, PeerSeen};
+pub use ganglion_services::submit::{Submit, SubmitError};
 
 /// Bytes of a request's body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -55,67 +56,6 @@ const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
 const FAREWELL: Duration = Duration::from_secs(2);
 /// File in the data directory with the address that is served, for a port that was 0.
 const ADDRESS_FILE: &str = "api.addr";
-
-/// Why an operation was not taken.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum SubmitError {
-    /// A rule says no, in words for people.
-    #[error("{0}")]
-    Refused(String),
-    /// The node is overloaded or stopping.
-    #[error("the node is busy or stopping; try again")]
-    Busy,
-}
-
-/// Takes operations: the driver.
-pub trait Submit: Send + Sync {
-    /// Takes the wire bytes of an item, gossips it, and says what the arrival checks said.
-    fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>>;
-
-    /// Takes two certified cuts of one epoch, verified: the node keeps both and freezes. False if it cannot take them now.
-    fn forked(&self, fork: Fork) -> bool;
-}
-
-/// A peer as the network knows it.
-#[derive(Clone, Debug, PartialEq)]
-pub struct PeerSeen {
-    /// Its hotkey.
-    pub hotkey: Hotkey,
-    /// Its libp2p peer id.
-    pub peer_id: String,
-    /// Where it says it can be reached.
-    pub addresses: Vec<String>,
-    /// Whether there is a connection.
-    pub connected: bool,
-    /// Whether only through relays.
-    pub relayed: bool,
-    /// Gossip score, about 0 for a stranger.
-    pub score: f64,
-    /// Last measured round trip.
-    pub rtt: Option<Duration>,
-    /// What it says it runs.
-    pub agent: Option<String>,
-    /// Whether it says that it keeps the items of every epoch.
-    pub archive: bool,
-}
-
-/// Knows the peers.
-pub trait Network: Send + Sync {
-    /// All known, connected ones first.
-    fn peers(&self) -> Vec<PeerSeen>;
-    /// Own libp2p peer id.
-    fn peer_id(&self) -> String;
-    /// Addresses listened on, and where relays take connections for it, without peer id.
-    fn listen(&self) -> Vec<String>;
-    /// Whether others can connect to this node: `unknown`, `public` or `behind_nat`.
-    fn reach(&self) -> &'static str {
-        "unknown"
-    }
-    /// What the network's library counted by itself, in the text format of `OpenMetrics`; empty if it counts nothing.
-    fn metrics(&self) -> String {
-        String::new()
-    }
-}
 
 /// How the worker is.
 #[derive(Clone, Debug, PartialEq, Eq)]

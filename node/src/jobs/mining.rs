@@ -12,10 +12,11 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{JobContext, SHARED_BYTES, calls_at_once};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
-use crate::rounds::{Cause, Outcome};
 use crate::units::{show_bytes, show_seconds};
 use crate::worker::protocol::Caller as WorkerCaller;
 use crate::worker::{WorkerError, WorkerHandle};
+use ganglion_services::rounds::Cause;
+use ganglion_services::rounds::Outcome;
 
 /// One validator's tasks.
 struct Batch<'a> {

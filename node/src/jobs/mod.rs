@@ -24,10 +24,11 @@ use self::validating::Made;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;
-use crate::rounds::{Cause, Round};
 use crate::view::View;
 use crate::worker::{WorkerError, WorkerHandle};
 use crate::workers::Workers;
+use ganglion_services::rounds::Cause;
+use ganglion_services::rounds::Round;
 
 /// Jobs that wait. A round has one of each kind, one answer job per validator and one fetch per miner.
 pub const JOBS_MAX: usize = 512 + ganglion_types::limits::UIDS;
@@ -139,7 +140,7 @@ impl JobContext {
 
     /// Reports why the worker takes no calls.
     fn worker_problem(&self) {
-        let (cause, message) = crate::rounds::worker_problem(self.workers.running())
+        let (cause, message) = ganglion_services::rounds::worker_problem(self.workers.running())
             .unwrap_or_else(|| (Cause::Loading, "the worker was not ready in time".into()));
         self.problem(cause, message);
     }
@@ -183,7 +184,8 @@ mod tests {
     use ganglion_subnet::JobId;
 
     use super::*;
-    use crate::metrics::fixture::{genesis, hotkey};
+    use ganglion_services::fixture::genesis;
+    use ganglion_services::fixture::hotkey;
 
     #[test]
     fn what_was_asked_before_the_disk_was_full_is_no_answer_after_it() {

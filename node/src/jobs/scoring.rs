@@ -15,9 +15,9 @@ use tokio::time::{Instant, timeout_at};
 use super::validating::Made;
 use super::{JobContext, calls_at_once};
 use crate::bundles::Bundle;
-use crate::rounds::Cause;
 use crate::units::show_seconds;
 use crate::worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+use ganglion_services::rounds::Cause;
 
 /// Bytes that an answer takes in a call beside its own.
 const FRAME_BYTES: usize = 640;

@@ -10,9 +10,9 @@ use tokio::time::Instant;
 use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once};
 use crate::api::params_json;
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
-use crate::rounds::Cause;
 use crate::units::show_seconds;
 use crate::worker::{WorkerError, WorkerHandle};
+use ganglion_services::rounds::Cause;
 
 /// A round's tasks, and the answers that were fetched for them.
 #[derive(Debug)]

@@ -255,8 +255,8 @@ mod tests {
 
     use super::*;
     use crate::keys::KeyPair;
-    use crate::metrics::fixture::genesis;
     use crate::node::parts;
+    use ganglion_services::fixture::genesis;
 
     /// To open it to go on closes what was there to read, and needs more room than to read.
     #[test]

@@ -117,3 +117,33 @@ impl Curable for NodeError {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_fault_of_a_disk_has_the_code_whose_cure_helps() {
+        let io = |code| StoreError::Io {
+            path: "/d/watermark".into(),
+            source: io::Error::from_raw_os_error(code),
+        };
+        let database = |full| StoreError::Database { reason: "it says no".into(), full };
+        for (error, code) in [
+            (io(5), Code::DISK_FAILING),
+            (io(28), Code::NO_ROOM),
+            (io(30), Code::NO_ROOM),
+            (io(13), Code::SYSTEM_REFUSED),
+            (database(false), Code::DISK_FAILING),
+            (database(true), Code::NO_ROOM),
+            (StoreError::Poisoned { first: "fdatasync".into(), full: false }, Code::DISK_FAILING),
+        ] {
+            let error = NodeError::from(error);
+            assert_eq!(error.code(), code, "{error}");
+            assert!(matches!(error.fault(), Fault::Environment), "{error}");
+        }
+        let source = io::Error::from_raw_os_error(28);
+        let open = OpenError::Io { path: "/d/state".into(), source };
+        assert_eq!(NodeError::from(open).code(), Code::NO_ROOM);
+    }
+}

@@ -3,15 +3,14 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ganglion_p2p as p2p;
 use ganglion_subnet::Input;
 use ganglion_types::{Fork, ItemId, proto};
 
 use crate::api::types::TaskAnswers;
 use crate::bundles::Bundles;
 use crate::driver::{self, Driver, Mail};
-use crate::http::{self, PeerSeen, SubmitError};
-use crate::task_server::INPUT_BYTES;
+use crate::http::{self, SubmitError};
+use crate::tasks::INPUT_BYTES;
 use crate::tasks::TaskClient;
 
 impl http::Submit for Driver {
@@ -52,55 +51,5 @@ impl http::AskMiners for Tasks {
                 Err(_) => self.client.sample(number).await,
             }
         })
-    }
-}
-
-impl http::AskMiners for TaskClient {
-    fn ask(
-        &self,
-        input: Vec<u8>,
-        miners: u16,
-        timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        Box::pin(async move {
-            self.call(input, miners, timeout).await.map_err(|error| error.to_string())
-        })
-    }
-}
-
-impl http::Network for p2p::Handle {
-    fn peers(&self) -> Vec<PeerSeen> {
-        let mut peers: Vec<PeerSeen> = Self::peers(self)
-            .into_iter()
-            .map(|peer| PeerSeen {
-                hotkey: peer.hotkey,
-                peer_id: peer.peer_id,
-                addresses: peer.addresses,
-                connected: peer.connected,
-                relayed: peer.relayed,
-                score: peer.score,
-                rtt: peer.rtt,
-                agent: peer.agent,
-                archive: peer.archive,
-            })
-            .collect();
-        peers.sort_by_key(|peer| (!peer.connected, peer.hotkey));
-        peers
-    }
-
-    fn peer_id(&self) -> String {
-        self.local_peer_id()
-    }
-
-    fn listen(&self) -> Vec<String> {
-        self.listen_addresses()
-    }
-
-    fn reach(&self) -> &'static str {
-        Self::reach(self).name()
-    }
-
-    fn metrics(&self) -> String {
-        self.libp2p_metrics()
     }
 }

@@ -8,11 +8,11 @@ use axum::extract::State;
 use ganglion_consensus::ledger::{OWNER_DELAY, REVISION_EPOCHS, Revision, State as Ledger};
 use ganglion_types::{Change, Coldkey, Parameter};
 
-use super::status::stake_to_certify;
 use crate::api::params_json;
 use crate::api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use crate::http::Shared;
 use crate::parameters;
+use ganglion_services::quorum::stake_to_certify;
 
 /// Revisions that wait, with approvals and the stake behind them.
 #[utoipa::path(

@@ -8,7 +8,8 @@ use utoipa::IntoParams;
 
 use crate::api::rounds::Rounds;
 use crate::http::{ApiError, Shared};
-use crate::rounds::{ROUNDS_MAX, current_problem};
+use ganglion_services::rounds::ROUNDS_MAX;
+use ganglion_services::rounds::current_problem;
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -10,6 +10,7 @@ use crate::api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use crate::http::{App, Shared, WorkerHealth, until_ms};
 use crate::worker::WorkerHandle;
 use ganglion_persist::snapshots::join::Joining;
+use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
 
 /// This node and its subnet: epoch, phase, stake, peers, worker.
 #[utoipa::path(
@@ -97,35 +98,5 @@ fn sync(following: &Following) -> SyncStatus {
         left: following.left(),
         epochs_per_second: rate.map(|rate| f64::from(rate) / 1_000.0),
         eta_s: following.eta_ms().map(|ms| ms.div_ceil(1_000)),
-    }
-}
-
-/// The least stake whose absence leaves two thirds or less of `total`.
-pub(crate) const fn stake_to_halt(total: u64) -> u64 {
-    total.div_ceil(3)
-}
-
-/// The least stake that is more than two thirds of `total`.
-pub(crate) fn stake_to_certify(total: u64) -> u64 {
-    let quorum = u128::from(total) * 2 / 3 + 1;
-    u64::try_from(quorum).unwrap_or(u64::MAX)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn halting_and_certifying_stake_meet_the_quorum_rule() {
-        let certifies = |held: u64, total: u64| 3 * held > 2 * total;
-        for total in 1..200 {
-            let (halt, certify) = (stake_to_halt(total), stake_to_certify(total));
-            assert!(certifies(certify, total) && !certifies(certify - 1, total), "{total}");
-            assert!(
-                !certifies(total - halt, total) && certifies(total - halt + 1, total),
-                "{total}"
-            );
-        }
-        assert_eq!(stake_to_certify(u64::MAX), u64::MAX / 3 * 2 + 1);
     }
 }

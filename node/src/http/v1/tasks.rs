@@ -18,7 +18,7 @@ use crate::api::types::{TaskAnswers, TaskCall, TaskSample};
 use crate::http::guard::read_json;
 use crate::http::{ApiError, BODY_BYTES_MAX, Shared};
 use crate::metrics::{Task, task_ended};
-use crate::task_server::INPUT_BYTES;
+use crate::tasks::INPUT_BYTES;
 
 const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=60_000;

@@ -1,0 +1,48 @@
+//! The codes of what storage says.
+
+use std::io;
+
+use ganglion_storage::disk::takes_no_writes;
+use ganglion_storage::{OpenError, StoreError};
+
+use ganglion_base::fault::Code;
+
+/// What the system calls a device that fails.
+const EIO: i32 = 5;
+
+/// The code of a data directory that cannot be opened.
+#[must_use]
+pub fn of_opening(error: &OpenError) -> Code {
+    match error {
+        OpenError::NotInitialised { .. } => Code::NOT_INITIALISED,
+        OpenError::AlreadyInitialised { .. } => Code::ALREADY_INITIALISED,
+        OpenError::Locked { .. } => Code::DATA_LOCKED,
+        OpenError::OtherSubnet { .. } => Code::OTHER_SUBNET,
+        OpenError::Newer { .. } => Code::NEWER_FORMAT,
+        OpenError::Damaged { .. } => Code::DAMAGED,
+        OpenError::Io { source, .. } | OpenError::NoCopy { source, .. } => of_the_system(source),
+    }
+}
+
+/// The code of a store that failed.
+#[must_use]
+pub fn of_the_store(error: &StoreError) -> Code {
+    match error {
+        StoreError::Damaged { .. } => Code::DAMAGED,
+        _ if error.is_full() => Code::NO_ROOM,
+        StoreError::Io { source, .. } => of_the_system(source),
+        // Writing has failed, and it was not for want of room.
+        StoreError::Database { .. } | StoreError::Poisoned { .. } => Code::DISK_FAILING,
+        _ => Code::STORE_FAILED,
+    }
+}
+
+fn of_the_system(source: &io::Error) -> Code {
+    if takes_no_writes(source) {
+        Code::NO_ROOM
+    } else if source.raw_os_error() == Some(EIO) {
+        Code::DISK_FAILING
+    } else {
+        Code::SYSTEM_REFUSED
+    }
+}

@@ -1,0 +1,24 @@
+//! State and background services that the node's runtime and its HTTP server share.
+//!
+//! The driver publishes its state through [`view`] and the store through [`library`]; everything else
+//! here reads those two. [`anchors`] and [`observer`] talk to external chains, [`tasks`] sends external
+//! tasks to miners, [`audit`] and [`proof`] recompute and prove certified epochs, [`rounds`] explains
+//! lost score, and [`metrics`] and [`telemetry`] serve operators.
+
+pub mod anchors;
+pub mod audit;
+pub mod clock;
+pub mod codes;
+#[cfg(any(test, feature = "fixture"))]
+pub mod fixture;
+pub mod library;
+pub mod metrics;
+pub mod network;
+pub mod observer;
+pub mod proof;
+pub mod quorum;
+pub mod rounds;
+pub mod submit;
+pub mod tasks;
+pub mod telemetry;
+pub mod view;

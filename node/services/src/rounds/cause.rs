@@ -1,0 +1,101 @@
+//! The causes of lost score, and those that can be told from the node's state at any moment.
+
+use ganglion_api::rounds::RoundProblem;
+use ganglion_worker::{WorkerHandle, WorkerState};
+
+use crate::view::View;
+
+macro_rules! causes {
+    ($($variant:ident $name:literal,)+) => {
+        /// Why score was lost. The names are part of the API.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Cause {
+            $(#[doc = concat!("Reported as `", $name, "`.")] $variant,)+
+        }
+
+        impl Cause {
+            pub(crate) const NAMES: &[&str] = &[$($name,)+];
+        }
+    };
+}
+
+causes! {
+    Late "late",
+    TooLarge "too_large",
+    Exception "exception",
+    Loading "loading",
+    WorkerDown "worker_down",
+    WrongTask "wrong_task",
+    NoWorker "no_worker",
+    NotRegistered "not_registered",
+    Unreachable "unreachable",
+    NotAsked "not_asked",
+    InputUnavailable "input_unavailable",
+    Storage "storage",
+    NoIncentive "no_incentive",
+    NoTasks "no_tasks",
+    NoAnswers "no_answers",
+    ScorerFailed "scorer_failed",
+    ScorerSlow "scorer_slow",
+}
+
+impl Cause {
+    pub(crate) const fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+
+    /// Pairs this cause with a message.
+    pub fn with(self, message: String) -> RoundProblem {
+        RoundProblem { cause: self.name().into(), message }
+    }
+}
+
+/// Why a worker takes no calls; `None` if it does.
+pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> {
+    let Some(worker) = worker else {
+        let message = "this node runs no worker. Set `worker` or `worker_command` in node.toml";
+        return Some((Cause::NoWorker, message.into()));
+    };
+    if let Some(mismatch) = worker.task_mismatch() {
+        let message = format!("the worker is for the wrong task: {mismatch}. Change the worker");
+        return Some((Cause::WrongTask, message));
+    }
+    let state = worker.state().borrow().clone();
+    let failure = match state {
+        WorkerState::Ready(_) => return None,
+        WorkerState::Starting => worker.start_failure(),
+        WorkerState::BackOff { reason, .. } => Some(reason),
+        WorkerState::Stopped => Some("it was stopped".into()),
+    };
+    Some(match failure {
+        Some(reason) => {
+            (Cause::WorkerDown, format!("the worker is down: {reason}. Run its command by hand"))
+        }
+        None => {
+            let line = worker.last_line().map(|line| format!("; its last line: {line}"));
+            (Cause::Loading, format!("the worker is still loading{}", line.unwrap_or_default()))
+        }
+    })
+}
+
+/// What keeps a node with so many connected peers from doing its work right now.
+pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
+    let (registered, alone, behind) = view.read(|now| {
+        let behind = now.behind.is_some() || now.joining.is_some();
+        (now.uid().is_some(), now.state.participants().count() == 1, behind)
+    });
+    if !registered && view.worker().is_none() {
+        return None;
+    }
+    if peers == 0 && !(registered && alone) {
+        let message = "this node is unreachable: no peer is connected. Check `bootnodes`, `listen` \
+                       and the firewall";
+        return Some((Cause::Unreachable, message.into()));
+    }
+    if !registered && !behind {
+        let message = "this hotkey is not registered, so it takes no part in rounds. Run \
+                       `ganglion register`";
+        return Some((Cause::NotRegistered, message.into()));
+    }
+    worker_problem(view.worker())
+}

@@ -1,0 +1,187 @@
+//! What the driver adds to the round report, and what it tells the worker about rounds.
+
+use std::time::Duration;
+
+use ganglion_api::params_json;
+use ganglion_subnet::{Absence, MinerScore, RoundEvent, Schedule, VoidReason};
+use ganglion_types::{Epoch, Role};
+use ganglion_worker as worker;
+use ganglion_worker::NextRound;
+use tokio::time::Instant;
+
+use super::{Cause, Round, current_problem};
+use crate::clock::Clock;
+use crate::view::View;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::rounds::events";
+
+/// Faultless rounds in a row after which a miner must have incentive: weights are revealed an epoch
+/// after their round.
+const ROUNDS_TO_INCENTIVE: usize = 4;
+
+fn own_role(view: &View) -> Option<Role> {
+    view.read(|now| Some(now.state.participant(now.uid()?)?.role))
+}
+
+/// Changes the running round.
+fn update(view: &View, change: impl FnOnce(&mut Round)) {
+    view.rounds().update(view.state().next_epoch(), change);
+}
+
+/// Takes a step of the running round.
+pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
+    match event {
+        RoundEvent::Opened { epoch, at } => open(view, epoch, clock.instant(at).into()),
+        RoundEvent::TasksLate { validator } => update(view, |round| {
+            let message = format!(
+                "the tasks of validator {validator} arrived after the answers were due. If this \
+                 happens with all validators, check this node's connection and load"
+            );
+            round.problem(Cause::Late, message);
+        }),
+        RoundEvent::Committed { dropped } => {
+            let (next, closes) = view.read(|now| (now.state.next_epoch().next(), now.deadline));
+            reserve(view, next, closes.map_or_else(Instant::now, Instant::from));
+            if dropped > 0 && view.worker().is_some() {
+                let message = format!(
+                    "the answers to {dropped} validators missed the commit: this machine is overloaded"
+                );
+                update(view, |round| round.problem(Cause::Late, message));
+            }
+        }
+        RoundEvent::AnswersSent => update(view, |round| round.sent = true),
+        RoundEvent::NoTasks(reason) => update(view, |round| {
+            if !round.has_problems() {
+                round.problem(Cause::NoTasks, format!("this validator sent no tasks: {reason}"));
+            }
+        }),
+        RoundEvent::Absent(miners) => update(view, |round| {
+            for (miner, absence) in miners {
+                round.miner_problem(&miner, absence_text(absence).into());
+            }
+        }),
+        RoundEvent::Void(reason) => update(view, |round| void(round, reason)),
+    }
+}
+
+fn open(view: &View, epoch: Epoch, at: Instant) {
+    let (state, role) = (view.state(), own_role(view));
+    if role.is_some() || view.worker().is_some() {
+        view.rounds().open(Round::new(&state, role));
+    }
+    let Some(worker) = view.worker() else { return };
+    // Before the round's jobs, which therefore run with these.
+    worker.configure(state.task_params().map(params_json));
+    match role {
+        Some(Role::Validator) => worker.set_role(worker::Role::Validator),
+        Some(Role::Miner) => worker.set_role(worker::Role::Miner),
+        None => {}
+    }
+    if role == Some(Role::Miner) {
+        reserve(view, epoch, at);
+    }
+}
+
+fn reserve(view: &View, epoch: Epoch, opens: Instant) {
+    let Some(worker) = view.worker() else { return };
+    let timing = *view.state().timing();
+    let due = opens + Duration::from_millis(Schedule::new(timing.epoch_ms, &timing.phases).commit);
+    let period = Duration::from_millis(timing.epoch_ms);
+    worker.reserve(NextRound { epoch: epoch.get(), opens, due, period });
+}
+
+const fn absence_text(absence: Absence) -> &'static str {
+    match absence {
+        Absence::NoCommit => "no answers arrived: it is offline, unreachable or too slow",
+        Absence::LateCommit => "its commit arrived after the deadline",
+        Absence::NotOpened => "it committed to answers and did not send them in time",
+        Absence::Mismatch => "its answers do not match its commit",
+        Absence::NotAnswered => "it answered other validators only",
+        Absence::NotFetched => "its bundle was not served in time",
+    }
+}
+
+fn void(round: &mut Round, reason: VoidReason) {
+    round.validated.void = true;
+    let (cause, message) = match reason {
+        VoidReason::NoMiners => (Cause::NoAnswers, "the round is void: no miner is registered"),
+        VoidReason::NoAnswers => (
+            Cause::NoAnswers,
+            "the round is void: no miner answered. Check that miners run, that this node can \
+             reach them, and that its link can fetch their answers in time",
+        ),
+        VoidReason::FewAnswers => (
+            Cause::NoAnswers,
+            "the round is void: the miners that answered hold less than half of all average scores. \
+             Check that this node can reach the others",
+        ),
+        // The job has said why, unless the scorer answered without a score.
+        VoidReason::NoScores if round.has_problems() => return,
+        VoidReason::NoScores => {
+            (Cause::ScorerFailed, "the scorer failed: it returned no number from 0 to 1")
+        }
+    };
+    round.problem(cause, message.into());
+}
+
+/// Takes a validator's mean scores.
+pub fn on_scores(view: &View, miners: &[MinerScore]) {
+    update(view, |round| miners.iter().for_each(|one| round.miner_scored(&one.hotkey, one.score)));
+}
+
+/// Notes that the network refused the item with a miner's answers for its size.
+pub fn on_answers_too_large(view: &View) {
+    let message = "the answers to all validators together were too large for one message of round \
+                   format 1. The subnet needs a smaller batch_size, or max_output_bytes";
+    update(view, |round| round.problem(Cause::TooLarge, message.into()));
+}
+
+/// Ends the round of an epoch that was certified, and logs it. `peers` counts the connected peers.
+pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
+    if view.rounds().rounds().back().is_none_or(|round| round.epoch() != epoch) {
+        return;
+    }
+    let current = current_problem(view, peers());
+    let unpaid = view.read(|now| Some(now.result.as_ref()?.row(now.uid()?)?.incentive == 0));
+    let mut rounds = view.rounds().rounds();
+    let faultless = |round: &&Round| round.mined.answered > 0 && round.has_only(Cause::NoIncentive);
+    let streak = rounds.iter().rev().take_while(faultless).count();
+    let Some(round) = rounds.back_mut() else { return };
+    round.finished = true;
+    let idle = round.mined.batches == 0 && round.validated.tasks == 0;
+    if let Some((cause, message)) = current.filter(|_| idle) {
+        round.problem(cause, message);
+    }
+    if round.role == Some(Role::Miner) {
+        finish_mining(round, unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE);
+    }
+    let (summary, problems) = (round.summary(), round.problems());
+    drop(rounds);
+    if problems.is_empty() {
+        tracing::info!(target: LOG, %epoch, "round: {summary}");
+    } else {
+        let problems: Vec<String> = problems.into_iter().map(|one| one.message).collect();
+        tracing::warn!(target: LOG, %epoch, "round: {summary}; {}", problems.join("; "));
+    }
+}
+
+fn finish_mining(round: &mut Round, unpaid: bool) {
+    let (bundles, fetched) = (round.mined.bundles as usize, round.mined.fetched_by.len());
+    if round.mined.batches == 0 && !round.has_problems() {
+        let message = "no validator asked this miner: none sent tasks while this node was listening. \
+                       `ganglion metagraph` shows whether validators are active";
+        round.problem(Cause::NotAsked, message.into());
+    } else if round.sent && fetched < bundles {
+        let message = format!(
+            "this node was unreachable or too slow for {} of {bundles} validators, which did not \
+             fetch their answers in time. Check `external`, the firewall and the upload rate",
+            bundles - fetched
+        );
+        round.problem(Cause::Unreachable, message);
+    } else if unpaid {
+        let message = "every task is answered and the incentive is 0: validators score these answers \
+                       0, or do not receive them. Try `ganglion worker check --validator`";
+        round.problem(Cause::NoIncentive, message.into());
+    }
+}

@@ -1,0 +1,212 @@
+//! The record of one round.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use ganglion_api::rounds::{MinerOutcome, MinerRound, RoundProblem, RoundReport, ValidatorRound};
+use ganglion_consensus::ledger::State;
+use ganglion_types::{Epoch, Hotkey, Role};
+
+use super::Cause;
+
+/// What became of a miner's task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// Answered in time.
+    Answered,
+    /// Not answered before the deadline.
+    Late,
+    /// The answer exceeded the size limit.
+    TooLarge,
+    /// The worker returned an error.
+    Failed,
+}
+
+impl Outcome {
+    pub(crate) const NAMES: [&str; 4] = ["answered", "late", "too_large", "failed"];
+}
+
+/// One round, as this node sees it.
+#[derive(Debug)]
+pub struct Round {
+    epoch: Epoch,
+    /// `None` for a node with a worker and no uid.
+    pub(super) role: Option<Role>,
+    pub(super) finished: bool,
+    problems: Vec<(Cause, String)>,
+    pub(super) mined: MinerRound,
+    /// Whether the miner's answers were published.
+    pub(super) sent: bool,
+    /// The validator's figures; its miners are in `miners`.
+    pub(super) validated: ValidatorRound,
+    miners: BTreeMap<Hotkey, MinerOutcome>,
+}
+
+fn narrow(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
+}
+
+impl Round {
+    /// The round of the epoch after `state`.
+    pub fn new(state: &State, role: Option<Role>) -> Self {
+        let miners = state.participants().filter(|(_, one)| one.role == Role::Miner);
+        let miners = miners.filter(|_| role == Some(Role::Validator)).map(|(uid, one)| {
+            let (uid, hotkey) = (uid.get(), one.hotkey.to_string());
+            (one.hotkey, MinerOutcome { uid, hotkey, ..MinerOutcome::default() })
+        });
+        Self {
+            epoch: state.next_epoch(),
+            role,
+            finished: false,
+            problems: Vec::new(),
+            mined: MinerRound::default(),
+            sent: false,
+            validated: ValidatorRound::default(),
+            miners: miners.collect(),
+        }
+    }
+
+    pub(super) const fn epoch(&self) -> Epoch {
+        self.epoch
+    }
+
+    pub(super) const fn is_finished(&self) -> bool {
+        self.finished
+    }
+
+    pub(super) const fn has_problems(&self) -> bool {
+        !self.problems.is_empty()
+    }
+
+    /// Whether it has no problem of another cause.
+    pub(super) fn has_only(&self, cause: Cause) -> bool {
+        self.problems.iter().all(|(known, _)| *known == cause)
+    }
+
+    /// Notes a problem; the first of each cause is kept.
+    pub fn problem(&mut self, cause: Cause, message: String) {
+        if self.problems.iter().all(|(known, _)| *known != cause) {
+            metrics::counter!("ganglion_round_problems_total", "cause" => cause.name())
+                .increment(1);
+            self.problems.push((cause, message));
+        }
+    }
+
+    /// Miner: a batch of tasks arrived.
+    pub fn received(&mut self, tasks: usize) {
+        self.mined.batches += 1;
+        self.mined.tasks += narrow(tasks);
+    }
+
+    /// Miner: what became of some tasks.
+    pub fn count(&mut self, outcome: Outcome, tasks: usize) {
+        let result = Outcome::NAMES[outcome as usize];
+        metrics::counter!("ganglion_round_tasks_total", "result" => result).increment(tasks as u64);
+        *match outcome {
+            Outcome::Answered => &mut self.mined.answered,
+            Outcome::Late => &mut self.mined.late,
+            Outcome::TooLarge => &mut self.mined.too_large,
+            Outcome::Failed => &mut self.mined.failed,
+        } += narrow(tasks);
+    }
+
+    /// Miner: a batch's answers have to be fetched.
+    pub const fn bundled(&mut self) {
+        self.mined.bundles += 1;
+    }
+
+    /// Miner: a validator fetched the last part of a bundle.
+    pub fn fetched_by(&mut self, validator: &Hotkey) {
+        let validator = validator.to_string();
+        if !self.mined.fetched_by.contains(&validator) {
+            self.mined.fetched_by.push(validator);
+        }
+    }
+
+    /// Validator: the worker made the tasks.
+    pub const fn made(&mut self, tasks: u32) {
+        self.validated.tasks = tasks;
+    }
+
+    /// Validator: the worker gave scores for so many tasks.
+    pub fn scored(&mut self, tasks: usize) {
+        self.validated.scored_tasks = narrow(tasks);
+    }
+
+    /// Validator: how many answers of a miner are here.
+    pub fn miner_answered(&mut self, miner: &Hotkey, tasks: usize) {
+        self.miners.entry(*miner).and_modify(|miner| miner.answered = narrow(tasks));
+    }
+
+    /// Validator: why answers or scores of a miner are missing; the first reason is kept.
+    pub fn miner_problem(&mut self, miner: &Hotkey, problem: String) {
+        if let Some(miner) = self.miners.get_mut(miner) {
+            miner.problem.get_or_insert(problem);
+        }
+    }
+
+    /// Validator: a miner's mean score, in millionths.
+    pub(super) fn miner_scored(&mut self, miner: &Hotkey, score: i64) {
+        let score = f64::from(i32::try_from(score).unwrap_or(0)) / 1e6;
+        self.miners.entry(*miner).and_modify(|miner| miner.score = Some(score));
+    }
+
+    pub(super) fn problems(&self) -> Vec<RoundProblem> {
+        self.problems.iter().map(|(cause, message)| cause.with(message.clone())).collect()
+    }
+
+    pub(super) fn summary(&self) -> String {
+        match self.role {
+            Some(Role::Miner) => miner_summary(&self.mined),
+            Some(Role::Validator) if self.validated.tasks == 0 => "no tasks made".into(),
+            Some(Role::Validator) if !self.finished && self.validated.scored_tasks == 0 => {
+                format!("{} tasks sent, not scored yet", self.validated.tasks)
+            }
+            Some(Role::Validator) => {
+                let ValidatorRound { tasks, scored_tasks, void, .. } = self.validated;
+                let answered = self.miners.values().filter(|miner| miner.answered > 0).count();
+                let (miners, void) = (self.miners.len(), if void { "; void" } else { "" });
+                format!(
+                    "{answered} of {miners} miners answered, {scored_tasks} of {tasks} tasks scored{void}"
+                )
+            }
+            None => "not registered".into(),
+        }
+    }
+
+    pub(super) fn report(&self) -> RoundReport {
+        let validator = (self.role == Some(Role::Validator)).then(|| {
+            let mut miners: Vec<_> = self.miners.values().cloned().collect();
+            miners.sort_by_key(|miner| miner.uid);
+            ValidatorRound { miners, ..self.validated.clone() }
+        });
+        RoundReport {
+            epoch: self.epoch.get(),
+            role: self.role.map_or("unregistered", Role::name).into(),
+            finished: self.finished,
+            summary: self.summary(),
+            problems: self.problems(),
+            miner: (self.role == Some(Role::Miner)).then(|| self.mined.clone()),
+            validator,
+        }
+    }
+}
+
+fn miner_summary(mined: &MinerRound) -> String {
+    let MinerRound { batches, tasks, answered, late, too_large, failed, bundles, fetched_by } =
+        mined;
+    if *batches == 0 {
+        return "no tasks received".into();
+    }
+    let validators = if *batches == 1 { "validator" } else { "validators" };
+    let mut text = format!("{answered} of {tasks} tasks from {batches} {validators} answered");
+    for (count, what) in [(late, "late"), (too_large, "too large"), (failed, "failed")] {
+        if *count > 0 {
+            let _ = write!(text, ", {count} {what}");
+        }
+    }
+    if *bundles > 0 {
+        let _ = write!(text, "; {} of {bundles} bundles fetched", fetched_by.len());
+    }
+    text
+}

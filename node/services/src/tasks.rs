@@ -1,0 +1,275 @@
+//! Tasks from outside: asked of the best miners over the network, answers checked before they are
+//! shown.
+
+use std::time::{Duration, Instant};
+
+use futures::StreamExt as _;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use ganglion_api::AskMiners;
+use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use ganglion_p2p as p2p;
+use ganglion_types::task::request_digest;
+use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Role, SubnetId, Uid, hex, proto};
+use ganglion_worker::printable;
+
+use crate::view::View;
+
+/// Bytes of the input of a task from outside, or of a sample: what one request holds.
+pub const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
+/// Most miners asked at once.
+pub const MINERS_MAX: u16 = 16;
+/// Time beyond a call's deadline for the miner's refusal to arrive.
+const REASON_TIME: Duration = Duration::from_millis(250);
+/// Pause before a running call is asked for again.
+const POLL_PAUSE: Duration = Duration::from_millis(20);
+/// Validators that are asked for a sample, one after the other, and the time of each.
+const SAMPLE_VALIDATORS: usize = 3;
+const SAMPLE_TIME: Duration = Duration::from_secs(3);
+
+/// Refusal codes of the node; the network's own are below 16.
+pub mod refused {
+    /// Never sent: marks a failure of this node, for which the peer is not blamed.
+    pub const OWN: u32 = 0;
+    /// The node runs no worker.
+    pub const NO_WORKER: u32 = 16;
+    /// The node is at capacity.
+    pub const BUSY: u32 = 17;
+    /// The request was accepted and failed.
+    pub const FAILED: u32 = 18;
+    /// The node does not have what was requested.
+    pub const UNKNOWN: u32 = 19;
+    /// The task is still running: ask again with the same nonce and an empty input.
+    pub const PENDING: u32 = 22;
+    /// The bundle is not held, not released yet, or not for this peer.
+    pub const NO_BUNDLE: u32 = 23;
+}
+
+/// Asks miners.
+#[derive(Clone, Debug)]
+pub struct TaskClient {
+    /// The network.
+    pub network: p2p::Handle,
+    /// Who is best.
+    pub view: View,
+    /// The subnet.
+    pub subnet: SubnetId,
+    /// Its task type.
+    pub task: String,
+    /// Own hotkey, which answers are bound to.
+    pub me: Hotkey,
+}
+
+/// Why nothing can be asked.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TaskError {
+    /// Nobody to ask.
+    #[error(
+        "the subnet has no miner besides this node; ask through another node, or register one with `ganglion register`"
+    )]
+    NoMiners,
+    /// Nobody answered.
+    #[error("none of {asked} miners answered within {} ms: {}", limit.as_millis(), reasons.join("; "))]
+    NoAnswer {
+        /// How many were asked.
+        asked: usize,
+        /// The time they had.
+        limit: Duration,
+        /// What each said.
+        reasons: Vec<String>,
+    },
+}
+
+impl TaskClient {
+    /// Sends one task to the `miners` best miners and gives their answers, best miner first.
+    ///
+    /// A miner that fails is replaced by the next best while time is left.
+    ///
+    /// # Errors
+    /// See [`TaskError`].
+    pub async fn call(
+        &self,
+        input: Vec<u8>,
+        miners: u16,
+        limit: Duration,
+    ) -> Result<TaskAnswers, TaskError> {
+        let wanted = usize::from(miners.clamp(1, MINERS_MAX));
+        let mut ranked = self.ranked().into_iter();
+        let deadline = Instant::now() + limit;
+        let mut running = FuturesUnordered::new();
+        for (rank, miner) in ranked.by_ref().take(wanted).enumerate() {
+            running.push(self.ask(rank, miner, &input, deadline));
+        }
+        if running.is_empty() {
+            return Err(TaskError::NoMiners);
+        }
+        let mut next_rank = running.len();
+        let (mut answers, mut failures) = (Vec::new(), Vec::new());
+        while let Some((rank, result)) = running.next().await {
+            match result {
+                Ok(answer) => answers.push((rank, answer)),
+                Err(failure) => {
+                    failures.push(failure);
+                    let left = Instant::now() < deadline;
+                    if let Some(miner) = ranked.next().filter(|_| left) {
+                        running.push(self.ask(next_rank, miner, &input, deadline));
+                        next_rank += 1;
+                    }
+                }
+            }
+        }
+        if answers.is_empty() {
+            let reasons = failures.iter().map(|f| format!("uid {}: {}", f.uid, f.reason));
+            return Err(TaskError::NoAnswer {
+                asked: failures.len(),
+                limit,
+                reasons: reasons.collect(),
+            });
+        }
+        answers.sort_by_key(|(rank, _)| *rank);
+        let answers = answers.into_iter().map(|(_, answer)| answer).collect();
+        Ok(TaskAnswers { answers, failures })
+    }
+
+    /// Miners by incentive of the last epoch, then by uid.
+    fn ranked(&self) -> Vec<(Uid, Hotkey)> {
+        let view = self.view.now();
+        let incentive = |uid: Uid| {
+            let row = view.result.as_ref().and_then(|result| result.row(uid));
+            row.map_or(0, |row| row.incentive)
+        };
+        let miners = view.state.participants();
+        let mut miners: Vec<(Uid, Hotkey)> = miners
+            .filter(|(_, seat)| seat.role == Role::Miner && seat.hotkey != self.me)
+            .map(|(uid, seat)| (uid, seat.hotkey))
+            .collect();
+        miners.sort_by_key(|(uid, _)| (std::cmp::Reverse(incentive(*uid)), *uid));
+        miners
+    }
+
+    async fn ask(
+        &self,
+        rank: usize,
+        (uid, hotkey): (Uid, Hotkey),
+        input: &[u8],
+        deadline: Instant,
+    ) -> (usize, Result<TaskAnswer, TaskFailure>) {
+        let start = Instant::now();
+        let left = deadline.saturating_duration_since(start);
+        let nonce = getrandom::u64().unwrap_or_else(|_| ganglion_base::units::now_ms());
+        let result = self.exchange(hotkey, (input, nonce), left).await;
+        let latency_ms = start.elapsed().as_secs_f64() * 1_000.0;
+        let hotkey = hotkey.to_string();
+        let uid = uid.get();
+        let result = match result {
+            Ok((output, output_json, receipt)) => Ok(TaskAnswer {
+                output,
+                output_json,
+                caller: self.me.to_string(),
+                nonce: nonce.to_string(),
+                uid,
+                hotkey,
+                signature: hex(receipt.signature().as_bytes()),
+                receipt: hex(&receipt.to_bytes()),
+                latency_ms,
+            }),
+            Err(reason) => {
+                Err(TaskFailure { uid, hotkey, reason: printable(reason.as_bytes(), 300) })
+            }
+        };
+        (rank, result)
+    }
+
+    /// One request and its checked answer.
+    async fn exchange(
+        &self,
+        miner: Hotkey,
+        (input, nonce): (&[u8], u64),
+        left: Duration,
+    ) -> Result<(serde_json::Value, String, Item), String> {
+        let deadline = Instant::now() + left;
+        let deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX);
+        let mut sent = input;
+        let answer = loop {
+            let call = proto::TaskRequest {
+                task: self.task.clone(),
+                input: sent.to_vec(),
+                deadline_ms,
+                nonce,
+            };
+            let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
+            let left = deadline.saturating_duration_since(Instant::now());
+            // A little longer than the miner has, so that its reason arrives.
+            match self.network.ask(miner, request, left + REASON_TIME).await.map(|one| one.response)
+            {
+                Ok(Some(proto::response::Response::Task(answer))) => break answer,
+                Ok(_) => return Err("an answer of another kind".into()),
+                Err(p2p::RequestError::Refused { code: refused::PENDING, .. })
+                    if !left.is_zero() =>
+                {
+                    sent = &[];
+                    // An honest miner holds each request for seconds.
+                    tokio::time::sleep(POLL_PAUSE).await;
+                }
+                Err(p2p::RequestError::Refused { reason, .. }) => return Err(reason),
+                Err(error) => return Err(error.to_string()),
+            }
+        };
+        let receipt = answer.receipt.ok_or("no receipt")?;
+        let receipt = Item::from_proto(receipt).map_err(|error| error.to_string())?;
+        let Body::Receipt(body) = receipt.body() else { return Err("no receipt".into()) };
+        let bound = *receipt.subnet() == self.subnet
+            && body.signer == miner
+            && body.request == request_digest(&self.me, nonce, &self.task, input)
+            && body.output == Digest::new(*blake3::hash(&answer.output).as_bytes());
+        if !bound || !receipt.verify() {
+            return Err("the receipt does not hold for this request and answer".into());
+        }
+        let not_json = || "the answer is not JSON".to_owned();
+        let text = String::from_utf8(answer.output).map_err(|_| not_json())?;
+        let output = serde_json::from_str(&text).map_err(|_| not_json())?;
+        Ok((output, text, receipt))
+    }
+
+    /// One of the latest tasks of the first validator that has any.
+    ///
+    /// # Errors
+    /// What the validators said.
+    pub async fn sample(&self, number: u32) -> Result<proto::Sample, String> {
+        let mut validators = self.view.state().committee();
+        validators.retain(|one| one.hotkey != self.me);
+        validators.sort_by_key(|one| std::cmp::Reverse(one.stake));
+        let mut reason = "there is no other validator".to_owned();
+        for validator in validators.iter().take(SAMPLE_VALIDATORS) {
+            let request = proto::request::Request::Sample(proto::SampleRequest { number });
+            let request = proto::Request { request: Some(request) };
+            match self
+                .network
+                .ask(validator.hotkey, request, SAMPLE_TIME)
+                .await
+                .map(|one| one.response)
+            {
+                Ok(Some(proto::response::Response::Sample(sample))) if sample.count > 0 => {
+                    return Ok(sample);
+                }
+                Ok(_) => reason = "an answer of another kind".into(),
+                Err(p2p::RequestError::Refused { reason: said, .. }) => reason = said,
+                Err(error) => reason = error.to_string(),
+            }
+        }
+        Err(printable(reason.as_bytes(), 300))
+    }
+}
+
+impl AskMiners for TaskClient {
+    fn ask(
+        &self,
+        input: Vec<u8>,
+        miners: u16,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+        Box::pin(async move {
+            self.call(input, miners, timeout).await.map_err(|error| error.to_string())
+        })
+    }
+}
