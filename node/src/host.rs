@@ -23,7 +23,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use self::partners::prefer_committee;
 use crate::bridge::not_the_peers;
 use crate::driver::{Clock, Mail};
-use crate::http::health::stranded_text;
+use crate::http::stranded_text;
 use crate::metrics::{DriverMetrics, Tally};
 use crate::view::{LATENCIES, RECENT, ScoreView, View};
 use ganglion_services::rounds;

@@ -11,7 +11,6 @@ pub mod fault;
 pub mod fuzzing;
 pub mod history;
 pub mod host;
-pub mod http;
 pub mod jobs;
 pub mod node;
 pub mod snapshots;
@@ -24,6 +23,7 @@ pub mod yuma;
 pub use ganglion_api as api;
 pub use ganglion_base::{document, files, units};
 pub use ganglion_config::{home, keys, manifest, parameters, pow, settings as config};
+pub use ganglion_http as http;
 pub use ganglion_packs as models;
 pub use ganglion_services::{
     anchors, audit, library, metrics, observer, proof, tasks, telemetry, view,

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::params_json;
+use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
+use ganglion_config::parameters;
 use ganglion_consensus::ledger::{OWNER_DELAY, REVISION_EPOCHS, Revision, State as Ledger};
+use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
 
-use crate::api::params_json;
-use crate::api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
-use crate::http::Shared;
-use crate::parameters;
-use ganglion_services::quorum::stake_to_certify;
+use crate::Shared;
 
 /// Revisions that wait, with approvals and the stake behind them.
 #[utoipa::path(

@@ -2,12 +2,12 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::params_json;
+use ganglion_api::types::{Amount, InForce, ParameterRow};
+use ganglion_config::parameters;
 use ganglion_types::{Parameter, Parameters};
 
-use crate::api::params_json;
-use crate::api::types::{Amount, InForce, ParameterRow};
-use crate::http::Shared;
-use crate::parameters;
+use crate::Shared;
 
 /// The parameters in force.
 #[utoipa::path(

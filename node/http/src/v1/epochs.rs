@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_api::types::{
+    Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
+};
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow};
+use ganglion_services::view::Snapshot;
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::ops::outcome_of;
-use crate::api::types::{
-    Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
-};
-use crate::http::epochs::{Decided, StandingRow, bundle, load, standing_rows};
-use crate::http::{ApiError, App, Shared};
-use crate::view::Snapshot;
+use crate::epochs::{Decided, StandingRow, bundle, load, standing_rows};
+use crate::{ApiError, App, Shared};
 
 const LIMIT_MAX: u64 = 100;
 const LIMIT_DEFAULT: u64 = 20;

@@ -2,15 +2,14 @@
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_types::{Canonical as _, Epoch, Fork, hex};
-
-use ganglion_subnet::Following;
-
-use crate::api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
-use crate::http::{App, Shared, WorkerHealth, until_ms};
-use crate::worker::WorkerHandle;
+use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
+use ganglion_subnet::Following;
+use ganglion_types::{Canonical as _, Epoch, Fork, hex};
+use ganglion_worker::WorkerHandle;
+
+use crate::{App, Shared, WorkerHealth, until_ms};
 
 /// This node and its subnet: epoch, phase, stake, peers, worker.
 #[utoipa::path(

@@ -7,6 +7,7 @@ use std::sync::LazyLock;
 
 use axum::http::header;
 use axum::response::IntoResponse;
+use ganglion_api::types::ErrorBody;
 use utoipa::openapi::path::{Operation, PathItem};
 use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityScheme};
 use utoipa::openapi::{Content, Info, OpenApi, Paths, Ref, Response, ResponseBuilder};
@@ -14,8 +15,7 @@ use utoipa::{PartialSchema as _, ToSchema as _};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::api::types::ErrorBody;
-use crate::http::health;
+use crate::health;
 
 /// Name of the token among the document's security schemes, as the routes that want it say.
 const TOKEN: &str = "token";
@@ -91,7 +91,7 @@ mod tests {
 
     use super::*;
 
-    const COPY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/openapi.json");
+    const COPY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/openapi.json");
     const GUIDE: &str = include_str!("../../../../docs/API.md");
 
     #[test]
@@ -105,7 +105,7 @@ mod tests {
         assert!(
             served == copy,
             "docs/openapi.json is not what a node serves, first at {differs:?}; write it anew with\n\
-             GANGLION_REFERENCE=1 cargo test -p ganglion --lib openapi"
+             GANGLION_REFERENCE=1 cargo test --workspace --lib openapi"
         );
     }
 

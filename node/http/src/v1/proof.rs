@@ -3,15 +3,15 @@
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_base::fault::{Curable as _, Fault};
+use ganglion_services::proof::{BuildError, ProofFile, build};
 use ganglion_types::{Epoch, Hotkey};
 use serde::Deserialize;
 use serde_json::Value;
 use utoipa::IntoParams;
 
 use super::epochs::epoch_of;
-use crate::fault::{Curable as _, Fault};
-use crate::http::{ApiError, Shared};
-use crate::proof::{BuildError, ProofFile, build};
+use crate::{ApiError, Shared};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

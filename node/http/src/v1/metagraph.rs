@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger};
+use ganglion_services::view::Snapshot;
 use ganglion_types::{Epoch, Role, Uid};
 
-use crate::api::types::{Amount, Metagraph, MetagraphRow};
-use crate::http::{ApiError, App, Shared, epochs};
-use crate::view::Snapshot;
+use crate::{ApiError, App, Shared, epochs};
 
 /// All participants with their figures of the last epoch.
 #[utoipa::path(

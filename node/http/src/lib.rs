@@ -13,11 +13,11 @@
 mod epochs;
 mod error;
 mod guard;
-pub(crate) mod health;
+mod health;
 mod listen;
 mod rendering;
 mod token;
-pub(crate) mod v1;
+mod v1;
 
 use std::future::Future;
 use std::io;
@@ -30,19 +30,19 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
+pub use error::ApiError;
+pub use futures::future::BoxFuture;
+pub use ganglion_api::{ApiToken, AskMiners, TokenError};
+use ganglion_services::library::Library;
+pub use ganglion_services::network::{Network, PeerSeen};
+pub use ganglion_services::submit::{Submit, SubmitError};
+use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::Reader;
+pub use health::stranded_text;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 
 use self::rendering::Rendering;
-use crate::library::Library;
-use crate::view::{Snapshot, View};
-
-pub use crate::api::{ApiToken, AskMiners, TokenError};
-pub use error::ApiError;
-pub use futures::future::BoxFuture;
-pub use ganglion_services::network::{Network, PeerSeen};
-pub use ganglion_services::submit::{Submit, SubmitError};
 
 /// Bytes of a request's body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -102,9 +102,9 @@ pub struct Context {
     /// All metrics of the process.
     pub metrics: PrometheusHandle,
     /// What brings epochs to a chain, if anything does.
-    pub anchors: Option<crate::anchors::Anchors>,
+    pub anchors: Option<ganglion_services::anchors::Anchors>,
     /// What this node reads of the registry that the subnet follows, if it reads it.
-    pub registry: Option<crate::observer::SharedSeen>,
+    pub registry: Option<ganglion_services::observer::SharedSeen>,
     /// What whoever changes the node's state has to show; none where nothing can be changed.
     pub token: Option<ApiToken>,
     /// Host names that the server answers to, besides `localhost` and all IP addresses.
@@ -211,7 +211,8 @@ pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
     std::fs::read_to_string(data_dir.join(ADDRESS_FILE)).ok()?.trim().parse().ok()
 }
 
-pub(crate) fn router(context: Context) -> Router {
+/// The server's routes behind its request guard, without a listener.
+pub fn router(context: Context) -> Router {
     let task_body_bytes = v1::tasks::body_bytes(&context.view.state());
     let guard = Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes));
     let app = Arc::new(App {
@@ -241,7 +242,7 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
     let scrape = || {
         let (now, ready) = (app.now(), health::is_ready(&app));
         let network = app.context.network.metrics();
-        crate::metrics::scrape(&app.context.metrics, (&now, ready), &network)
+        ganglion_services::metrics::scrape(&app.context.metrics, (&now, ready), &network)
     };
     ([(header::CONTENT_TYPE, kind)], app.scraping.get(scrape).await)
 }

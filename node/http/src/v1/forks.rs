@@ -4,13 +4,13 @@ use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
+use ganglion_api::types::ForkSeen;
+use ganglion_services::proof::{ForkError, ProofFile, fork};
 use serde_json::value::RawValue;
 
 use super::status::fork_seen;
-use crate::api::types::ForkSeen;
-use crate::http::guard::read_json;
-use crate::http::{ApiError, BODY_BYTES_MAX, Shared};
-use crate::proof::{ForkError, ProofFile, fork};
+use crate::guard::read_json;
+use crate::{ApiError, BODY_BYTES_MAX, Shared};
 
 /// Takes a proof file made by another node. If it holds another certified cut of an epoch of this node's, the node keeps both
 /// and freezes, as when a peer shows it one.

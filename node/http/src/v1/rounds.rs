@@ -3,13 +3,12 @@
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
+use ganglion_api::rounds::Rounds;
+use ganglion_services::rounds::{ROUNDS_MAX, current_problem};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::api::rounds::Rounds;
-use crate::http::{ApiError, Shared};
-use ganglion_services::rounds::ROUNDS_MAX;
-use ganglion_services::rounds::current_problem;
+use crate::{ApiError, Shared};
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

@@ -52,7 +52,7 @@ pub(super) async fn check(
 ) -> Response {
     let route = request.extensions().get::<MatchedPath>();
     let route = route.map_or("none", MatchedPath::as_str).to_owned();
-    let answering = crate::metrics::Answering::begin();
+    let answering = ganglion_services::metrics::Answering::begin();
     let response = admit(&guard, request, next).await;
     let status = response.status();
     // A node that is not ready says so with an error's status, as probes want it.

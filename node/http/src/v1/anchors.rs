@@ -2,13 +2,13 @@
 
 use axum::Json;
 use axum::extract::{Path, Query, State};
+use ganglion_api::types::{AnchorEntry, AnchorFound, WitnessSeen};
+use ganglion_services::anchors::{Anchors, Board, Order, Shelf};
 use ganglion_types::{Epoch, Hotkey, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::anchors::{Anchors, Board, Order, Shelf};
-use crate::api::types::{AnchorEntry, AnchorFound, WitnessSeen};
-use crate::http::{ApiError, App, Shared};
+use crate::{ApiError, App, Shared};
 
 /// Entries of the witness's log in one answer.
 const PAGE: usize = 100;

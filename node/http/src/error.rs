@@ -4,11 +4,13 @@ use axum::Json;
 use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use ganglion_api::types::ErrorBody;
+use ganglion_base::fault::Code;
 use ganglion_consensus::ledger::Inadmissible;
 use ganglion_storage::StoreError;
 
-use crate::api::types::ErrorBody;
-use crate::fault::{self, Code};
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::http::error";
 
 /// A request that was not answered as asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +48,7 @@ impl ApiError {
     /// Against a rule of the ledger.
     pub(super) fn against(rule: &Inadmissible) -> Self {
         Self {
-            rule: Some((rule.name(), fault::inadmissible(rule))),
+            rule: Some((rule.name(), ganglion_services::codes::inadmissible(rule))),
             ..Self::refused(rule.to_string())
         }
     }
@@ -61,7 +63,7 @@ impl ApiError {
 
     /// Something of ours is broken: the log says what, the client that it is not to blame.
     pub(super) fn internal(error: &dyn std::fmt::Display) -> Self {
-        tracing::error!(%error, "a request failed");
+        tracing::error!(target: LOG, %error, "a request failed");
         let message = "this node could not read its own data; its log says why";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, message)
     }

@@ -2,10 +2,10 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::types::{RegistryPoint, RegistryView};
+use ganglion_services::observer;
 
-use crate::api::types::{RegistryPoint, RegistryView};
-use crate::http::{ApiError, Shared};
-use crate::observer;
+use crate::{ApiError, Shared};
 
 /// The registry of another chain, if the subnet follows one.
 #[utoipa::path(

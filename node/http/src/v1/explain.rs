@@ -12,16 +12,16 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
+use ganglion_api::types::Amount;
+use ganglion_api::{ExplainedRow, Explanation};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
 use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::epochs::{epoch_of, whole};
-use crate::api::types::Amount;
-use crate::api::{ExplainedRow, Explanation};
-use crate::http::epochs::{StandingRow, result};
-use crate::http::{ApiError, App, Shared};
+use crate::epochs::{StandingRow, result};
+use crate::{ApiError, App, Shared};
 
 /// Others named in one sentence.
 const NAMED_MAX: usize = 3;

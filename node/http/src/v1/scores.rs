@@ -2,9 +2,9 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::types::Score;
 
-use crate::api::types::Score;
-use crate::http::Shared;
+use crate::Shared;
 
 /// One of a last round is a million, one of an average a billion.
 const LAST_ONE: f64 = 1e6;

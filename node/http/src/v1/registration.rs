@@ -2,11 +2,11 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::types::{Amount, Registration, Replaced};
 use ganglion_consensus::ledger::{RECENT_CUTS, State as Ledger};
 
 use super::metagraph;
-use crate::api::types::{Amount, Registration, Replaced};
-use crate::http::Shared;
+use crate::Shared;
 
 /// What a registration has to be bound to, what it costs, and whom it would replace.
 #[utoipa::path(

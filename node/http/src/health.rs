@@ -7,14 +7,14 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
+use ganglion_api::rounds::RoundProblem;
+use ganglion_api::types::Ready;
+use ganglion_services::quorum::stake_to_halt;
+use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
 use ganglion_types::{Coldkey, Rao};
 
 use super::{App, Shared, WorkerHealth};
-use crate::api::rounds::RoundProblem;
-use crate::api::types::Ready;
-use crate::view::Snapshot;
-use ganglion_services::quorum::stake_to_halt;
 
 /// Above what the driver may take for one thing: the close of a large epoch, a write to a busy disk.
 const STILL: Duration = Duration::from_secs(15);
@@ -138,7 +138,7 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
 }
 
 /// What is missing when no peer can give the next epoch, and the cure.
-pub(crate) fn stranded_text(stranded: &Stranded) -> String {
+pub fn stranded_text(stranded: &Stranded) -> String {
     let Stranded { next, oldest } = stranded;
     format!(
         "no connected peer has the items of epoch {next} any more, the oldest that one has are of \
@@ -206,10 +206,10 @@ fn warnings(now: &Snapshot) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_services::fixture::{genesis, hotkey};
+    use ganglion_services::view::View;
+
     use super::*;
-    use crate::view::View;
-    use ganglion_services::fixture::genesis;
-    use ganglion_services::fixture::hotkey;
 
     #[test]
     fn a_driver_that_stands_still_is_told_soon_and_given_up_late() {

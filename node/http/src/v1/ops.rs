@@ -9,19 +9,19 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
+use ganglion_api::types::{OpCheck, OpStatus, SubmitOp, SubmittedOp};
+use ganglion_base::fault::Code;
 use ganglion_consensus::ledger::{
     self, Failure, NONCE_WINDOW, Outcome, Preflight, State as Ledger,
 };
+use ganglion_services::view::Snapshot;
 use ganglion_types::{
     Body as ItemBody, Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation, RegistryOp,
     limits,
 };
 
-use crate::api::types::{OpCheck, OpStatus, SubmitOp, SubmittedOp};
-use crate::fault::{self, Code};
-use crate::http::guard::read_json;
-use crate::http::{ApiError, App, BODY_BYTES_MAX, Shared, SubmitError};
-use crate::view::Snapshot;
+use crate::guard::read_json;
+use crate::{ApiError, App, BODY_BYTES_MAX, Shared, SubmitError};
 
 /// Operations submitted here that are remembered.
 const SUBMITTED_MAX: usize = 4_096;
@@ -175,7 +175,7 @@ fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
     };
     match ledger::preflight(state, op) {
         Preflight::Inadmissible { reason, from } => {
-            let rule = (reason.name(), fault::inadmissible(&reason));
+            let rule = (reason.name(), ganglion_services::codes::inadmissible(&reason));
             refused(false, rule, reason.to_string(), from)
         }
         Preflight::Fails { failure: failure @ Failure::Rules, from } => {
@@ -184,7 +184,7 @@ fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
             refused(true, rule, format!("{failure}: {broken}"), from)
         }
         Preflight::Fails { failure, from } => {
-            let rule = (failure.name(), fault::failed(&failure));
+            let rule = (failure.name(), ganglion_services::codes::failed(&failure));
             refused(true, rule, failure.to_string(), from)
         }
         Preflight::Waits { next } => {

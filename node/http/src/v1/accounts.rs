@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_api::types::{Account, Amount, Delegation, Unbonding, Waiting};
 use ganglion_consensus::ledger::{EpochResult, State as Ledger};
 use ganglion_types::{Coldkey, Epoch, Rao, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::metagraph;
-use crate::api::types::{Account, Amount, Delegation, Unbonding, Waiting};
-use crate::http::{ApiError, Shared};
+use crate::{ApiError, Shared};
 
 const LIMIT_MAX: usize = 1_000;
 const LIMIT_DEFAULT: usize = 100;

@@ -2,9 +2,9 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::types::Peer;
 
-use crate::api::types::Peer;
-use crate::http::Shared;
+use crate::Shared;
 
 /// Known nodes, connected ones first.
 #[utoipa::path(

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::Ledger as Shown;
+use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{State as Ledger, Table};
 
-use crate::api::Ledger as Shown;
-use crate::api::types::Amount;
-use crate::http::{ApiError, Shared};
+use crate::{ApiError, Shared};
 
 /// Size of the state, and what all that is owned adds up to.
 #[utoipa::path(

@@ -5,17 +5,17 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_api::types::{ReplayReport, StageDigest, StageRow, StageRows, Stages};
+use ganglion_base::fault::{Curable as _, Fault};
 use ganglion_consensus::ledger::stages::{Stage, stage_name, stage_number, stages};
+use ganglion_services::audit::{AuditError, Dump, read_epoch, verdict};
 use ganglion_types::{Cut, Epoch, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::epochs::epoch_of;
-use crate::api::types::{ReplayReport, StageDigest, StageRow, StageRows, Stages};
-use crate::audit::{AuditError, Dump, read_epoch, verdict};
-use crate::fault::{Curable as _, Fault};
-use crate::http::epochs::load;
-use crate::http::{ApiError, App, Shared};
+use crate::epochs::load;
+use crate::{ApiError, App, Shared};
 
 const LIMIT_MAX: usize = 1_000;
 const LIMIT_DEFAULT: usize = 100;

@@ -7,18 +7,17 @@ use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
+use ganglion_api::types::{TaskAnswers, TaskCall, TaskSample};
+use ganglion_consensus::ledger::{Participant, State as Ledger};
+use ganglion_services::metrics::{Task, task_ended};
+use ganglion_services::tasks::INPUT_BYTES;
+use ganglion_types::Role;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use utoipa::IntoParams;
 
-use ganglion_consensus::ledger::{Participant, State as Ledger};
-use ganglion_types::Role;
-
-use crate::api::types::{TaskAnswers, TaskCall, TaskSample};
-use crate::http::guard::read_json;
-use crate::http::{ApiError, BODY_BYTES_MAX, Shared};
-use crate::metrics::{Task, task_ended};
-use crate::tasks::INPUT_BYTES;
+use crate::guard::read_json;
+use crate::{ApiError, BODY_BYTES_MAX, Shared};
 
 const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=60_000;
@@ -37,7 +36,7 @@ fn input_bytes(state: &Ledger) -> usize {
 }
 
 /// Bytes of the body of a task call.
-pub(in crate::http) fn body_bytes(state: &Ledger) -> usize {
+pub(crate) fn body_bytes(state: &Ledger) -> usize {
     BODY_BYTES_MAX.max(input_bytes(state) + 4_096)
 }
 
