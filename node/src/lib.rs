@@ -1,23 +1,13 @@
 //! Wires the parts into a process: keys, manifest, configuration, the command line.
 
-pub mod blobs;
-pub mod bridge;
-mod bundles;
 pub mod cli;
 pub mod doctor;
-pub mod driver;
 pub mod fault;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 pub mod history;
-pub mod host;
-pub mod jobs;
-pub mod node;
-pub mod snapshots;
-mod task_server;
 #[cfg(unix)]
 pub mod testnet;
-pub mod workers;
 pub mod yuma;
 
 pub use ganglion_api as api;
@@ -25,6 +15,7 @@ pub use ganglion_base::{document, files, units};
 pub use ganglion_config::{home, keys, manifest, parameters, pow, settings as config};
 pub use ganglion_http as http;
 pub use ganglion_packs as models;
+pub use ganglion_runtime::{blobs, bridge, driver, host, jobs, node, snapshots, workers};
 pub use ganglion_services::{
     anchors, audit, library, metrics, observer, proof, tasks, telemetry, view,
 };

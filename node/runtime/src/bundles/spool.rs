@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::units::show_bytes;
+use ganglion_base::units::show_bytes;
 
 /// Memory for all bodies.
 const MEMORY_BYTES: u64 = 32 << 20;

@@ -9,11 +9,11 @@ use ganglion_p2p::{Handle as Network, RequestError};
 use ganglion_types::bundle::BundleIndex;
 use ganglion_types::limits::BUNDLE_PART_BYTES;
 use ganglion_types::{Digest, Hotkey, proto};
+use ganglion_worker::printable;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Bundle, Spool, SpoolError};
-use crate::worker::printable;
 
 /// Parts that are asked for at once, of all peers. They take turns.
 const PARTS: usize = 32;

@@ -1,9 +1,12 @@
 //! Tells the worker how an epoch went.
 
 use ganglion_subnet::Feedback;
+use ganglion_worker::protocol::{Feedback as WorkerFeedback, FieldRow};
 
 use super::JobContext;
-use crate::worker::protocol::{Feedback as WorkerFeedback, FieldRow};
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::jobs::feedback";
 
 impl JobContext {
     pub(super) async fn feedback(&self, feedback: &Feedback) {
@@ -11,7 +14,7 @@ impl JobContext {
         if let Some(told) = worker_feedback(feedback)
             && let Err(error) = worker.feedback(told).await
         {
-            tracing::debug!(%error, "the worker took no feedback");
+            tracing::debug!(target: LOG, %error, "the worker took no feedback");
         }
     }
 }

@@ -7,17 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::{StreamExt as _, stream};
+use ganglion_base::units::show_seconds;
+use ganglion_services::rounds::Cause;
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
+use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
 use tokio::sync::RwLock;
 use tokio::time::{Instant, timeout_at};
 
 use super::validating::Made;
 use super::{JobContext, calls_at_once};
 use crate::bundles::Bundle;
-use crate::units::show_seconds;
-use crate::worker::{Answer, MadeTask, WorkerError, WorkerHandle};
-use ganglion_services::rounds::Cause;
 
 /// Bytes that an answer takes in a call beside its own.
 const FRAME_BYTES: usize = 640;

@@ -7,16 +7,19 @@ use futures::future::BoxFuture;
 use ganglion_chain::embedded::Entry;
 use ganglion_chain::limits::ENTRIES;
 use ganglion_p2p as p2p;
+use ganglion_services::anchors::Anchors;
+use ganglion_services::tasks::refused;
 use ganglion_subnet::{Channel, Input};
 use ganglion_types::{Hotkey, Item, proto};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
-use crate::anchors::Anchors;
 use crate::driver::{Driver, Mail};
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
-use crate::tasks::refused;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::bridge";
 
 /// What the driver had no room for and must hear is offered to it again after this time.
 const OFFER: Duration = Duration::from_millis(100);
@@ -130,7 +133,7 @@ pub async fn run(
                 // Lost if the store is behind: the peer sends a newer one within the hour.
                 let _ = records.try_send(record);
             }
-            p2p::Event::Listening { address } => tracing::info!(%address, "listening"),
+            p2p::Event::Listening { address } => tracing::info!(target: LOG, %address, "listening"),
             p2p::Event::Stopped { reason } => return format!("{reason:?}"),
         }
     }
@@ -224,7 +227,7 @@ fn witness(anchors: Option<&Anchors>, from: u64) -> proto::response::Response {
             entries: entries.iter().map(Entry::to_bytes).collect(),
         }),
         Err(error) => {
-            tracing::warn!(%error, "the log of anchors cannot be read");
+            tracing::warn!(target: LOG, %error, "the log of anchors cannot be read");
             refusal(refused::FAILED, "the log cannot be read")
         }
     }

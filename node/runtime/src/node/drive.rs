@@ -16,6 +16,9 @@ use std::time::{Duration, Instant};
 
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::{self, RestartError, Who};
+use ganglion_services::library::Library;
+use ganglion_services::metrics;
+use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Store, Workshop};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
@@ -24,9 +27,9 @@ use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 use super::{NodeError, Opened, open_store, open_to_sign, show_forks, stopped, take_up};
 use crate::driver::{self, Mail};
 use crate::host::{NodeHost, Parts, Rest};
-use crate::library::Library;
-use crate::metrics;
-use crate::view::View;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::node::drive";
 
 /// Pause between two tries to write.
 const PROBE_EVERY: Duration = Duration::from_secs(2);
@@ -80,7 +83,7 @@ impl Drive {
                 match self.reopen(rest)? {
                     Ok(again) => break again,
                     Err((given_back, error)) => {
-                        tracing::warn!(%error, "the store cannot be opened again yet");
+                        tracing::warn!(target: LOG, %error, "the store cannot be opened again yet");
                         rest = given_back;
                         // Whoever still reads gets to an end only where nobody else begins.
                         if !matches!(error, NodeError::Open(OpenError::Locked { .. })) {
@@ -110,7 +113,7 @@ impl Drive {
                 // Somebody still reads.
                 Err(NodeError::Open(OpenError::Locked { .. })) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "the store cannot be read until the disk takes writes");
+                    tracing::warn!(target: LOG, %error, "the store cannot be read until the disk takes writes");
                     return None;
                 }
             }
@@ -136,7 +139,7 @@ impl Drive {
                 Ok(()) => return Waited::Room,
                 Err(error) if told.elapsed() >= TELL_EVERY => {
                     told = Instant::now();
-                    tracing::warn!(%error, "still no room: nothing is signed");
+                    tracing::warn!(target: LOG, %error, "still no room: nothing is signed");
                 }
                 Err(_) => {}
             }
@@ -184,7 +187,7 @@ impl Drive {
         for peer in connected {
             host.push(Input::Connected(peer.hotkey));
         }
-        tracing::info!("the disk takes writes again, and the store is open: going on");
+        tracing::info!(target: LOG, "the disk takes writes again, and the store is open: going on");
         Ok(Ok((participant, host)))
     }
 }
@@ -199,7 +202,7 @@ fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, No
 /// Keeps some room back; without it a full disk also stops reads.
 pub(super) fn take_ballast(dir: &Path) {
     if let Err(error) = Workshop::take_ballast(dir) {
-        tracing::warn!(%error, "no room could be kept back for reading on a full disk");
+        tracing::warn!(target: LOG, %error, "no room could be kept back for reading on a full disk");
     }
 }
 
@@ -217,7 +220,7 @@ fn may_pass(error: &NodeError) -> bool {
 
 fn suspend(rest: &Rest, reason: &str) {
     tracing::error!(
-        reason,
+        target: LOG, reason,
         "the disk takes no writes: nothing is signed until it does; reads are answered"
     );
     metrics::suspended(true);
@@ -250,13 +253,13 @@ fn decline(rest: &Rest, mail: Mail) {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_config::keys::KeyPair;
+    use ganglion_services::fixture::genesis;
     use ganglion_storage::SigningHistory;
     use ganglion_subnet::Behaviour;
 
     use super::*;
-    use crate::keys::KeyPair;
     use crate::node::parts;
-    use ganglion_services::fixture::genesis;
 
     /// To open it to go on closes what was there to read, and needs more room than to read.
     #[test]

@@ -6,14 +6,16 @@ use std::time::Duration;
 
 use ganglion_p2p as p2p;
 use ganglion_persist::snapshots::join::{self, ANSWER, Fetched, JoinError, Joining, Surroundings};
+use ganglion_services::view::View;
 use ganglion_storage::SnapshotFiles;
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
+use ganglion_types::proto::{self};
 use ganglion_types::{Hotkey, Item, Manifest};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Checkpoint;
-use crate::view::View;
 
 /// What joining works with.
 #[derive(Debug)]

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use ganglion_api::params_json;
+use ganglion_base::units::show_seconds;
+use ganglion_services::rounds::Cause;
 use ganglion_subnet::JobId;
 use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
+use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once};
-use crate::api::params_json;
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
-use crate::units::show_seconds;
-use crate::worker::{WorkerError, WorkerHandle};
-use ganglion_services::rounds::Cause;
 
 /// A round's tasks, and the answers that were fetched for them.
 #[derive(Debug)]

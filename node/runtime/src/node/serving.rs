@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use ganglion_api::types::TaskAnswers;
+use ganglion_http as http;
+use ganglion_http::SubmitError;
+use ganglion_services::tasks::{INPUT_BYTES, TaskClient};
 use ganglion_subnet::Input;
 use ganglion_types::{Fork, ItemId, proto};
 
-use crate::api::types::TaskAnswers;
 use crate::bundles::Bundles;
 use crate::driver::{self, Driver, Mail};
-use crate::http::{self, SubmitError};
-use crate::tasks::INPUT_BYTES;
-use crate::tasks::TaskClient;
 
 impl http::Submit for Driver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {

@@ -7,21 +7,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use ganglion_api::types::TaskAnswers;
 use ganglion_consensus::ledger::State;
+use ganglion_http as http;
+use ganglion_http::{SubmitError, WorkerHealth};
 use ganglion_p2p as p2p;
 use ganglion_persist::restart;
 use ganglion_persist::snapshots::join::JoinError;
+use ganglion_services::library::Library;
+use ganglion_services::view::View;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 
 use super::NodeError;
-use crate::api::types::TaskAnswers;
-use crate::http::{self, SubmitError, WorkerHealth};
-use crate::library::Library;
 use crate::snapshots::{Checkpoint, join};
-use crate::view::View;
 
 /// What a joining node answers to whoever wants more than to look.
 const NOT_YET: &str =

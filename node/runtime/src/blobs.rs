@@ -7,10 +7,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ganglion_types::{Digest, Hotkey, Payload, limits, proto};
+use ganglion_worker::protocol::PAYLOAD_BYTES_MAX;
 use tokio::time::{Instant, sleep};
 
 use crate::bundles::{Bundles, Spool};
-use crate::worker::protocol::PAYLOAD_BYTES_MAX;
 
 /// Bytes kept in all; the oldest blob goes first.
 const BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -5,18 +5,17 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use ganglion_base::units::{show_bytes, show_seconds};
+use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
 use ganglion_types::{Payload, limits};
+use ganglion_worker::protocol::Caller as WorkerCaller;
+use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 
 use super::{JobContext, SHARED_BYTES, calls_at_once};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
-use crate::units::{show_bytes, show_seconds};
-use crate::worker::protocol::Caller as WorkerCaller;
-use crate::worker::{WorkerError, WorkerHandle};
-use ganglion_services::rounds::Cause;
-use ganglion_services::rounds::Outcome;
 
 /// One validator's tasks.
 struct Batch<'a> {

@@ -2,8 +2,18 @@
 
 use std::sync::Arc;
 
+use ganglion_config::keys::KeyPair;
+use ganglion_config::settings::Config;
+use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
+use ganglion_services::anchors::{Anchors, Exchange};
+use ganglion_services::library::Library;
+use ganglion_services::metrics::DriverMetrics;
+use ganglion_services::observer::Observer;
+use ganglion_services::tasks::TaskClient;
+use ganglion_services::view::View;
+use ganglion_services::{anchors, observer};
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Item, Manifest, SubnetId};
@@ -13,20 +23,14 @@ use tokio::task::JoinHandle;
 
 use super::serving::Tasks;
 use super::{SEED_CHAINS, worker_health};
-use crate::anchors::{self, Anchors, Exchange};
 use crate::blobs::Blobs;
 use crate::bridge::Server;
-use crate::config::Config;
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
-use crate::http;
-use crate::keys::KeyPair;
-use crate::library::Library;
-use crate::metrics::DriverMetrics;
-use crate::observer::{self, Observer};
-use crate::tasks::TaskClient;
-use crate::view::View;
 use crate::workers::Workers;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::node::parts";
 
 /// Tasks that nothing in the subnet waits for.
 pub(super) struct Beside {
@@ -153,7 +157,7 @@ fn anchors(
         Ok(Some((anchors, task))) => (Some(anchors), Some(task)),
         Ok(None) => (None, None),
         Err(error) => {
-            tracing::error!(%error, "no epoch is anchored; everything else goes on");
+            tracing::error!(target: LOG, %error, "no epoch is anchored; everything else goes on");
             (None, None)
         }
     }
@@ -169,7 +173,7 @@ fn observer(
     let source = manifest.registry.as_ref()?;
     let Some(rpc) = &config.registry_rpc else {
         tracing::info!(
-            "registry_rpc is not set: this node follows what others read of the registry"
+            target: LOG, "registry_rpc is not set: this node follows what others read of the registry"
         );
         return None;
     };
@@ -179,7 +183,7 @@ fn observer(
             Some(Observer::new(source, view, submit, hotkey.clone()))
         }
         Err(error) => {
-            tracing::error!(%error, "the registry is not read; everything else goes on");
+            tracing::error!(target: LOG, %error, "the registry is not read; everything else goes on");
             None
         }
     }

@@ -15,8 +15,11 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
+use ganglion_services::rounds::{Cause, Round};
+use ganglion_services::view::View;
 use ganglion_subnet::{Input, Job, Schedule};
 use ganglion_types::{Epoch, Payload, TaskSpec};
+use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
@@ -24,11 +27,7 @@ use self::validating::Made;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;
-use crate::view::View;
-use crate::worker::{WorkerError, WorkerHandle};
 use crate::workers::Workers;
-use ganglion_services::rounds::Cause;
-use ganglion_services::rounds::Round;
 
 /// Jobs that wait. A round has one of each kind, one answer job per validator and one fetch per miner.
 pub const JOBS_MAX: usize = 512 + ganglion_types::limits::UIDS;
@@ -181,11 +180,10 @@ fn hand_over(driver: &Driver, view: &View, since: u32, done: Input) {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_services::fixture::{genesis, hotkey};
     use ganglion_subnet::JobId;
 
     use super::*;
-    use ganglion_services::fixture::genesis;
-    use ganglion_services::fixture::hotkey;
 
     #[test]
     fn what_was_asked_before_the_disk_was_full_is_no_answer_after_it() {

@@ -9,8 +9,12 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::ledger::State;
+use ganglion_http::stranded_text;
 use ganglion_p2p as p2p;
 use ganglion_persist::{Keeper, Removed, snapshots, stored_answer};
+use ganglion_services::metrics::{DriverMetrics, Tally};
+use ganglion_services::rounds;
+use ganglion_services::view::{LATENCIES, RECENT, ScoreView, View};
 use ganglion_storage::{Store, StoreError};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
@@ -23,10 +27,9 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use self::partners::prefer_committee;
 use crate::bridge::not_the_peers;
 use crate::driver::{Clock, Mail};
-use crate::http::stranded_text;
-use crate::metrics::{DriverMetrics, Tally};
-use crate::view::{LATENCIES, RECENT, ScoreView, View};
-use ganglion_services::rounds;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::host";
 
 /// Gossip messages that wait for a verdict: as many as the network keeps.
 const TOKENS: usize = 8_192;
@@ -250,9 +253,9 @@ impl NodeHost {
             match compaction.run() {
                 Ok(Removed { epochs: 0, .. }) => {}
                 Ok(Removed { epochs, before, after }) => {
-                    tracing::info!(epochs, before, after, "items left the certificate log");
+                    tracing::info!(target: LOG, epochs, before, after, "items left the certificate log");
                 }
-                Err(error) => tracing::warn!(%error, "the items of old epochs stay"),
+                Err(error) => tracing::warn!(target: LOG, %error, "the items of old epochs stay"),
             }
             compacting.store(false, Ordering::SeqCst);
         });
@@ -268,7 +271,7 @@ impl NodeHost {
         });
         if new {
             self.metrics.missed();
-            tracing::warn!(%epoch, "missed: no certificate two epoch lengths after the deadline");
+            tracing::warn!(target: LOG, %epoch, "missed: no certificate two epoch lengths after the deadline");
         }
     }
 
@@ -341,7 +344,7 @@ impl Host for NodeHost {
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
-            tracing::warn!(%error, ?channel, "a message of ours was not published");
+            tracing::warn!(target: LOG, %error, ?channel, "a message of ours was not published");
             if channel == Channel::Outputs && matches!(error, p2p::PublishError::TooLarge { .. }) {
                 rounds::events::on_answers_too_large(&self.view);
             }
@@ -351,7 +354,7 @@ impl Host for NodeHost {
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
         // It is one path of several: the peer that gave it to us has given it to others too.
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
-            tracing::debug!(%error, ?channel, "a message of another was not forwarded");
+            tracing::debug!(target: LOG, %error, ?channel, "a message of another was not forwarded");
         }
     }
 
@@ -372,7 +375,7 @@ impl Host for NodeHost {
                 self.asks.insert(request, id);
             }
             Err(error) => {
-                tracing::debug!(%error, %peer, "a request was not sent");
+                tracing::debug!(target: LOG, %error, %peer, "a request was not sent");
                 let response = Some(not_the_peers());
                 self.pending.push_back(Input::Response { id, from: peer, response });
             }
@@ -406,7 +409,7 @@ impl Host for NodeHost {
 
     fn work(&mut self, job: Job) {
         if self.jobs.try_send(job).is_err() {
-            tracing::warn!("the worker's queue is full: a job was dropped");
+            tracing::warn!(target: LOG, "the worker's queue is full: a job was dropped");
         }
     }
 
@@ -450,7 +453,7 @@ impl NodeHost {
                 });
             }
             Report::Round { epoch, round, proposer } => {
-                tracing::debug!(%epoch, round, %proposer, "round");
+                tracing::debug!(target: LOG, %epoch, round, %proposer, "round");
                 self.metrics.round(round);
                 self.view.update(|view| view.round = Some(round));
             }
@@ -463,7 +466,7 @@ impl NodeHost {
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
             Report::Voting { active, reason } => {
-                tracing::info!(active, reason, "signing");
+                tracing::info!(target: LOG, active, reason, "signing");
                 self.view.update(|view| {
                     view.signing = active;
                     view.signing_reason = reason;
@@ -473,12 +476,12 @@ impl NodeHost {
             Report::Frozen(forks) => self.show_frozen(forks),
             Report::Stranded(stranded) => {
                 if let Some(stranded) = &stranded {
-                    tracing::warn!("{}", stranded_text(stranded));
+                    tracing::warn!(target: LOG, "{}", stranded_text(stranded));
                 }
                 self.view.update(|view| view.stranded = stranded);
             }
             Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
-            Report::Odd(what) => tracing::warn!("{what}"),
+            Report::Odd(what) => tracing::warn!(target: LOG, "{what}"),
         }
     }
 
@@ -488,9 +491,9 @@ impl NodeHost {
         for fork in &forks {
             let (epoch, first, second) =
                 (fork.first.0.epoch, fork.first.0.id(), fork.second.0.id());
-            tracing::error!(%epoch, %first, %second, "two certified cuts");
+            tracing::error!(target: LOG, %epoch, %first, %second, "two certified cuts");
         }
-        tracing::error!("{reason}");
+        tracing::error!(target: LOG, "{reason}");
         self.view.update(|view| {
             for fork in forks {
                 view.forks.insert(fork.first.0.epoch, Some(Arc::new(fork)));
@@ -515,10 +518,10 @@ impl NodeHost {
             self.followed = Some(now);
             let rate = following.per_kilosecond.unwrap_or(0) / 1_000;
             let eta_s = following.eta_ms().map(|ms| ms / 1_000);
-            tracing::info!(%epoch, %best, left, per_second = rate, eta_s, "catching up");
+            tracing::info!(target: LOG, %epoch, %best, left, per_second = rate, eta_s, "catching up");
         } else if left == 0 {
             self.followed = None;
-            tracing::info!(%epoch, verified, "caught up");
+            tracing::info!(target: LOG, %epoch, verified, "caught up");
         }
     }
 
@@ -527,7 +530,7 @@ impl NodeHost {
             certified;
         let epoch = cut.epoch;
         let round = certificate.round.get();
-        tracing::info!(%epoch, cut = %id, round, items = cut.items.len(), "certified");
+        tracing::info!(target: LOG, %epoch, cut = %id, round, items = cut.items.len(), "certified");
         if self.snapshot_every > 0 && epoch.get().is_multiple_of(self.snapshot_every) {
             let (files, state) = (self.keeper.reader().snapshots().clone(), Arc::clone(&state));
             self.runtime.spawn_blocking(move || {
@@ -602,9 +605,10 @@ fn topic_of(channel: Channel) -> p2p::Topic {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use std::sync::Barrier;
     use std::sync::atomic::AtomicUsize;
+
+    use super::*;
 
     #[tokio::test]
     async fn only_so_many_answers_are_built_at_once() {

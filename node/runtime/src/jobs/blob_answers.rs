@@ -3,10 +3,10 @@
 use futures::future::join_all;
 use ganglion_subnet::Response;
 use ganglion_types::{Hotkey, Payload};
+use ganglion_worker::Answer;
 use tokio::sync::Semaphore;
 
 use super::JobContext;
-use crate::worker::Answer;
 
 /// Blobs of miners' answers fetched at once: half of the requests that the network has under way.
 const FETCHES: usize = 128;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use ganglion_services::view::View;
 use ganglion_types::{Digest, Epoch, Hotkey, Payload, proto};
 use tokio::time::{Instant, sleep_until};
 
 use super::{Bundle, Spool};
-use crate::view::View;
 
 /// A request that comes at most this early waits for the release instead of being refused.
 const EARLY: Duration = Duration::from_millis(500);
@@ -124,13 +124,12 @@ impl Bundles {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_services::fixture::{genesis, hotkey};
+    use ganglion_services::rounds::Round;
     use ganglion_types::Role;
 
     use super::*;
     use crate::bundles::BundleWriter;
-    use ganglion_services::fixture::genesis;
-    use ganglion_services::fixture::hotkey;
-    use ganglion_services::rounds::Round;
 
     #[tokio::test]
     async fn answers_go_to_validators_only_and_not_before_their_release() {

@@ -9,23 +9,25 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use futures::future::BoxFuture;
+use ganglion_base::units::now_ms;
+use ganglion_services::anchors::Anchors;
+use ganglion_services::tasks::{INPUT_BYTES, refused};
+use ganglion_services::view::View;
 use ganglion_types::proto::response::Response;
 use ganglion_types::task::request_digest;
 use ganglion_types::{
     Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits, proto, sign,
 };
+use ganglion_worker::WorkerError;
+use ganglion_worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
 use tokio::time::{sleep, timeout};
 
-use crate::anchors::Anchors;
 use crate::blobs::Blobs;
 use crate::bridge::refusal;
-use crate::tasks::INPUT_BYTES;
-use crate::tasks::refused;
-use crate::units::now_ms;
-use crate::view::View;
-use crate::worker::WorkerError;
-use crate::worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
 use crate::workers::Workers;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::task_server";
 
 /// Tasks from outside under way at once; more are refused as busy.
 const CALLS: usize = 32;
@@ -199,7 +201,7 @@ impl Server {
             }
             Ok(_) => refusal(refused::FAILED, "the answer is too large"),
             Err(error) => {
-                tracing::info!(caller = %from, error = error.detail(), "an outside task failed");
+                tracing::info!(target: LOG, caller = %from, error = error.detail(), "an outside task failed");
                 refusal(refused::FAILED, &public_reason(&error))
             }
         }
@@ -242,8 +244,9 @@ fn public_reason(error: &WorkerError) -> String {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_worker::protocol::RpcError;
+
     use super::*;
-    use crate::worker::protocol::RpcError;
 
     #[test]
     fn a_caller_is_never_told_what_the_worker_said() {

@@ -25,10 +25,18 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use error::NodeError;
+use ganglion_config::keys::KeyPair;
+use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
+use ganglion_http as http;
+use ganglion_http::{ApiToken, WorkerHealth};
 use ganglion_p2p as p2p;
 use ganglion_persist::KnownFork;
 use ganglion_persist::restart::{self, Who};
+use ganglion_services::library::Library;
+use ganglion_services::metrics;
+use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Recovered as Found, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
@@ -38,23 +46,18 @@ use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
-pub use error::NodeError;
-
 use self::drive::Drive;
 use self::joining::Joining;
 use self::parts::Beside;
 use crate::bridge::{self, Server};
-use crate::config::Config;
 use crate::driver::Driver;
 use crate::host::NodeHost;
-use crate::http::{self, ApiToken, WorkerHealth};
 use crate::jobs;
-use crate::keys::KeyPair;
-use crate::library::Library;
-use crate::metrics;
 use crate::snapshots::Checkpoint;
-use crate::view::View;
 use crate::workers::{Setup, Workers};
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::node";
 
 /// Peer records that wait for the store.
 const RECORDS: usize = 256;
@@ -88,7 +91,7 @@ fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, Node
                 what: "putting the database aside",
                 source,
             })?;
-            tracing::warn!(%error, aside = %aside.display(), "rebuilding from the certificate log");
+            tracing::warn!(target: LOG, %error, aside = %aside.display(), "rebuilding from the certificate log");
             let (store, found) = open()?;
             Ok((store, found, Some(error)))
         }
@@ -167,7 +170,7 @@ pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Res
     let mut running = parts.begin()?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.until(shutdown).await;
-    tracing::info!("stopping");
+    tracing::info!(target: LOG, "stopping");
     upkeep.abort();
     disk.abort();
     running.end().await;
@@ -242,7 +245,7 @@ async fn assemble(
         (&mut server, &mut context),
     );
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
-    tracing::info!(%api, hotkey = %me, subnet = %subnet, "running");
+    tracing::info!(target: LOG, %api, hotkey = %me, subnet = %subnet, "running");
     Ok(Some(Assembly {
         participant,
         host,
@@ -266,13 +269,13 @@ fn checkpoint_for(config: &Config, found: &Found) -> Option<Checkpoint> {
     if restart::is_fresh(found) {
         return Some(checkpoint);
     }
-    tracing::info!(%checkpoint, "the checkpoint is not needed: this node has epochs to go on from");
+    tracing::info!(target: LOG, %checkpoint, "the checkpoint is not needed: this node has epochs to go on from");
     None
 }
 
 fn announce(dir: &Path, api: SocketAddr) {
     if let Err(error) = http::announce(dir, api) {
-        tracing::warn!(%error, "commands will not find the API by the data directory");
+        tracing::warn!(target: LOG, %error, "commands will not find the API by the data directory");
     }
 }
 
@@ -429,7 +432,7 @@ fn stopped(result: Result<(), Stopped<StoreError>>, view: &View) -> Result<(), N
         Stopped::Store(error) => format!("{stopped}: {error}"),
         Stopped::Halted(_) => stopped.to_string(),
     };
-    tracing::error!("{reason}");
+    tracing::error!(target: LOG, "{reason}");
     view.update(|view| view.halted = Some(reason.clone()));
     Err(match stopped {
         Stopped::Halted(Halt::Diverged { .. }) => NodeError::CannotReproduce(reason),
@@ -449,7 +452,7 @@ fn network_config(
         .iter()
         .filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok())
         .collect();
-    let text = |list: &[crate::config::Address]| {
+    let text = |list: &[ganglion_config::settings::Address]| {
         list.iter().map(|address| address.as_str().to_owned()).collect()
     };
     Ok(p2p::Config {

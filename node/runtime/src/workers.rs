@@ -4,13 +4,14 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use ganglion_api::params_json;
+use ganglion_config::settings::Worker;
+use ganglion_http::WorkerHealth;
+use ganglion_packs as models;
+use ganglion_packs::UnknownBuiltin;
 use ganglion_types::{Hotkey, Manifest, Role, TaskParams, TaskSpec};
-
-use crate::api::params_json;
-use crate::config::Worker;
-use crate::http::WorkerHealth;
-use crate::models::{self, UnknownBuiltin};
-use crate::worker::{self, PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker as worker;
+use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
 pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);

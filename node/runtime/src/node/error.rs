@@ -3,15 +3,14 @@
 use std::io;
 use std::net::SocketAddr;
 
+use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_http::TokenError;
 use ganglion_p2p as p2p;
+use ganglion_packs as models;
 use ganglion_persist::restart::RestartError;
-use ganglion_storage::{OpenError, StoreError};
-
-use crate::fault::store::{of_opening, of_the_store};
-use crate::fault::{Code, Curable, Fault};
-use crate::http::TokenError;
-use crate::models;
 use ganglion_persist::snapshots::join::JoinError;
+use ganglion_services::codes::store::{of_opening, of_the_store};
+use ganglion_storage::{OpenError, StoreError};
 
 /// Why a node could not start, or stopped by itself.
 #[derive(Debug, thiserror::Error)]

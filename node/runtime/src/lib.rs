@@ -1,0 +1,16 @@
+//! Runs a node: connects the participant to the network, the store, the worker and the HTTP server.
+//!
+//! Start with [`node`], which assembles the tasks and stops them in order. [`driver`] is the thread that
+//! owns the participant and [`host`] carries out its effects. [`bridge`] feeds it network events, and
+//! [`jobs`] runs its requests on the worker that [`workers`] selects.
+
+pub mod blobs;
+pub mod bridge;
+mod bundles;
+pub mod driver;
+pub mod host;
+pub mod jobs;
+pub mod node;
+pub mod snapshots;
+mod task_server;
+pub mod workers;
