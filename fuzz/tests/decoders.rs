@@ -18,6 +18,7 @@ const CRATES: &[&str] = &[
     "node/base",
     "node/packs",
     "node/worker",
+    "node/testnet",
     "node/runtime",
     "node/http",
     "node/services",

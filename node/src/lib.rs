@@ -6,8 +6,6 @@ pub mod fault;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 pub mod history;
-#[cfg(unix)]
-pub mod testnet;
 pub mod yuma;
 
 pub use ganglion_api as api;
@@ -19,4 +17,6 @@ pub use ganglion_runtime::{blobs, bridge, driver, host, jobs, node, snapshots, w
 pub use ganglion_services::{
     anchors, audit, library, metrics, observer, proof, tasks, telemetry, view,
 };
+#[cfg(unix)]
+pub use ganglion_testnet as testnet;
 pub use ganglion_worker as worker;

@@ -1,0 +1,175 @@
+//! Why nodes scored zero or rounds were void, collected from each node's `GET /v1/rounds`.
+
+use std::collections::BTreeSet;
+
+use ganglion_api::rounds::{RoundReport, Rounds};
+use serde::{Deserialize, Serialize};
+
+use super::behaviour::Behaviour;
+use super::observe::{NodeView, Observation};
+use super::spec::Role;
+
+/// Causes kept per node; nodes know fewer.
+const CAUSES_MAX: usize = 32;
+/// Characters kept of a message.
+const MESSAGE_CHARS_MAX: usize = 600;
+/// The cause of a zero score that the miner's own node cannot see.
+const REPORTED_BY_VALIDATOR: &str = "reported_by_validator";
+/// The cause of a zero score for answers that did arrive.
+const SCORED_ZERO: &str = "scored_zero";
+
+/// One cause of lost score at one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeProblem {
+    /// The node's name.
+    pub node: String,
+    /// A cause of `GET /v1/rounds`, `reported_by_validator` or `scored_zero`.
+    pub cause: String,
+    /// The latest message for this cause.
+    pub message: String,
+    /// The epochs in which it occurred.
+    pub epochs: BTreeSet<u64>,
+}
+
+impl NodeProblem {
+    /// Node, epochs and message in one line.
+    #[must_use]
+    pub fn sentence(&self) -> String {
+        let (first, last) = (self.epochs.first().unwrap_or(&0), self.epochs.last().unwrap_or(&0));
+        let count = self.epochs.len() as u64;
+        let epochs = match count {
+            0 | 1 => format!("epoch {first}"),
+            _ if last - first + 1 == count => format!("epochs {first} to {last}"),
+            _ => format!("{count} epochs from {first} to {last}"),
+        };
+        format!("{}, {epochs}: {}", self.node, self.message)
+    }
+}
+
+/// Text from a worker or a node without control characters, cut to a bounded length.
+pub(super) fn plain(text: &str) -> String {
+    let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
+    spaced.filter(|c| !c.is_control()).take(MESSAGE_CHARS_MAX).collect()
+}
+
+/// Records the current problem and the finished rounds that the node `name` reports.
+pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
+    if let Some(node) = seen.node_mut(name) {
+        node.obstacle = rounds.problem.as_ref().map(|problem| plain(&problem.message));
+    }
+    for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
+        for problem in &round.problems {
+            if let Some(node) = seen.node_mut(name) {
+                add(node, round.epoch, &problem.cause, &problem.message);
+            }
+        }
+        record_miners(seen, name, round);
+    }
+}
+
+/// Records the miners that a validator scored zero.
+fn record_miners(seen: &mut Observation, validator: &str, round: &RoundReport) {
+    let miners = round.validator.iter().flat_map(|report| &report.miners);
+    for miner in miners.filter(|miner| miner.score.is_some_and(|score| score <= 0.0)) {
+        let node = seen.nodes.iter_mut().find(|node| node.record.hotkey == miner.hotkey);
+        let Some(node) = node else { continue };
+        if let Some(problem) = &miner.problem {
+            let message = format!("{validator} reports: {problem}");
+            add(node, round.epoch, REPORTED_BY_VALIDATOR, &message);
+        } else {
+            let message = format!("{validator} scored all its {} answers 0", miner.answered);
+            add(node, round.epoch, SCORED_ZERO, &message);
+        }
+    }
+}
+
+fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
+    let (cause, message) = (plain(cause), plain(message));
+    if let Some(known) = node.problems.iter_mut().find(|known| known.cause == cause) {
+        known.message = message;
+        known.epochs.insert(epoch);
+    } else if node.problems.len() < CAUSES_MAX {
+        let name = node.record.name.clone();
+        node.problems.push(NodeProblem { node: name, cause, message, epochs: [epoch].into() });
+    }
+}
+
+/// The problems of all nodes up to an epoch. What validators say about a miner is left out for epochs
+/// that the miner explains itself, and for nodes that misbehave on purpose.
+#[must_use]
+pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
+    let is_second_hand =
+        |problem: &NodeProblem| [REPORTED_BY_VALIDATOR, SCORED_ZERO].contains(&&*problem.cause);
+    let mut all = Vec::new();
+    for node in &seen.nodes {
+        let own = node.problems.iter().filter(|problem| !is_second_hand(problem));
+        let explained: BTreeSet<u64> = own.flat_map(|one| one.epochs.iter().copied()).collect();
+        let is_honest = matches!(node.record.behaviour, Behaviour::Honest | Behaviour::Clone);
+        for problem in &node.problems {
+            let counts =
+                |epoch: &u64| !is_second_hand(problem) || (is_honest && !explained.contains(epoch));
+            let epochs: BTreeSet<u64> =
+                problem.epochs.range(..=last).copied().filter(counts).collect();
+            if !epochs.is_empty() {
+                all.push(NodeProblem { epochs, ..problem.clone() });
+            }
+        }
+    }
+    all
+}
+
+/// The failure of a run in which miners worked and none was ever scored above zero.
+#[must_use]
+pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
+    let works = |node: &&NodeView| {
+        node.record.role == Role::Miner && node.record.has_worker() && node.starts > 0
+    };
+    let miners: Vec<&NodeView> = seen.nodes.iter().filter(works).collect();
+    let scored = |node: &&NodeView| seen.score(&node.record.hotkey).is_some_and(|mean| mean > 0.0);
+    if miners.is_empty() || miners.iter().any(scored) {
+        return None;
+    }
+    let longest = up_to(seen, last).into_iter().rev().max_by_key(|problem| problem.epochs.len());
+    let why = longest.map(|problem| format!(" ({})", problem.sentence())).unwrap_or_default();
+    Some(format!("some miner scores above zero: none did in {last} epochs{why}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_api::rounds::{MinerOutcome, RoundProblem, ValidatorRound};
+
+    use super::*;
+    use crate::table::tests::observation;
+
+    fn rounds(epochs: &[u64], template: &RoundReport) -> Rounds {
+        let round = |epoch: &u64| RoundReport { epoch: *epoch, finished: true, ..template.clone() };
+        Rounds { problem: None, rounds: epochs.iter().map(round).collect() }
+    }
+
+    #[test]
+    fn a_miner_explains_itself_and_validators_explain_the_rest() {
+        let mut seen = observation();
+        let problem = RoundProblem { cause: "late".into(), message: "too\n\x1b[2Jslow".into() };
+        let own = RoundReport { problems: vec![problem], ..RoundReport::default() };
+        let miner = MinerOutcome {
+            hotkey: "5m1".into(),
+            score: Some(0.0),
+            problem: Some("no commit".into()),
+            ..MinerOutcome::default()
+        };
+        let validator = Some(ValidatorRound { miners: vec![miner], ..ValidatorRound::default() });
+        let reported = RoundReport { validator, ..RoundReport::default() };
+        record(&mut seen, "m1", &rounds(&[2, 1], &own));
+        record(&mut seen, "m1", &rounds(&[9, 2], &own));
+        record(&mut seen, "v1", &rounds(&[3, 2, 1], &reported));
+        let sentences: Vec<String> = up_to(&seen, 3).iter().map(NodeProblem::sentence).collect();
+        assert_eq!(
+            sentences,
+            ["m1, epochs 1 to 2: too [2Jslow", "m1, epoch 3: v1 reports: no commit"]
+        );
+        assert_eq!(nobody_scored(&seen, 3), None);
+        seen.nodes[0].averages.clear();
+        let failure = nobody_scored(&seen, 3).unwrap();
+        assert!(failure.ends_with("none did in 3 epochs (m1, epochs 1 to 2: too [2Jslow)"));
+    }
+}

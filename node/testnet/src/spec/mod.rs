@@ -1,0 +1,397 @@
+//! The testnet's own file, and the flags that go before it.
+
+mod error;
+mod load;
+mod node;
+mod settings;
+mod timing;
+
+use std::path::Path;
+
+pub use error::{SpecError, did_you_mean};
+use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_base::{files, units};
+use ganglion_config::manifest::{fields, params};
+use ganglion_packs as models;
+use ganglion_types::{Phases, TaskParams, TaskSpec};
+pub use node::NodeSpec;
+use toml_edit::Value;
+
+use self::timing::Timing;
+use super::assertions::{self, Assertion};
+use super::behaviour::Behaviour;
+use super::load::{Plan, SETTLE_EPOCHS};
+
+/// The last epoch that a file can speak of.
+const EPOCH_MAX: u64 = 1_000_000;
+/// More than any file of this kind needs.
+const BYTES_MAX: u64 = 1024 * 1024;
+/// Validators of one machine: each is a process.
+pub const VALIDATORS_MAX: u64 = 32;
+/// Miners of one machine: each is two processes.
+pub const MINERS_MAX: u64 = 64;
+/// What the default miners of the default task run, and further ones in turn.
+pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
+/// The miner that `--learner` adds to the default task.
+pub const LEARNER: &str = models::digits::LEARNER;
+
+/// What a node of a testnet is.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum Role {
+    /// An observer that the others know first.
+    Bootnode,
+    /// Sets tasks, scores, votes.
+    Validator,
+    /// Runs a model.
+    Miner,
+    /// Follows along.
+    Observer,
+}
+
+impl Role {
+    /// Every one, in the order in which they start.
+    pub const ALL: [Self; 4] = [Self::Bootnode, Self::Validator, Self::Miner, Self::Observer];
+
+    /// The word for people and files.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Bootnode => "bootnode",
+            Self::Validator => "validator",
+            Self::Miner => "miner",
+            Self::Observer => "observer",
+        }
+    }
+
+    /// Reads the word for it.
+    ///
+    /// # Errors
+    /// The rule.
+    pub fn take(found: &Found<'_>) -> Result<Self, String> {
+        let word = take::text(found)?;
+        let role = Self::ALL.into_iter().find(|role| role.name() == word);
+        role.ok_or_else(|| "must be bootnode, validator, miner or observer".to_owned())
+    }
+}
+
+/// The worker of a miner or validator.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Model {
+    /// A worker that comes with the node.
+    Builtin(String),
+    /// A program and its arguments.
+    Command(Vec<String>),
+}
+
+impl Model {
+    /// What people call it.
+    #[must_use]
+    pub fn name(&self) -> String {
+        match self {
+            Self::Builtin(name) => name.clone(),
+            Self::Command(words) => {
+                words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
+            }
+        }
+    }
+
+    /// Whether it is the learning miner of a pack.
+    pub(super) fn learns(&self) -> bool {
+        let mut learners = models::PACKS.iter().filter_map(|pack| pack.learner());
+        matches!(self, Self::Builtin(name) if learners.any(|learner| learner.worker == name))
+    }
+
+    /// Whether it is the baseline miner of a pack.
+    pub(super) fn is_baseline(&self) -> bool {
+        let mut baselines = models::PACKS.iter().filter_map(|pack| pack.baseline());
+        matches!(self, Self::Builtin(name) if baselines.any(|baseline| baseline == name))
+    }
+}
+
+/// A value of the manifest that differs from the default, and where that is said.
+#[derive(Clone, Debug)]
+pub struct Override {
+    /// `phases`, `task` or `hyperparameters`.
+    pub table: &'static str,
+    /// The field.
+    pub key: &'static str,
+    /// Its value.
+    pub value: Value,
+    /// Line of the testnet's file.
+    pub line: usize,
+}
+
+/// What flags say; it goes before the file.
+#[derive(Clone, Debug, Default)]
+pub struct Flags {
+    /// How many validators.
+    pub validators: Option<u64>,
+    /// How many miners.
+    pub miners: Option<u64>,
+    /// Epoch length in milliseconds.
+    pub epoch_ms: Option<u64>,
+    /// Whether to add a miner that learns.
+    pub learner: bool,
+}
+
+/// A testnet to be.
+#[derive(Clone, Debug)]
+pub struct Spec {
+    /// Epoch length in milliseconds.
+    pub epoch_ms: u64,
+    /// The phases before `overrides` are applied.
+    pub phases: Phases,
+    /// The task's defaults and the file's parameters, before `overrides` are applied.
+    pub task: TaskSpec,
+    /// `worker_startup_timeout` in milliseconds, if the file sets it.
+    pub worker_startup_ms: Option<u64>,
+    /// Bootnodes, validators, miners, observers, in the order in which they start.
+    pub nodes: Vec<NodeSpec>,
+    /// Differences from the default manifest.
+    pub overrides: Vec<Override>,
+    /// What the run has to show, if it is one of so many epochs.
+    pub assertions: Vec<Assertion>,
+    /// Random operations while it runs.
+    pub load: Option<Plan>,
+    /// Settings from the file. Those of anchors apply to validators only.
+    pub settings: Settings,
+    /// The file, as the user named it.
+    pub file: Option<String>,
+}
+
+/// Keys of `node.toml` and their values.
+pub type Settings = Vec<(&'static str, String)>;
+
+macro_rules! field {
+    ($key:literal, $unit:literal, $bounds:literal, $default:literal, $about:literal) => {
+        Field {
+            key: $key,
+            unit: $unit,
+            bounds: $bounds,
+            default: $default,
+            about: $about,
+            origin: "",
+        }
+    };
+}
+
+pub(super) use field;
+
+const VALIDATORS: Field =
+    field!("validators", "nodes", "1 to 32", "4", "Validators, where no [[node]] is one.");
+const MINERS: Field =
+    field!("miners", "nodes", "0 to 64", "5", "Miners, where no [[node]] is one.");
+impl Spec {
+    /// Puts flags, the file and defaults together.
+    ///
+    /// # Errors
+    /// Every problem of the file, or a flag that contradicts it.
+    pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
+        match path {
+            None => Self::parse("", "", flags),
+            Some(path) => {
+                let text = files::read_text(path, BYTES_MAX)?;
+                Self::parse(&path.display().to_string(), &text, flags)
+            }
+        }
+    }
+
+    /// As [`Self::load`], from text; `file` is what the user calls it, empty for none.
+    ///
+    /// # Errors
+    /// As [`Self::load`].
+    pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
+        let (document, mut notes) = Notes::parse(file, text)?;
+        let mut root = Section::root(&document);
+        let mut general = root.table(&mut notes, "testnet");
+        let timing = Timing::read(&mut notes, &mut general);
+        let validators =
+            general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
+        let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
+        general.finish(&mut notes);
+        let mut nodes = Vec::new();
+        for (index, (_, table)) in root.tables(&mut notes, "node").into_iter().enumerate() {
+            nodes.extend(node::read(&mut notes, table, index));
+        }
+        node::check_names(&mut notes, &nodes);
+        let (overrides, task) = read_manifest(&mut notes, &mut root);
+        let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
+        let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
+        let assertions = assertions::read_all(&mut notes, &mut root);
+        let load = load::read(&mut notes, &mut root);
+        let mut settings = settings::read(&mut notes, &mut root);
+        settings.extend(startup_setting(timing.worker_startup));
+        root.finish(&mut notes);
+        let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
+        for (count, key, role) in
+            [(validators, "validators", Role::Validator), (miners, "miners", Role::Miner)]
+        {
+            if count.is_some() && listed(role) {
+                let rule = format!("cannot stand beside a [[node]] that is a {}", role.name());
+                notes.broken(&format!("testnet.{key}"), rule, "Remove one of the two.".into());
+            }
+        }
+        if !notes.is_clean() {
+            return Err(notes.into_problems(file).into());
+        }
+        for (count, flag, role) in [
+            (flags.validators, "--validators", Role::Validator),
+            (flags.miners, "--miners", Role::Miner),
+        ] {
+            if count.is_some() && listed(role) {
+                return Err(SpecError::Listed { flag, role, file: file.into() });
+            }
+        }
+        let validators = flags.validators.or(validators).unwrap_or(4);
+        let miners = flags.miners.or(miners).unwrap_or(5);
+        node::fill(&mut nodes, validators, miners, flags.learner, models::pack(&task.task_type));
+        assertions::check(&mut notes, &assertions, &nodes);
+        if !notes.is_clean() {
+            return Err(notes.into_problems(file).into());
+        }
+        Ok(Self {
+            epoch_ms,
+            phases,
+            task,
+            worker_startup_ms: timing.worker_startup,
+            nodes,
+            overrides,
+            assertions,
+            load,
+            settings,
+            file: (!file.is_empty()).then(|| file.into()),
+        })
+    }
+
+    /// Whether the task is the default one.
+    #[must_use]
+    pub fn is_digits(&self) -> bool {
+        self.task.task_type == models::DEFAULT_PACK.task()
+    }
+
+    /// A worker with the paths of its command that exist beside the file made absolute.
+    #[must_use]
+    pub fn resolve(&self, model: &Model) -> Model {
+        match (model, self.file.as_deref().and_then(|file| Path::new(file).parent())) {
+            (Model::Command(words), Some(dir)) => Model::Command(super::paths::resolve(words, dir)),
+            _ => model.clone(),
+        }
+    }
+
+    /// Checks that every node that needs a worker has one for this task.
+    ///
+    /// # Errors
+    /// The first node that does not.
+    pub fn check_workers(&self) -> Result<(), SpecError> {
+        let task = &self.task.task_type;
+        let has_pack = models::pack(task).is_some();
+        let lacks_worker = |node: &&NodeSpec| match (&node.model, node.role) {
+            (Some(Model::Builtin(name)), _) => {
+                models::builtin(name).is_ok_and(|builtin| builtin.task != task.as_str())
+            }
+            (None, Role::Validator) => !has_pack,
+            (None, Role::Miner) => node.behaviour != Behaviour::Lazy,
+            (Some(Model::Command(_)), _) | (None, Role::Bootnode | Role::Observer) => false,
+        };
+        let mut started = self.nodes.iter().filter(|node| !node.behaviour.never_starts());
+        started.find(lacks_worker).map_or(Ok(()), |node| {
+            Err(SpecError::NoWorker {
+                node: node.name.clone(),
+                role: node.role,
+                task: task.clone(),
+            })
+        })
+    }
+}
+
+/// `worker_startup_timeout` as a setting of `node.toml`.
+pub(super) fn startup_setting(ms: Option<u64>) -> Option<(&'static str, String)> {
+    ms.map(|ms| (timing::WORKER_STARTUP_TIMEOUT.key, units::show_ms(ms)))
+}
+
+/// Reads `[manifest]`: its single values, and the defaults of its task with its parameters.
+fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, TaskSpec) {
+    let mut overrides = Vec::new();
+    let mut given: Option<TaskParams> = None;
+    let mut parent = root.table(notes, "manifest");
+    let task_fields = [&fields::TASK[..], &fields::TASK_LIMITS].concat();
+    let tables: [(&'static str, &[Field]); 3] = [
+        ("phases", &fields::PHASES),
+        ("task", &task_fields),
+        ("hyperparameters", &fields::HYPERPARAMETERS),
+    ];
+    for (table, known) in tables {
+        let mut section = parent.table(notes, table);
+        for field in known {
+            let value = section.read(notes, field, |found| {
+                found.as_value().cloned().ok_or_else(|| "must be one value".to_owned())
+            });
+            let line = notes.line_of(&format!("manifest.{table}.{}", field.key));
+            overrides.extend(value.map(|value| Override { table, key: field.key, value, line }));
+        }
+        if table == "task" {
+            given = params::read(notes, &mut section, "manifest.task", &fields::TASK_PARAMS);
+        }
+        section.finish(notes);
+    }
+    parent.finish(notes);
+    let named = overrides.iter().find(|one| (one.table, one.key) == ("task", "type"));
+    let named = named.and_then(|one| one.value.as_str());
+    let mut task =
+        ganglion_packs::default_task(named.unwrap_or_else(|| models::DEFAULT_PACK.task()));
+    if let Some(given) = given {
+        if let Some(rule) = given.violation() {
+            let hint = "Keep large data in the workers, and name it here.".into();
+            notes.broken("manifest.task.params", rule.into(), hint);
+        }
+        task.params.get_or_insert_default().0.extend(given.0);
+    }
+    (overrides, task)
+}
+
+/// The task in the round format that it will have once the overrides are applied.
+fn with_limits(task: &TaskSpec, overrides: &[Override]) -> TaskSpec {
+    let is_limit = |one: &Override| fields::TASK_LIMITS.iter().any(|field| field.key == one.key);
+    let limit = overrides.iter().any(is_limit).then(|| task.input_limit());
+    TaskSpec { max_input_bytes: task.max_input_bytes.or(limit), ..task.clone() }
+}
+
+impl Spec {
+    /// How many epochs the run has: as many as asked for, else as its load needs. `None` for one that
+    /// runs until it is stopped.
+    #[must_use]
+    pub fn length(&self, asked: Option<u64>) -> Option<u64> {
+        asked.or_else(|| self.load.map(|plan| plan.epochs.saturating_add(SETTLE_EPOCHS)))
+    }
+
+    /// The load of a run of this length: its last epochs only decide what was sent before.
+    #[must_use]
+    pub fn load_of(&self, length: Option<u64>) -> Option<Plan> {
+        let most = length.map_or(u64::MAX, |length| length.saturating_sub(SETTLE_EPOCHS).max(1));
+        self.load.map(|plan| Plan { epochs: plan.epochs.min(most), ..plan })
+    }
+
+    /// Whether a run of so many epochs is long enough for every assertion.
+    ///
+    /// # Errors
+    /// The first that it is too short for.
+    pub fn fits(&self, epochs: u64) -> Result<(), SpecError> {
+        let short = self.assertions.iter().find(|one| one.epochs.needs() > epochs);
+        short.map_or(Ok(()), |one| {
+            Err(SpecError::Short {
+                file: self.file.clone().unwrap_or_default(),
+                line: one.line,
+                name: one.name.clone(),
+                needs: one.epochs.needs(),
+                epochs,
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

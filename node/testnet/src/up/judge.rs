@@ -1,0 +1,215 @@
+//! When a run is over, and whether it held.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use ganglion_base::units;
+use ganglion_worker as worker;
+use tokio::time::Instant;
+
+use super::{End, Run, UpError};
+use crate::measure::Outcome;
+use crate::observe::{Life, NodeView, Observation};
+use crate::report::Report;
+use crate::screen::Screen;
+use crate::verdict::Evidence;
+use crate::{load, measure, problems, usage};
+
+/// With fewer operations than this, some kind may never have come up.
+const OPERATIONS_OF_ALL_KINDS: u64 = 400;
+
+/// Every operation there is has to have been done at least once, if there were enough.
+fn load_failure(report: &load::Report) -> Option<String> {
+    let never = report.never_done();
+    let enough = report.total().sent >= OPERATIONS_OF_ALL_KINDS;
+    (enough && !never.is_empty()).then(|| {
+        let sent = report.total().sent;
+        format!("every operation is done now and then: of {sent}, no {} was", never.join(", no "))
+    })
+}
+
+/// Tracks the first start of each worker, so that epochs without it do not count towards `--epochs`.
+#[derive(Debug, Default)]
+pub(super) struct WarmUp {
+    /// Nodes whose worker has finished its first start, well or not.
+    settled: BTreeSet<String>,
+    /// The last epoch that began while a worker was still loading.
+    epochs: u64,
+}
+
+impl WarmUp {
+    /// Returns by how many epochs the warm-up has grown.
+    fn advance(&mut self, seen: &Observation) -> u64 {
+        let before = self.epochs;
+        for node in seen.nodes.iter().filter(|node| node.record.from_genesis) {
+            let Some(status) = &node.status else { continue };
+            if !node.worker_is("starting") {
+                self.settled.insert(node.record.name.clone());
+            } else if !self.settled.contains(&node.record.name) {
+                self.epochs = self.epochs.max(status.closing);
+            }
+        }
+        self.epochs - before
+    }
+}
+
+impl Run {
+    /// Makes the run longer by every epoch that begins while a worker is still loading.
+    pub(super) fn wait_for_workers(&mut self, screen: &mut Screen) {
+        let seen = self.fleet.seen();
+        let (Some(warm_up), Some(wanted)) = (&mut self.warm_up, &mut self.epochs) else { return };
+        if units::now_ms() < seen.genesis_ms {
+            return;
+        }
+        let more = warm_up.advance(&seen);
+        if more > 0 {
+            *wanted += more;
+            self.first_done = None;
+            screen
+                .note(&format!("a worker is still loading: the run now ends with epoch {wanted}"));
+        }
+    }
+
+    /// Whether it is over.
+    pub(super) fn end(&mut self) -> Option<End> {
+        let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
+        if !self.fleet.is_alive() && self.fleet.seen().nodes.iter().all(was_started) {
+            return Some(End::Alone);
+        }
+        let wanted = self.epochs?;
+        let seen = self.fleet.seen();
+        let running = || seen.nodes.iter().filter(|node| node.life == Life::Running);
+        let everywhere = running().all(|node| node.certified() >= wanted);
+        let known = seen.epochs.range(1..=wanted).count() as u64 == wanted
+            && seen.metagraph.as_ref().is_some_and(|metagraph| metagraph.epoch >= wanted);
+        if everywhere && known && self.loading.is_over() {
+            return Some(End::Epochs);
+        }
+        let epoch = Duration::from_millis(seen.epoch_ms);
+        if seen.newest() >= wanted {
+            let first = *self.first_done.get_or_insert_with(Instant::now);
+            if first.elapsed() > (epoch * 3).max(Duration::from_secs(30)) {
+                let late: Vec<&str> = running()
+                    .filter(|node| node.certified() < wanted)
+                    .map(|node| node.record.name.as_str())
+                    .collect();
+                return Some(End::Late(format!(
+                    "every node follows: {} did not within {} s",
+                    late.join(", "),
+                    first.elapsed().as_secs()
+                )));
+            }
+        }
+        let since_genesis = units::now_ms().saturating_sub(seen.genesis_ms);
+        let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
+        if since_genesis > limit {
+            return Some(End::Late(format!(
+                "{wanted} epochs certify in time: {} did in {}",
+                seen.newest(),
+                units::show_ms(since_genesis / 1_000 * 1_000)
+            )));
+        }
+        None
+    }
+
+    /// The verdict on what was seen, before the nodes were stopped.
+    pub(super) async fn report(
+        &self,
+        mut seen: Observation,
+        end: &End,
+        screen: &mut Screen,
+    ) -> Result<Option<Report>, UpError> {
+        self.measure_learners(&mut seen, screen).await;
+        let Some(wanted) = self.epochs else { return Ok(None) };
+        let evidence = Evidence::of(&seen, wanted, self.batch_size, self.fleet.digits);
+        let mut failures = evidence.failures();
+        match end {
+            End::Epochs => {}
+            End::Late(sentence) => failures.insert(0, sentence.clone()),
+            End::Asked(how) => failures.insert(
+                0,
+                format!("a run is not interrupted: {how}, with {} epochs certified", seen.newest()),
+            ),
+            End::Alone => failures.insert(0, "some node runs to the end: none did".into()),
+        }
+        if !self.fleet.digits && *end == End::Epochs {
+            failures.extend(problems::nobody_scored(&seen, wanted));
+        }
+        let outcomes = measure::judge(&seen, &self.assertions, wanted);
+        failures.extend(outcomes.iter().filter_map(Outcome::failure));
+        let load = self.loading.report();
+        failures.extend(load.as_ref().err().map(|why| format!("the load runs to its end: {why}")));
+        let load = load.ok().flatten();
+        failures.extend(load.and_then(load_failure));
+        let mut report = Report::of(&seen, wanted, failures, outcomes);
+        report.load = load.cloned();
+        report.usage = usage::by_role(&seen, &self.log_bytes(&seen));
+        Ok(Some(report))
+    }
+
+    /// Sizes of the nodes' certificate logs.
+    fn log_bytes(&self, seen: &Observation) -> BTreeMap<String, u64> {
+        let size = |name: &str| -> Option<u64> {
+            let files = std::fs::read_dir(self.fleet.layout.node(name)).ok()?.flatten();
+            let is_log = |file: &std::fs::DirEntry| {
+                file.file_name()
+                    .to_str()
+                    .is_some_and(|name| name.starts_with("certificates-") && name.ends_with(".log"))
+            };
+            let sizes = files.filter(is_log).filter_map(|file| Some(file.metadata().ok()?.len()));
+            Some(sizes.fold(0, u64::saturating_add))
+        };
+        let names = seen.nodes.iter().map(|node| &node.record.name);
+        names.filter_map(|name| Some((name.clone(), size(name)?))).collect()
+    }
+
+    /// What learners can do now, with what they learned: their nodes are stopped.
+    async fn measure_learners(&self, seen: &mut Observation, screen: &mut Screen) {
+        let Ok(launcher) = self.fleet.launcher() else { return };
+        let Some(pack) = launcher.pack() else { return };
+        for node in &mut seen.nodes {
+            let Some(model) = node.record.model.as_ref().filter(|model| model.learns()) else {
+                continue;
+            };
+            let state = self.fleet.layout.worker_dir(&node.record.name);
+            let measured = async {
+                let trial = launcher.start(worker::Role::Miner, model, Some(&state))?;
+                let measured = trial.measure(pack).await;
+                trial.stop().await;
+                measured
+            };
+            let measured = measured.await;
+            match measured {
+                Ok(now) => {
+                    let first = node.accuracy.replace(now.accuracy.ratio()).unwrap_or(0.0);
+                    screen.note(&format!(
+                        "{} learned: right in {:.1} % at first, in {} now",
+                        node.record.name,
+                        first * 100.0,
+                        now.accuracy
+                    ));
+                }
+                Err(error) => screen.note(&format!("{}: {error}", node.record.name)),
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::table::tests::observation;
+
+    #[test]
+    fn only_the_first_start_of_a_worker_extends_the_run() {
+        let (mut seen, mut warm_up) = (observation(), WarmUp::default());
+        let mut look = |worker: &str, closing| {
+            let status = seen.nodes[1].status.as_mut().unwrap();
+            (status.worker, status.closing) = (worker.into(), closing);
+            warm_up.advance(&seen)
+        };
+        let looks =
+            [("starting", 1), ("starting", 1), ("starting", 3), ("failing", 4), ("starting", 5)];
+        assert_eq!(looks.map(|(worker, closing)| look(worker, closing)), [1, 0, 2, 0, 0]);
+    }
+}

@@ -1,0 +1,66 @@
+//! What is printed while a testnet runs: epochs, loading and failing workers, causes of lost score.
+
+use std::collections::BTreeSet;
+
+use ganglion_base::units;
+
+use crate::observe::{Life, NodeView, Observation};
+use crate::screen::Screen;
+use crate::{problems, screen, table};
+
+/// Remembers what was printed already.
+#[derive(Debug, Default)]
+pub(super) struct Narrator {
+    /// The last epoch that has its sentence.
+    epoch: u64,
+    genesis_noted: bool,
+    /// Node and cause of every problem that was printed.
+    problems: BTreeSet<(String, String)>,
+}
+
+impl Narrator {
+    pub(super) fn tell(&mut self, seen: &Observation, screen: &mut Screen) {
+        let now = units::now_ms();
+        for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
+            screen.sentence(&table::sentence(seen, detail));
+            self.epoch = *epoch;
+        }
+        if !self.genesis_noted && now >= seen.genesis_ms {
+            self.genesis_noted = true;
+            note_genesis(seen, screen);
+        }
+        for node in seen.nodes.iter().filter(|node| node.worker_is("failing")) {
+            let name = &node.record.name;
+            if self.problems.insert((name.clone(), "failing".into())) {
+                let why = node.obstacle.as_deref().unwrap_or("the worker failed");
+                screen.note(&format!("{name}: {why}"));
+            }
+        }
+        // One epoch late, so that a miner's own report has arrived before a validator's is used.
+        for problem in problems::up_to(seen, self.epoch.saturating_sub(1)) {
+            if self.problems.insert((problem.node.clone(), problem.cause.clone())) {
+                screen.note(&problem.sentence());
+            }
+        }
+        if screen.is_live() {
+            screen.table(&table::render(seen, now, screen::width()));
+        } else {
+            screen.progress(&table::loading(seen));
+        }
+    }
+}
+
+fn note_genesis(seen: &Observation, screen: &mut Screen) {
+    screen.note("genesis: the first window is open");
+    let is_unready = |node: &&NodeView| {
+        node.record.has_worker() && node.life == Life::Running && !node.worker_is("ready")
+    };
+    let nodes = seen.nodes.iter().filter(is_unready);
+    let names: Vec<&str> = nodes.map(|node| node.record.name.as_str()).collect();
+    if !names.is_empty() {
+        screen.note(&format!(
+            "not ready at genesis: {}; give workers more time with --genesis-in",
+            names.join(", ")
+        ));
+    }
+}

@@ -1,0 +1,202 @@
+//! Starts every distinct worker once before the nodes do, and estimates the time until genesis.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::future::{join_all, try_join_all};
+use ganglion_worker as worker;
+use tokio::time::{Instant, interval_at, timeout};
+
+use super::UpError;
+use crate::screen::Screen;
+use crate::spec::{Model, NodeSpec, Role, Spec};
+use crate::trial;
+use crate::trial::{Launcher, Trial};
+
+/// Least time from the start of the nodes to genesis.
+const GENESIS_LEAST: Duration = Duration::from_secs(15);
+/// With `--genesis-in` the start-up time is not needed, and only quick failures are waited for.
+const QUICK: Duration = Duration::from_secs(5);
+/// A start that takes longer may have included a download, which the next start will skip.
+const SLOW: Duration = Duration::from_secs(30);
+
+/// What the trial starts showed.
+#[derive(Debug, Default)]
+pub(super) struct Preflight {
+    /// Accuracy of each miner's model, if the task has a pack.
+    pub(super) accuracy: BTreeMap<Model, f64>,
+    /// Start-up time of the slowest worker.
+    slowest: Duration,
+    /// Processor time that the workers of all nodes need to start.
+    work: Duration,
+}
+
+impl Preflight {
+    /// Tries the workers; `quick` if the time of genesis is given.
+    pub(super) async fn run(
+        launcher: &Launcher,
+        spec: &Spec,
+        quick: bool,
+        screen: &mut Screen,
+    ) -> Result<Self, UpError> {
+        let mut found = Self::default();
+        found.measure_miners(launcher, spec, screen).await?;
+        let is_untried = |node: &&NodeSpec| {
+            let is_measured = node.role == Role::Miner && launcher.pack().is_some();
+            matches!(node.model, Some(Model::Command(_)))
+                && !is_measured
+                && !node.behaviour.never_starts()
+        };
+        let all: Vec<&NodeSpec> = spec.nodes.iter().filter(is_untried).collect();
+        let mut distinct = all.clone();
+        distinct.sort_by_key(|node| (node.role, &node.model));
+        distinct.dedup_by_key(|node| (node.role, node.model.clone()));
+        if distinct.is_empty() {
+            return Ok(found);
+        }
+        screen.note("starting each worker once, to check it");
+        let limit = if quick { QUICK } else { Duration::MAX };
+        let Some(mut start) = start_all(launcher, spec, &distinct, limit, screen).await? else {
+            return Ok(found);
+        };
+        screen.note(&format!("all workers were ready after {:.1} s", start.wall.as_secs_f64()));
+        if start.wall > SLOW {
+            screen.note("starting them again, to see whether they load faster from their caches");
+            let again = start_all(launcher, spec, &distinct, start.wall / 3, screen).await?;
+            start = again.unwrap_or(start);
+        }
+        found.slowest = start.wall;
+        found.work += start.cpu.saturating_mul(count(all.len())) / count(distinct.len());
+        Ok(found)
+    }
+
+    /// Probes the miners of a task with a pack, one at a time.
+    async fn measure_miners(
+        &mut self,
+        launcher: &Launcher,
+        spec: &Spec,
+        screen: &mut Screen,
+    ) -> Result<(), UpError> {
+        let Some(pack) = launcher.pack() else { return Ok(()) };
+        let mut ready = BTreeMap::new();
+        let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
+        for model in miners.filter_map(|node| node.model.as_ref()) {
+            if !ready.contains_key(model) {
+                let failed = |reason| UpError::Model { name: model.name(), reason };
+                let trial = launcher.start(worker::Role::Miner, &spec.resolve(model), None);
+                let trials = [(model.name(), trial.map_err(failed)?)];
+                let measured = with_progress(&trials, trials[0].1.measure(pack), screen).await;
+                trials[0].1.stop().await;
+                let measured = measured.map_err(failed)?;
+                screen.note(&format!(
+                    "{} is right in {} {}, ready after {:.1} s",
+                    model.name(),
+                    measured.accuracy,
+                    pack.inputs(),
+                    measured.ready.as_secs_f64()
+                ));
+                self.accuracy.insert(model.clone(), measured.accuracy.ratio());
+                ready.insert(model, measured.ready);
+            }
+            self.work += ready[model];
+            self.slowest = self.slowest.max(ready[model]);
+        }
+        Ok(())
+    }
+
+    /// All nodes and workers start at once and share the cores.
+    pub(super) fn time_to_genesis(&self, nodes: usize) -> Duration {
+        let cores = count(std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
+        let nodes = Duration::from_secs(1).saturating_mul(count(nodes)) / cores;
+        let workers = (self.work.saturating_mul(2) / cores).max(self.slowest + self.slowest / 8);
+        (Duration::from_secs(5) + nodes + workers).max(GENESIS_LEAST)
+    }
+}
+
+/// Time that some workers took to start together.
+struct StartTime {
+    wall: Duration,
+    cpu: Duration,
+}
+
+/// Starts the workers of these nodes together; `None` if some still load after `limit`.
+async fn start_all(
+    launcher: &Launcher,
+    spec: &Spec,
+    nodes: &[&NodeSpec],
+    limit: Duration,
+    screen: &mut Screen,
+) -> Result<Option<StartTime>, UpError> {
+    let failed = |node: &NodeSpec, error| UpError::Worker {
+        node: node.name.clone(),
+        command: node.model.as_ref().map(Model::name).unwrap_or_default(),
+        reason: trial::reason(error),
+    };
+    let cpu_before = children_cpu();
+    let mut trials = Vec::new();
+    for (node, model) in nodes.iter().filter_map(|node| Some((node, node.model.as_ref()?))) {
+        let role = match node.role {
+            Role::Validator => worker::Role::Validator,
+            _ => worker::Role::Miner,
+        };
+        let trial = launcher.start(role, &spec.resolve(model), None);
+        trials.push((model.name(), trial.map_err(|error| failed(node, error))?));
+    }
+    let ready = trials.iter().zip(nodes).map(|((_, trial), node)| async move {
+        trial.ready().await.map_err(|error| failed(node, error))
+    });
+    let ready = with_progress(&trials, timeout(limit, try_join_all(ready)), screen).await;
+    join_all(trials.iter().map(|(_, trial)| trial.stop())).await;
+    let Ok(times) = ready else { return Ok(None) };
+    let wall = times?.into_iter().max().unwrap_or_default();
+    Ok(Some(StartTime { wall, cpu: children_cpu().saturating_sub(cpu_before) }))
+}
+
+/// Awaits `work`, and meanwhile shows the workers that are loading.
+async fn with_progress<T>(
+    trials: &[(String, Trial)],
+    work: impl Future<Output = T>,
+    screen: &mut Screen,
+) -> T {
+    let mut work = std::pin::pin!(work);
+    let mut tick = interval_at(Instant::now() + Duration::from_secs(3), Duration::from_secs(1));
+    loop {
+        tokio::select! {
+            done = &mut work => return done,
+            _ = tick.tick() => {
+                let line = |(name, trial): &(String, Trial)| {
+                    Some(format!("{name}: {}\n", trial.progress()?))
+                };
+                screen.progress(&trials.iter().filter_map(line).collect::<String>());
+            }
+        }
+    }
+}
+
+/// Processor time of the child processes that have ended; zero on a system without `/proc`.
+fn children_cpu() -> Duration {
+    let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
+    // After the name: state is field 3, `cutime` and `cstime` are 16 and 17, in hundredths of a second.
+    let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
+    let ticks: u64 = fields.skip(13).take(2).filter_map(|field| field.parse::<u64>().ok()).sum();
+    Duration::from_millis(ticks.saturating_mul(10))
+}
+
+fn count(number: usize) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn genesis_waits_for_slow_workers() {
+        assert_eq!(Preflight::default().time_to_genesis(2), GENESIS_LEAST);
+        let busy = Preflight { work: Duration::from_secs(40_000), ..Preflight::default() };
+        assert!(busy.time_to_genesis(11) > GENESIS_LEAST);
+        // More cores do not help a worker that waits for a disk or a server.
+        let waiting = Preflight { slowest: Duration::from_secs(90), ..Preflight::default() };
+        assert!(waiting.time_to_genesis(2) > Duration::from_secs(100));
+    }
+}

@@ -1,0 +1,117 @@
+//! Everything up to the first process: models are measured, keys made, directories written.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ganglion_base::units;
+use ganglion_config::manifest;
+use tokio::task::JoinSet;
+
+use super::judge::WarmUp;
+use super::loading::Loading;
+use super::narrate::Narrator;
+use super::preflight::Preflight;
+use super::{Options, Run, UpError};
+use crate::fleet::Fleet;
+use crate::layout::Layout;
+use crate::observe::{NodeView, Observation};
+use crate::ports::Ports;
+use crate::screen::Screen;
+use crate::setup;
+use crate::setup::{Made, NodeRecord};
+use crate::spec::{Role, Spec};
+use crate::trial::Launcher;
+
+impl Run {
+    /// Everything up to the first process.
+    pub(super) async fn prepare(
+        options: Options,
+        ganglion: PathBuf,
+        mut base: ganglion_types::Manifest,
+        screen: &mut Screen,
+    ) -> Result<Self, UpError> {
+        let Options { layout, spec, genesis_in, epochs, .. } = options;
+        let (subnet, task) = ("0".repeat(64), base.task.clone());
+        let launcher = Launcher { ganglion, subnet, task, startup_ms: spec.worker_startup_ms };
+        let has_pack = launcher.pack().is_some();
+        let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
+        let dir = layout.dir().display().to_string();
+        screen.note(&format!("making keys and directories of {} nodes in {dir}", spec.nodes.len()));
+        let mut ports = Ports::default();
+        if epochs.is_none() && !spec.assertions.is_empty() {
+            screen.note(
+                "assertions are judged after --epochs N; this testnet runs until it is stopped",
+            );
+        }
+        let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
+        let made: Vec<Made> = made.collect::<Result<_, _>>()?;
+        base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
+        let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
+        base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
+        let text = manifest::render(&base);
+        write(&layout, &made, &text, &spec)?;
+        screen.note(&schedule(&base, wait.as_secs()));
+        // Free for the nodes only now: until here nobody else could take them.
+        drop(ports);
+        let nodes = made.into_iter().map(|one| {
+            let model = one.record.model.as_ref().filter(|_| one.record.role == Role::Miner);
+            let accuracy = model.and_then(|model| preflight.accuracy.get(model).copied());
+            NodeView { accuracy, ..NodeView::new(one.record) }
+        });
+        let seen = Observation {
+            subnet: base.subnet_id().to_hex(),
+            genesis_ms: base.genesis_time,
+            epoch_ms: base.epoch_ms,
+            budget_rao: base.hyperparameters.emission.get(),
+            nodes: nodes.collect(),
+            ..Observation::default()
+        };
+        let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
+        fleet.worker_startup_ms = spec.worker_startup_ms;
+        fleet.save();
+        Ok(Self {
+            fleet: Arc::new(fleet),
+            epochs,
+            batch_size: base.task.batch_size,
+            replies: JoinSet::new(),
+            asked: BTreeMap::new(),
+            orders: JoinSet::new(),
+            narrator: Narrator::default(),
+            warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
+            first_done: None,
+            loading: Loading::new(spec.load_of(epochs)),
+            assertions: spec.assertions,
+            may_leave: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
+            leaving: None,
+        })
+    }
+}
+
+fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
+    let times =
+        manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
+    let [epoch, answer, scoring] =
+        [manifest.epoch_ms, times.answer_ms, times.scoring_ms].map(units::show_seconds);
+    format!(
+        "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, miners have {answer} to answer \
+         and validators {scoring} to score"
+    )
+}
+
+fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), UpError> {
+    let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
+    let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
+    ganglion_base::files::write_whole(
+        &layout.manifest(),
+        text.as_bytes(),
+        ganglion_base::files::Access::Shared,
+        true,
+    )?;
+    for one in made {
+        let model = one.record.model.as_ref().map(|model| spec.resolve(model));
+        let record = NodeRecord { model, ..one.record.clone() };
+        setup::write_node(layout, &record, &bootnodes, text, &spec.settings)?;
+    }
+    Ok(())
+}
