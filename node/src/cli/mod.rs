@@ -1,67 +1,24 @@
 //! The command line: one file per command.
 
-mod anchor;
-mod anchored;
-mod api;
-mod audit;
-mod burn;
-mod completions;
-mod config;
-mod consent;
-mod cures;
-mod db;
-mod decision;
-mod delegation;
-mod doctor;
-mod epoch;
+mod common;
+mod develop;
 pub mod exit;
-mod explain;
-mod funds;
-mod history;
-mod init;
+mod help;
+mod inspect;
 mod keys;
-mod metagraph;
-mod new;
-mod operation;
+mod operate;
 pub mod output;
-mod pace;
-mod peers;
-mod progress;
-mod recover;
-mod reference;
-mod register;
-mod registry;
-mod revise;
-mod revisions;
-mod rotate;
-mod rounds;
-mod run;
-mod seat;
-mod sentence;
-mod snapshot;
-mod standing;
-mod status;
-mod stopped;
 mod subnet;
-mod task;
-mod task_params;
-mod tenancy;
-#[cfg(unix)]
-mod testnet;
-mod verify;
 mod wallet;
-mod weights;
-mod worker;
-mod yuma;
 
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
 use clap::{ArgAction, Args, CommandFactory as _, Parser, Subcommand};
+use exit::{Exit, Failure};
 
 use crate::fault::Code;
 use crate::home::Home;
-use exit::{Exit, Failure};
 
 /// A node for decentralized AI subnets: no coordinator, certified rewards.
 #[derive(Debug, Parser)]
@@ -112,7 +69,7 @@ impl Global {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Create a subnet project: a validator, a miner and a testnet file
-    New(new::NewArgs),
+    New(develop::new::NewArgs),
     /// Create, import and look at hotkeys and coldkeys
     #[command(subcommand)]
     Keys(keys::KeysCommand),
@@ -120,83 +77,83 @@ enum Command {
     #[command(subcommand)]
     Subnet(subnet::SubnetCommand),
     /// Create a node's data directory
-    Init(init::InitArgs),
+    Init(operate::init::InitArgs),
     /// Run a node
-    Run(Box<run::RunArgs>),
+    Run(Box<operate::run::RunArgs>),
     /// Run a whole subnet on this machine, and look at it
     #[cfg(unix)]
     #[command(subcommand)]
-    Testnet(testnet::TestnetCommand),
+    Testnet(develop::testnet::TestnetCommand),
     /// Take a uid in the subnet of a running node, paid by proof of work or out of a balance
-    Register(Box<register::RegisterArgs>),
+    Register(Box<wallet::register::RegisterArgs>),
     /// Give a uid back
-    Deregister(tenancy::DeregisterArgs),
+    Deregister(wallet::membership::DeregisterArgs),
     /// Change what a hotkey does, or give a validator a new task-seed chain
-    Serve(tenancy::ServeArgs),
+    Serve(wallet::membership::ServeArgs),
     /// Give a uid a new hotkey
-    Rotate(rotate::RotateArgs),
+    Rotate(wallet::rotate::RotateArgs),
     /// Show all that a coldkey owns, and what it waits for
-    Wallet(wallet::WalletArgs),
+    Wallet(wallet::show::WalletArgs),
     /// Move balance of a coldkey to stake on one of its validators
-    Stake(funds::StakeArgs),
+    Stake(wallet::funds::StakeArgs),
     /// Move stake back to the balance of its coldkey
-    Unstake(funds::UnstakeArgs),
+    Unstake(wallet::funds::UnstakeArgs),
     /// Move balance to another coldkey
-    Transfer(funds::TransferArgs),
+    Transfer(wallet::funds::TransferArgs),
     /// Put balance at stake behind somebody else's validator
-    Delegate(delegation::DelegateArgs),
+    Delegate(wallet::delegation::DelegateArgs),
     /// Take delegated stake back
-    Undelegate(delegation::UndelegateArgs),
+    Undelegate(wallet::delegation::UndelegateArgs),
     /// Set the share that a validator's owner keeps of what delegated stake earns
-    Take(delegation::TakeArgs),
+    Take(wallet::delegation::TakeArgs),
     /// Give tasks to the subnet's miners
     #[command(subcommand)]
-    Task(task::TaskCommand),
+    Task(develop::task::TaskCommand),
     /// Show what a node does and how its subnet is
-    Status(status::StatusArgs),
+    Status(inspect::status::StatusArgs),
     /// Show a node's recent rounds of tasks, and why it lost score
-    Rounds(rounds::RoundsArgs),
+    Rounds(inspect::rounds::RoundsArgs),
     /// Show all participants with what they earned in the last epoch
-    Metagraph(metagraph::MetagraphArgs),
+    Metagraph(inspect::metagraph::MetagraphArgs),
     /// List and explain decided epochs
     #[command(subcommand)]
-    Epoch(epoch::EpochCommand),
+    Epoch(inspect::epoch::EpochCommand),
     /// Epochs on other chains: how far, what is under way, who anchored what
     #[command(subcommand)]
-    Anchor(anchor::AnchorCommand),
+    Anchor(operate::anchor::AnchorCommand),
     /// Participants that another chain lists
     #[command(subcommand)]
-    Registry(registry::RegistryCommand),
+    Registry(inspect::registry::RegistryCommand),
     /// Check a proof of one row, with no node and no keys
-    Verify(verify::VerifyArgs),
+    Verify(inspect::verify::VerifyArgs),
     /// List, export and import snapshots of the state
     #[command(subcommand)]
-    Snapshot(snapshot::SnapshotCommand),
+    Snapshot(operate::snapshot::SnapshotCommand),
     /// Look at a node's data, check it, back it up
     #[command(subcommand)]
-    Db(db::DbCommand),
-    Recover(recover::RecoverArgs),
+    Db(operate::db::DbCommand),
+    Recover(operate::recover::RecoverArgs),
     /// Find what hinders a node, and how to mend it
-    Doctor(Box<doctor::DoctorArgs>),
+    Doctor(Box<operate::doctor::DoctorArgs>),
     /// Say what the code of an error means, and what to do
-    Explain(explain::ExplainArgs),
+    Explain(help::explain::ExplainArgs),
     /// Show the nodes that a node knows
-    Peers(peers::PeersArgs),
+    Peers(inspect::peers::PeersArgs),
     /// Show the weights that counted in an epoch
-    Weights(weights::WeightsArgs),
+    Weights(inspect::weights::WeightsArgs),
     /// Look at a node's configuration
     #[command(subcommand)]
-    Config(config::ConfigCommand),
+    Config(operate::config::ConfigCommand),
     /// Run and check vectors of the epoch function, Yuma Consensus
     #[command(subcommand)]
-    Yuma(yuma::YumaCommand),
+    Yuma(inspect::yuma::YumaCommand),
     /// Check a model before it mines, or be one of the built-in workers
-    Worker(worker::WorkerArgs),
+    Worker(develop::worker::WorkerArgs),
     /// Print a page that is made from the program itself
     #[command(hide = true)]
-    Reference(reference::ReferenceArgs),
+    Reference(help::reference::ReferenceArgs),
     /// Print a completion script for a shell
-    Completions(completions::CompletionsArgs),
+    Completions(help::completions::CompletionsArgs),
 }
 
 /// Runs the command of this process. Prints its failure and gives its exit code.
@@ -237,44 +194,44 @@ fn run(cli: Cli) -> Result<(), Failure> {
         return output::print(&format!("{}\n", Cli::command().render_help()));
     };
     match command {
-        Command::New(args) => new::run(&cli.global, &args),
+        Command::New(args) => develop::new::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),
         Command::Subnet(command) => subnet::run(&cli.global, command),
-        Command::Init(args) => init::run(&cli.global, args),
-        Command::Register(args) => register::run(&cli.global, &args),
-        Command::Deregister(args) => tenancy::deregister(&cli.global, &args),
-        Command::Serve(args) => tenancy::serve(&cli.global, &args),
-        Command::Rotate(args) => rotate::run(&cli.global, &args),
-        Command::Wallet(args) => wallet::run(&cli.global, &args),
-        Command::Stake(args) => funds::stake(&cli.global, &args),
-        Command::Unstake(args) => funds::unstake(&cli.global, &args),
-        Command::Transfer(args) => funds::transfer(&cli.global, &args),
-        Command::Delegate(args) => delegation::delegate(&cli.global, &args),
-        Command::Undelegate(args) => delegation::undelegate(&cli.global, &args),
-        Command::Take(args) => delegation::take(&cli.global, &args),
-        Command::Task(command) => task::run(&cli.global, command),
-        Command::Status(args) => status::run(&cli.global, &args),
-        Command::Rounds(args) => rounds::run(&cli.global, &args),
-        Command::Metagraph(args) => metagraph::run(&cli.global, &args),
-        Command::Epoch(command) => epoch::run(&cli.global, command),
-        Command::Anchor(command) => anchor::run(&cli.global, &command),
-        Command::Registry(command) => registry::run(&cli.global, &command),
-        Command::Verify(args) => verify::run(&cli.global, &args),
-        Command::Snapshot(command) => snapshot::run(&cli.global, command),
-        Command::Db(command) => db::run(&cli.global, &command),
-        Command::Recover(args) => recover::run(&cli.global, &args),
-        Command::Doctor(args) => doctor::run(&cli.global, &args),
-        Command::Explain(args) => explain::run(&cli.global, &args),
-        Command::Peers(args) => peers::run(&cli.global, &args),
-        Command::Weights(args) => weights::run(&cli.global, &args),
-        Command::Run(args) => run::run(&cli.global, &args),
+        Command::Init(args) => operate::init::run(&cli.global, args),
+        Command::Register(args) => wallet::register::run(&cli.global, &args),
+        Command::Deregister(args) => wallet::membership::deregister(&cli.global, &args),
+        Command::Serve(args) => wallet::membership::serve(&cli.global, &args),
+        Command::Rotate(args) => wallet::rotate::run(&cli.global, &args),
+        Command::Wallet(args) => wallet::show::run(&cli.global, &args),
+        Command::Stake(args) => wallet::funds::stake(&cli.global, &args),
+        Command::Unstake(args) => wallet::funds::unstake(&cli.global, &args),
+        Command::Transfer(args) => wallet::funds::transfer(&cli.global, &args),
+        Command::Delegate(args) => wallet::delegation::delegate(&cli.global, &args),
+        Command::Undelegate(args) => wallet::delegation::undelegate(&cli.global, &args),
+        Command::Take(args) => wallet::delegation::take(&cli.global, &args),
+        Command::Task(command) => develop::task::run(&cli.global, command),
+        Command::Status(args) => inspect::status::run(&cli.global, &args),
+        Command::Rounds(args) => inspect::rounds::run(&cli.global, &args),
+        Command::Metagraph(args) => inspect::metagraph::run(&cli.global, &args),
+        Command::Epoch(command) => inspect::epoch::run(&cli.global, command),
+        Command::Anchor(command) => operate::anchor::run(&cli.global, &command),
+        Command::Registry(command) => inspect::registry::run(&cli.global, &command),
+        Command::Verify(args) => inspect::verify::run(&cli.global, &args),
+        Command::Snapshot(command) => operate::snapshot::run(&cli.global, command),
+        Command::Db(command) => operate::db::run(&cli.global, &command),
+        Command::Recover(args) => operate::recover::run(&cli.global, &args),
+        Command::Doctor(args) => operate::doctor::run(&cli.global, &args),
+        Command::Explain(args) => help::explain::run(&cli.global, &args),
+        Command::Peers(args) => inspect::peers::run(&cli.global, &args),
+        Command::Weights(args) => inspect::weights::run(&cli.global, &args),
+        Command::Run(args) => operate::run::run(&cli.global, &args),
         #[cfg(unix)]
-        Command::Testnet(command) => testnet::run(&cli.global, command),
-        Command::Config(command) => config::run(&cli.global, command),
-        Command::Yuma(command) => yuma::run(&cli.global, command),
-        Command::Worker(args) => worker::run(&cli.global, args),
-        Command::Reference(args) => reference::run(&args),
-        Command::Completions(args) => completions::run(&args),
+        Command::Testnet(command) => develop::testnet::run(&cli.global, command),
+        Command::Config(command) => operate::config::run(&cli.global, command),
+        Command::Yuma(command) => inspect::yuma::run(&cli.global, command),
+        Command::Worker(args) => develop::worker::run(&cli.global, args),
+        Command::Reference(args) => help::reference::run(&args),
+        Command::Completions(args) => help::completions::run(&args),
     }
 }
 

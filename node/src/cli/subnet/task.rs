@@ -15,7 +15,7 @@ use crate::units;
 /// Changes to the `[task]` table and the schedule.
 #[derive(Debug, Default, PartialEq, Args)]
 #[group(skip)]
-pub(in crate::cli) struct TaskFlags {
+pub(crate) struct TaskFlags {
     /// Tasks that one validator sends to every miner in a round [default: 64]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_024))]
     batch_size: Option<u32>,
@@ -38,7 +38,7 @@ pub(in crate::cli) struct TaskFlags {
 
 impl TaskFlags {
     /// Applies the flags to a task.
-    pub(in crate::cli) fn apply(&self, task: &mut TaskSpec) -> Result<(), Failure> {
+    pub(crate) fn apply(&self, task: &mut TaskSpec) -> Result<(), Failure> {
         task.batch_size = self.batch_size.unwrap_or(task.batch_size);
         task.max_input_bytes = self.max_input_bytes.or(task.max_input_bytes);
         task.max_output_bytes = self.max_output_bytes.or(task.max_output_bytes);
@@ -58,7 +58,7 @@ impl TaskFlags {
 
     /// The epoch length and phases, if a flag asks for times. The other time is that of `base`, or the
     /// default.
-    pub(in crate::cli) fn schedule(
+    pub(crate) fn schedule(
         &self,
         task: &TaskSpec,
         base: Option<RoundTimes>,

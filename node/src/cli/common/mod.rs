@@ -1,0 +1,6 @@
+//! Helpers that several command families share.
+
+pub(crate) mod api;
+pub(crate) mod pace;
+pub(crate) mod progress;
+pub(crate) mod stopped;

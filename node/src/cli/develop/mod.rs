@@ -1,0 +1,7 @@
+//! Commands for building and trying a subnet on one machine.
+
+pub(crate) mod new;
+pub(crate) mod task;
+#[cfg(unix)]
+pub(crate) mod testnet;
+pub(crate) mod worker;

@@ -1,0 +1,103 @@
+//! `ganglion new`.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use serde_json::json;
+
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::fault::Code;
+use crate::files::{self, Access, FileError};
+use crate::models;
+
+/// The files of a new project; `__NAME__` stands for its task type.
+const TEMPLATE: [(&str, &str); 4] = [
+    ("validator.py", include_str!("../../../template/validator.py")),
+    ("miner.py", include_str!("../../../template/miner.py")),
+    ("testnet.toml", include_str!("../../../template/testnet.toml")),
+    ("README.md", include_str!("../../../template/README.md")),
+];
+
+/// Names have at most 64 characters, and the scorer's ends in `-scorer`.
+const NAME_CHARS_MAX: usize = 57;
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Writes validator.py, miner.py, testnet.toml and README.md, and never overwrites a file. The task
+type is named after the directory. The workers need Python 3.10 and the package ganglion-sdk.
+
+Examples:
+  ganglion new demo
+  ganglion testnet up demo/testnet.toml")]
+pub(crate) struct NewArgs {
+    /// Directory of the project; created if it is missing
+    #[arg(value_name = "DIR")]
+    dir: PathBuf,
+}
+
+pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
+    let dir = &args.dir;
+    let paths = TEMPLATE.map(|(name, _)| dir.join(name));
+    if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
+        let sentence = format!("{} already exists; nothing was written", path.display());
+        return Err(Failure::input(Code::FILE_EXISTS, sentence).cured("Choose another directory."));
+    }
+    let io = |source| FileError::Io { verb: "create", path: dir.clone(), source };
+    std::fs::create_dir_all(dir).map_err(io)?;
+    // `.` and `..` have no name of their own.
+    let named =
+        if dir.file_name().is_some() { dir.clone() } else { dir.canonicalize().map_err(io)? };
+    let task = task_name(&named);
+    for (path, (_, text)) in paths.iter().zip(TEMPLATE) {
+        let text = text.replace("__NAME__", &task);
+        files::write_whole(path, text.as_bytes(), Access::Shared, false)?;
+    }
+    let shown = dir.display().to_string();
+    if global.json {
+        let files = paths.map(|path| path.display().to_string());
+        return output::print_json(
+            &json!({"schema": "ganglion/project/1", "dir": shown, "task": task, "files": files}),
+        );
+    }
+    let testnet = files::shell_word(&dir.join("testnet.toml").display().to_string());
+    output::print(&format!(
+        "Created the subnet project {task} in {shown}:\n  \
+         validator.py  makes tasks and scores answers\n  \
+         miner.py      answers tasks: put your model here\n  \
+         testnet.toml  the nodes and rules of a local subnet\n  \
+         README.md     from here to a deployment on several hosts\n\n\
+         Next, with the Python package ganglion-sdk installed:\n  \
+         ganglion testnet up {testnet}\n"
+    ))
+}
+
+/// A valid task type, different from the built-in ones, from the last part of a path.
+fn task_name(dir: &Path) -> String {
+    let name = dir.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    let words = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let mut name = words.collect::<Vec<_>>().join("-");
+    name.truncate(NAME_CHARS_MAX);
+    match name.trim_end_matches('-') {
+        "" => "my-task".into(),
+        taken if models::pack(taken).is_some() => format!("my-{taken}"),
+        name => name.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_directory_gives_a_valid_task_name() {
+        for (dir, name) in [
+            ("a/My Subnet_2/", "my-subnet-2"),
+            ("模型", "my-task"),
+            ("digits", "my-digits"),
+            (&"x".repeat(80), &"x".repeat(57)),
+        ] {
+            assert_eq!(task_name(Path::new(dir)), name);
+        }
+    }
+}

@@ -1,0 +1,248 @@
+//! `ganglion task`.
+
+use std::io::Read as _;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use comfy_table::{Cell, Color};
+use serde_json::{Value, json};
+
+use crate::api::Client;
+use crate::api::types::{Status, TaskAnswers, TaskCall, TaskSample};
+use crate::cli::common::api::{ApiArgs, Rows, cured, short};
+use crate::cli::exit::{Failure, no_randomness};
+use crate::cli::{Global, output};
+use crate::fault::Code;
+use crate::files;
+use crate::models::{self, Pack, Sample};
+use crate::tasks::INPUT_BYTES;
+use crate::units::{parse_ms, show_bytes};
+use crate::worker::printable;
+
+/// Bytes of an input: what any subnet takes at most. The node knows the limit of its own.
+const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
+/// Characters of a task or an answer that are shown without `--json`.
+const SHOWN_CHARS: usize = 400;
+/// What the node may take longer than the miners.
+const MARGIN: Duration = Duration::from_secs(5);
+
+/// Give tasks to the subnet's miners.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TaskCommand {
+    /// Send a task to well-ranked miners and show their answers
+    #[command(after_help = "\
+The node sends the task over the network to the best miners by incentive; each answer comes with the
+miner's signature over request and answer. Nobody's reward changes by it.
+
+Examples:
+  ganglion task submit --sample                    a sample of the subnet's task
+  ganglion task submit --sample --miners 5
+  ganglion task submit --input '{\"pixels\":[0, ...]}' --timeout 2s
+  cat task.json | ganglion task submit --file -    any JSON that the subnet's task type takes")]
+    Submit(SubmitArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SubmitArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    /// The task as JSON
+    #[arg(long, value_name = "JSON", conflicts_with_all = ["file", "sample"])]
+    input: Option<String>,
+    /// File with the task as JSON, - for standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "sample")]
+    file: Option<PathBuf>,
+    /// Send a sample: one of a validator's latest tasks, or one that comes with a built-in task; a
+    /// random one unless its number is given
+    #[arg(long, value_name = "NUMBER", num_args = 0..=1)]
+    sample: Option<Option<usize>>,
+    /// How many of the best miners to ask, 1 to 16
+    #[arg(long, value_name = "COUNT", default_value_t = 1,
+        value_parser = clap::value_parser!(u16).range(1..=16))]
+    miners: u16,
+    /// How long to wait, 100ms to 1m
+    #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_ms)]
+    timeout: u64,
+}
+
+pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> {
+    let TaskCommand::Submit(args) = command;
+    let client = args.api.client(global)?;
+    if !(100..=60_000).contains(&args.timeout) {
+        return Err(Failure::input(Code::TASK_TIMEOUT, "--timeout must be 100ms to 1m"));
+    }
+    match args.sample {
+        Some(number) => submit_sample(global, &client, &args, number),
+        None => {
+            let input = input(&args)?;
+            let answers = call(&client, &args, &input)?;
+            if global.json {
+                return output::print_json(&answers);
+            }
+            show(&client.typed(answers)?, None)
+        }
+    }
+}
+
+fn input(args: &SubmitArgs) -> Result<Value, Failure> {
+    let text = match (&args.input, &args.file) {
+        (Some(text), _) => text.clone(),
+        (None, Some(file)) if file.as_os_str() == "-" => {
+            let mut text = String::new();
+            let read = std::io::stdin().take(INPUT_BYTES_MAX).read_to_string(&mut text);
+            read.map_err(|error| {
+                Failure::environment(
+                    Code::FILE_UNUSABLE,
+                    format!("cannot read standard input: {error}"),
+                )
+            })?;
+            text
+        }
+        (None, Some(file)) => files::read_text(file, INPUT_BYTES_MAX)?,
+        (None, None) => {
+            return Err(Failure::input(Code::TASK_MISSING, "no task was given"));
+        }
+    };
+    serde_json::from_str(&text)
+        .map_err(|error| Failure::input(Code::TASK_FORM, format!("the task is not JSON: {error}")))
+}
+
+fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Failure> {
+    let bytes = input.to_string().len();
+    if bytes > INPUT_BYTES {
+        let sentence = format!(
+            "the task has {bytes} bytes; one from outside a round has at most {INPUT_BYTES}"
+        );
+        return Err(Failure::input(Code::TASK_FORM, sentence).cured("Send a smaller task."));
+    }
+    let call = TaskCall {
+        input: input.clone(),
+        miners: Some(args.miners),
+        timeout_ms: Some(args.timeout),
+    };
+    let timeout = Duration::from_millis(args.timeout) + MARGIN;
+    client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
+        cured(
+            error,
+            504,
+            "Ask more miners with --miners or wait longer with --timeout, unless they rejected the input: \
+             --sample shows a valid one. `ganglion peers` shows who is connected.",
+        )
+    })
+}
+
+fn submit_sample(
+    global: &Global,
+    client: &Client,
+    args: &SubmitArgs,
+    number: Option<usize>,
+) -> Result<(), Failure> {
+    let status: Status = client.get("/v1/status")?;
+    let Some(pack) = models::pack(&status.task) else {
+        return submit_validator_sample(global, client, args, number);
+    };
+    let (number, Sample { input, label, picture }) = sample(pack, number)?;
+    if !global.json {
+        output::print(&format!("{picture}\nsample {number}, a {label}\n"))?;
+    }
+    let sample = json!({"number": number, "label": label, "input": input});
+    ask_sample(global, client, args, &sample, Some((pack, &label)))
+}
+
+/// For a task without a pack: one of the tasks of a validator's latest round.
+fn submit_validator_sample(
+    global: &Global,
+    client: &Client,
+    args: &SubmitArgs,
+    number: Option<usize>,
+) -> Result<(), Failure> {
+    let asked = match number {
+        Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
+        None => getrandom::u32().map_err(no_randomness)?,
+    };
+    let sample: TaskSample =
+        client.get(&format!("/v1/tasks/sample?number={asked}")).map_err(|error| {
+            match error.status() {
+                Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
+                _ => error.into(),
+            }
+        })?;
+    if let Some(number) = number.filter(|_| asked >= sample.count) {
+        return Err(no_sample(number, sample.count as usize));
+    }
+    if !global.json {
+        output::print(&format!("sample {}: {}\n", sample.number, abridged(&sample.input)))?;
+    }
+    ask_sample(global, client, args, &json!({"number": sample.number, "input": sample.input}), None)
+}
+
+fn ask_sample(
+    global: &Global,
+    client: &Client,
+    args: &SubmitArgs,
+    sample: &Value,
+    expected: Option<(&dyn Pack, &Value)>,
+) -> Result<(), Failure> {
+    let answers = call(client, args, &sample["input"])?;
+    if global.json {
+        return output::print_json(&json!({
+            "sample": sample,
+            "answers": answers.get("answers"),
+            "failures": answers.get("failures"),
+        }));
+    }
+    output::print("\n")?;
+    show(&client.typed(answers)?, expected)
+}
+
+fn no_sample(number: usize, count: usize) -> Failure {
+    Failure::input(Code::SAMPLE_UNKNOWN, format!("there is no sample {number}"))
+        .cured(format!("Give 0 to {}.", count - 1))
+}
+
+/// A value for a terminal; `--json` has all of it.
+fn abridged(value: &Value) -> String {
+    let text = value.to_string();
+    let shown = printable(text.as_bytes(), SHOWN_CHARS);
+    if shown.len() < text.len() {
+        format!("{shown} ({})", show_bytes(text.len() as u64))
+    } else {
+        shown
+    }
+}
+
+/// A pack's sample by its number, or a random one.
+fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Failure> {
+    let drawn = getrandom::u32().map_err(no_randomness)?;
+    let number = number.unwrap_or(usize::try_from(drawn).unwrap_or(0) % pack.samples());
+    let sample = pack.sample(number).ok_or_else(|| no_sample(number, pack.samples()))?;
+    Ok((number, sample))
+}
+
+fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
+    let mut heads = vec![">UID", "MINER", "ANSWER"];
+    heads.extend(expected.map(|_| ""));
+    heads.extend([">LATENCY", "SIGNATURE"]);
+    let mut rows = Rows::new(&heads);
+    for answer in &answers.answers {
+        let said = expected.and_then(|(pack, _)| pack.label(&answer.output));
+        let shown = abridged(said.as_ref().unwrap_or(&answer.output));
+        let mut cells =
+            vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
+        cells.extend(expected.map(|(_, label)| match said.as_ref() == Some(label) {
+            true => Cell::new("right").fg(Color::Green),
+            false => Cell::new("wrong").fg(Color::Red),
+        }));
+        cells.push(Cell::new(format!("{:.1} ms", answer.latency_ms)));
+        cells.push(Cell::new(format!("{}..", answer.signature.get(..16).unwrap_or("none"))));
+        rows.add(cells);
+    }
+    for failure in &answers.failures {
+        output::note(&format!("uid {} did not answer: {}", failure.uid, failure.reason));
+    }
+    if answers.answers.is_empty() {
+        return Err(Failure::check(Code::NOBODY_ANSWERED, "nobody answered"));
+    }
+    output::print(&rows.render())
+}

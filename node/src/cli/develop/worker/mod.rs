@@ -1,0 +1,293 @@
+//! `ganglion worker`: a check for any worker, and the built-in ones themselves.
+
+mod plan;
+mod play;
+mod report;
+
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand};
+use serde_json::json;
+use tokio::time::interval_at;
+
+use self::plan::{Plan, RoundArgs};
+use self::report::Started;
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::fault::Code;
+use crate::models::{self, DEFAULT_PACK};
+use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
+use crate::workers::worker_spec;
+
+/// The probe is seeded, so every check shows the same images and two models compare.
+const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
+
+/// Check a model before it mines, or be one of the built-in workers.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+#[command(after_help = "\
+A worker is any program that answers JSON-RPC lines on standard input and output;
+docs/spec/worker.md has the few methods, examples/python the smallest miner.
+
+Examples:
+  ganglion worker list                                       the built-in ones
+  ganglion worker check digits-knn                           how good one of them is
+  ganglion worker check -- python3 examples/python/miner.py  how good yours is
+  ganglion worker check --validator 'python3 validator.py' -- python3 miner.py")]
+pub(crate) struct WorkerArgs {
+    #[command(subcommand)]
+    command: Option<WorkerCommand>,
+    /// Be this built-in worker until standard input ends; the node itself starts them so
+    #[arg(value_name = "NAME", required = true)]
+    name: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum WorkerCommand {
+    /// List the built-in workers
+    List,
+    /// Measure a miner: in rounds against a validator of any task, or on the built-in task
+    #[command(after_help = "\
+With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
+call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
+schedule that a file or flag gives. Without --validator it measures the miner on tasks of the
+built-in type that no validator asks.
+
+Examples:
+  ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
+  ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
+  ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
+  ganglion worker check digits-knn")]
+    Check(Box<CheckArgs>),
+}
+
+#[derive(Debug, Args)]
+struct CheckArgs {
+    /// Times each of the 297 images is shown, with other shift and noise each time
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_PACK.probe_draws())]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
+    draws: u32,
+    /// Check a validator's worker: equal seeds give equal tasks, the right answer scores best
+    #[arg(long, conflicts_with = "draws")]
+    scorer: bool,
+    /// Name of a built-in worker, or the program and its arguments after --
+    #[arg(required = true, value_name = "WORKER")]
+    command: Vec<String>,
+    #[command(flatten)]
+    rounds: RoundArgs,
+}
+
+pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
+    match (args.command, args.name) {
+        (Some(WorkerCommand::List), _) => list(global),
+        (Some(WorkerCommand::Check(args)), _) => {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            let runtime = runtime.map_err(anyhow::Error::new)?;
+            runtime.block_on(async {
+                // Dropping the check ends its workers, which do not get the terminal's Ctrl-C.
+                tokio::select! {
+                    checked = Box::pin(check(global, &args)) => checked,
+                    Ok(()) = tokio::signal::ctrl_c() => Err(Failure::check(Code::WORKER_FAILED, "the check was interrupted").cured("Run it again.")),
+                }
+            })
+        }
+        (None, Some(name)) => Ok(models::run(&name)?),
+        (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker is named")),
+    }
+}
+
+fn list(global: &Global) -> Result<(), Failure> {
+    if global.json {
+        let rows: Vec<_> = models::BUILTINS
+            .iter()
+            .map(|b| json!({"name": b.name, "role": b.role, "task": b.task, "about": b.about}))
+            .collect();
+        return output::print_json(&json!({"schema": "ganglion/workers/1", "workers": rows}));
+    }
+    let line = |b: &models::Builtin| {
+        let role = match b.role {
+            Role::Miner => "miner",
+            Role::Validator => "validator",
+        };
+        format!("{:<16} {role:<10} {:<7} {}\n", b.name, b.task, b.about)
+    };
+    output::print(&models::BUILTINS.iter().map(line).collect::<String>())
+}
+
+async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
+    if let Some(validator) = &args.rounds.validator {
+        return check_rounds(global, &Plan::new(&args.rounds, validator)?, &args.command).await;
+    }
+    if args.rounds != RoundArgs::default() {
+        return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")
+            .cured("Add --validator 'COMMAND', the worker that makes and scores the tasks."));
+    }
+    let role = if args.scorer { Role::Validator } else { Role::Miner };
+    let command = command_of(&args.command)?;
+    let spec = worker_spec(command, role, &"00".repeat(32), &DEFAULT_PACK.defaults());
+    let handle = WorkerHandle::spawn(spec);
+    let result = if args.scorer {
+        check_scorer(global, &handle).await
+    } else {
+        check_miner(global, &handle, args.draws).await
+    };
+    handle.stop().await;
+    result
+}
+
+async fn check_rounds(global: &Global, plan: &Plan, miner: &[String]) -> Result<(), Failure> {
+    let outcome = play::play(plan, miner).await?;
+    if global.json {
+        output::print_json(&outcome.json(plan))?;
+    } else {
+        output::print(&outcome.text(plan))?;
+    }
+    let first = outcome.problems(plan).into_iter().next();
+    first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
+}
+
+/// The command of a built-in worker's name; any other words are a command already.
+fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
+    match words {
+        [name] if models::builtin(name).is_ok() => {
+            let binary = std::env::current_exe().map_err(anyhow::Error::new)?;
+            Ok(models::builtin_command(&binary, name)?)
+        }
+        _ => Ok(words.to_vec()),
+    }
+}
+
+/// Waits for the first start of each worker and shows those that load. A failed start is not retried:
+/// the error is the worker's name and the reason.
+async fn first_start<'a>(
+    workers: &[(&'a str, &WorkerHandle)],
+    progress: &mut ProgressLine,
+) -> Result<Vec<Started>, (&'a str, String)> {
+    let began = Instant::now();
+    let starts = workers.iter().map(|(name, handle)| async move {
+        let mut state = handle.state();
+        // The handle itself gives up at the start-up timeout, with a reason.
+        let settled = state.wait_for(|state| *state != WorkerState::Starting).await;
+        match settled.as_deref() {
+            Ok(WorkerState::Ready(info)) => {
+                Ok(Started { info: info.clone(), after: began.elapsed() })
+            }
+            Ok(WorkerState::BackOff { reason, .. }) => Err((*name, reason.clone())),
+            Ok(WorkerState::Starting | WorkerState::Stopped) | Err(_) => {
+                Err((*name, "it is stopped".to_owned()))
+            }
+        }
+    });
+    let mut starts = std::pin::pin!(futures::future::try_join_all(starts));
+    let first_tick = tokio::time::Instant::now() + Duration::from_secs(2);
+    let mut tick = interval_at(first_tick, Duration::from_millis(500));
+    loop {
+        tokio::select! {
+            started = &mut starts => return started,
+            _ = tick.tick() => {
+                let loading = workers.iter().find(|(_, one)| *one.state().borrow() == WorkerState::Starting);
+                if let Some((name, handle)) = loading {
+                    progress.show(&loading_line(name, handle, began.elapsed()));
+                }
+            }
+        }
+    }
+}
+
+/// Cut to the terminal's width, because a line that wraps cannot be written over.
+fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String {
+    let last = handle.last_line().map(|line| format!(": {line}")).unwrap_or_default();
+    let line = format!("the {name} is loading, {} s{last}", elapsed.as_secs());
+    let terminal = terminal_size::terminal_size_of(std::io::stderr());
+    let width = terminal.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));
+    line.chars().take(width).collect()
+}
+
+async fn greet(handle: &WorkerHandle) -> Result<Started, Failure> {
+    let started = first_start(&[("worker", handle)], &mut ProgressLine::new()).await;
+    let mut started = started.map_err(|(_, reason)| {
+        Failure::check(Code::WORKER_SILENT, format!("the worker did not come up: {reason}"))
+    })?;
+    Ok(started.swap_remove(0))
+}
+
+async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Result<(), Failure> {
+    let Started { info, after: start } = greet(handle).await?;
+    let started = Instant::now();
+    let accuracy = DEFAULT_PACK.probe(handle, draws, CHECK_SEED).await;
+    let accuracy = accuracy.map_err(|error| failed("the probe", &error))?;
+    let rate = f64::from(accuracy.total) / started.elapsed().as_secs_f64().max(1e-9);
+    let [median, most] =
+        [50, 95].map(|percent| accuracy.latency(percent).unwrap_or_default().as_secs_f64() * 1e3);
+    if global.json {
+        output::print_json(&json!({
+            "schema": "ganglion/worker-check/1",
+            "name": info.name,
+            "version": info.version,
+            "start_seconds": start.as_secs_f64(),
+            "accuracy": accuracy.ratio(),
+            "correct": accuracy.correct,
+            "total": accuracy.total,
+            "unanswered": accuracy.unanswered,
+            "answers_per_second": rate,
+            "latency_ms": {"p50": median, "p95": most},
+        }))?;
+    } else {
+        output::print(&format!(
+            "{}start     {:.1} s\naccuracy  {accuracy}\nspeed     {rate:.0} answers per second\n\
+             latency   {median:.1} ms median, {most:.1} ms for 95 of 100, {} asked at once\n",
+            heading(&info),
+            start.as_secs_f64(),
+            info.max_concurrency.min(8),
+        ))?;
+    }
+    match accuracy.first_error {
+        None => Ok(()),
+        Some(error) => Err(failed(
+            &format!("{} {} got no answer", accuracy.unanswered, DEFAULT_PACK.inputs()),
+            &error,
+        )),
+    }
+}
+
+fn heading(info: &WorkerInfo) -> String {
+    format!("name      {} {}\ntasks     {}\n", info.name, info.version, info.tasks.join(", "))
+}
+
+async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
+    let Started { info, .. } = greet(handle).await?;
+    let draw = || handle.make_tasks([7; 32], 1, 10);
+    let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
+    if tasks != draw().await.map_err(|error| failed("make_task", &error))? {
+        let sentence = "make_task drew other tasks from the same seed";
+        return Err(Failure::check(Code::WORKER_SEED, sentence));
+    }
+    for task in &tasks {
+        let answer = |uid, output| Answer { uid, output, latency_ms: 1, error: None };
+        let answers = vec![answer(0, Some(task.secret.clone())), answer(1, None)];
+        let scores = handle.score(task.input.clone(), task.secret.clone(), answers).await;
+        let scores = scores.map_err(|error| failed("score", &error))?;
+        if scores[0] <= scores[1].or(Some(0)) {
+            return Err(Failure::check(
+                Code::WORKER_SCORE,
+                format!("score gave {scores:?} millionths to the secret as answer and to silence"),
+            ));
+        }
+    }
+    if global.json {
+        let schema = "ganglion/scorer-check/1";
+        return output::print_json(&json!({"schema": schema, "name": info.name, "ok": true}));
+    }
+    output::print(&format!("{}checked   equal seeds, scores\n", heading(&info)))
+}
+
+fn failed(what: &str, error: &WorkerError) -> Failure {
+    Failure::check(Code::WORKER_FAILED, format!("{what}: {}", explain(error)))
+}
+
+/// An error with the worker's own message.
+fn explain(error: &WorkerError) -> String {
+    let cause = std::error::Error::source(error).map(|cause| format!(": {cause}"));
+    format!("{error}{}", cause.unwrap_or_default())
+}

@@ -1,0 +1,22 @@
+//! `ganglion completions`.
+
+use clap::CommandFactory as _;
+use clap_complete::Shell;
+
+use crate::cli::exit::Failure;
+use crate::cli::{Cli, output};
+
+/// Print a completion script for a shell.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Example:\n  ganglion completions bash > \
+                        ~/.local/share/bash-completion/completions/ganglion")]
+pub(crate) struct CompletionsArgs {
+    /// The shell
+    shell: Shell,
+}
+
+pub(crate) fn run(args: &CompletionsArgs) -> Result<(), Failure> {
+    let mut script = Vec::new();
+    clap_complete::generate(args.shell, &mut Cli::command(), "ganglion", &mut script);
+    output::print(&String::from_utf8_lossy(&script))
+}

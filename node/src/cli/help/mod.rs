@@ -1,0 +1,5 @@
+//! Commands that document the program itself.
+
+pub(crate) mod completions;
+pub(crate) mod explain;
+pub(crate) mod reference;

@@ -1,0 +1,13 @@
+//! Commands that read a subnet through a node or verify its results offline.
+
+pub(crate) mod anchored;
+pub(crate) mod audit;
+pub(crate) mod epoch;
+pub(crate) mod metagraph;
+pub(crate) mod peers;
+pub(crate) mod registry;
+pub(crate) mod rounds;
+pub(crate) mod status;
+pub(crate) mod verify;
+pub(crate) mod weights;
+pub(crate) mod yuma;

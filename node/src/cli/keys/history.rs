@@ -1,0 +1,209 @@
+//! `ganglion keys history`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use ganglion_storage::{AdoptError, SigningHistory, Watermark};
+use ganglion_types::{Hotkey, SubnetId};
+use serde_json::json;
+
+use crate::cli::common::stopped::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::config::Config;
+use crate::fault::Code;
+use crate::files;
+use crate::history::{FILE_BYTES_MAX, HistoryFile, LOCAL, Local};
+use crate::keys::{KeyError, KeyFile, KeyKind};
+use crate::node::NodeError;
+
+/// How far a hotkey has signed.
+#[derive(Debug, Subcommand)]
+pub(crate) enum HistoryCommand {
+    /// Write how far a stopped node has signed, and keep it from signing on
+    #[command(after_help = "\
+The file says up to which epoch, round and step the hotkey signed in its subnet, and which item
+numbers it reserved; the hotkey signs it. From then on this node refuses to run, so that the key
+signs on one machine only. The file holds no key, but the weights that the node has committed to
+and not shown yet: without them the other machine could not open that commit, and an epoch's
+dividends would be lost.
+
+Moving a key:
+  ganglion keys history export --node v1 > v1.history       here, the node being stopped
+  ganglion keys import --name v1 --mnemonic-file words      there, and `ganglion init`
+  ganglion keys history import --node v1 v1.history         there, before the first start")]
+    Export(ExportArgs),
+    /// Take over how far a key has signed elsewhere; the node signs nothing at or below it
+    #[command(after_help = "\
+The node must be stopped, and have that hotkey. It follows the subnet from the start and signs
+from the epoch after the one in the file. A history older than what this key signed here is
+refused. What another key signed in this directory counts for that key alone.
+
+Example:
+  ganglion keys history import --node v1 v1.history")]
+    Import(ImportArgs),
+    /// Let a node sign again whose history was exported
+    #[command(after_help = "\
+Only for a key that was not started elsewhere: two machines that sign with one key contradict each
+other, and lose stake for it.
+
+Example:
+  ganglion keys history reinstate --node v1 --yes")]
+    Reinstate(ReinstateArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ImportArgs {
+    /// The file
+    file: PathBuf,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReinstateArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    /// The key signs nowhere else
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(crate) fn run(global: &Global, command: &HistoryCommand) -> Result<(), Failure> {
+    match command {
+        HistoryCommand::Export(args) => export(global, args),
+        HistoryCommand::Import(args) => import(global, args),
+        HistoryCommand::Reinstate(args) => reinstate(global, args),
+    }
+}
+
+fn unknown() -> Failure {
+    Failure::check(
+        Code::WATERMARK_UNKNOWN,
+        "the watermark of this node is gone or damaged: how far it signed is unknown",
+    )
+}
+
+/// What the node's hotkey signed in its data directory.
+fn open(config: &Config, subnet: SubnetId) -> Result<SigningHistory, Failure> {
+    let hotkey = hotkey(config)?;
+    let history = SigningHistory::open(&config.data_dir, *subnet.as_bytes(), hotkey.as_bytes());
+    Ok(history.map_err(NodeError::from)?)
+}
+
+fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    let subnet = manifest.subnet_id();
+    let mut history = open(&config, subnet)?;
+    let watermark = history.to_give_away().ok_or_else(unknown)?;
+    let key = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
+    let mut local = Local::new();
+    for name in LOCAL {
+        let value = history.local(name).map_err(NodeError::from)?;
+        local.extend(value.map(|value| (name, value)));
+    }
+    let file = HistoryFile::new(subnet, &key, &watermark, &local);
+    // First: once the file is out it may be used.
+    history.retire().map_err(NodeError::from)?;
+    output::print_json(&json!(file))?;
+    output::note(&format!(
+        "Node {} signs no more: its key may sign elsewhere, after epoch {}.",
+        config.data_dir.display(),
+        watermark.epoch
+    ));
+    output::note(&format!(
+        "  help: Should it sign here after all: ganglion keys history reinstate {} --yes",
+        args.node.flag()
+    ));
+    Ok(())
+}
+
+pub(crate) fn hotkey(config: &Config) -> Result<Hotkey, Failure> {
+    let file = KeyFile::read(&config.hotkey)?;
+    let path = config.hotkey.clone();
+    if file.kind() != KeyKind::Hotkey {
+        let (found, expected) = (file.kind(), KeyKind::Hotkey);
+        return Err(KeyError::WrongKind { path, found, expected }.into());
+    }
+    file.public().map(Hotkey::new).ok_or_else(|| {
+        Failure::input(Code::KEY_WITHOUT_ADDRESS, format!("{} has no public key", path.display()))
+    })
+}
+
+fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    let text = files::read_text(&args.file, FILE_BYTES_MAX)?;
+    let file = HistoryFile::parse(&text)?;
+    let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
+    let local = file.local()?;
+    let mut history = open(&config, manifest.subnet_id())?;
+    history.adopt(&given, &local).map_err(|error| refused(error, &args.node))?;
+    let now = history.watermark().unwrap_or(given);
+    if history.is_retired() {
+        let sentence = "the key was given away here, and the file is no later than that: this node signs nothing";
+        return Err(Failure::check(Code::RETIRED, sentence).cured(format!(
+            "Export the history on the machine that has the key now, and import that. If the key signs \
+             nowhere: ganglion keys history reinstate {} --yes",
+            args.node.flag()
+        )));
+    }
+    report(global, &now, "It signs nothing up to that epoch, and goes on after it.")
+}
+
+fn refused(error: AdoptError, node: &NodeArgs) -> Failure {
+    let sentence = error.to_string();
+    match error {
+        AdoptError::Open(error) => NodeError::from(error).into(),
+        AdoptError::Unknown => unknown(),
+        AdoptError::NotLater { .. } => {
+            Failure::input(Code::HISTORY_NOT_LATER, sentence).cured(format!(
+                "There is nothing to take over: start the node with `ganglion run {}`. If this file \
+                 should be the newer one, export it again from the machine that signed last.",
+                node.flag()
+            ))
+        }
+    }
+}
+
+fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    let mut history = open(&config, manifest.subnet_id())?;
+    if !history.is_retired() {
+        history.watermark().ok_or_else(unknown)?;
+        let sentence = "the history of this node was not exported: it may sign";
+        return Err(Failure::input(Code::HISTORY_KEPT, sentence)
+            .cured(format!("Start it with `ganglion run {}`.", args.node.flag())));
+    }
+    if !args.yes {
+        return Err(Failure::input(
+            Code::REINSTATE_UNSURE,
+            "the key may sign elsewhere: two machines with one key lose stake",
+        ));
+    }
+    history.reinstate().map_err(NodeError::from)?;
+    let now = history.watermark().ok_or_else(unknown)?;
+    report(global, &now, "It may sign again, after that epoch.")
+}
+
+fn report(global: &Global, watermark: &Watermark, meaning: &str) -> Result<(), Failure> {
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/signing/1",
+            "epoch": watermark.epoch,
+            "round": watermark.round,
+            "step": watermark.step,
+            "item_numbers_reserved": watermark.item_seq_reserved,
+            "retired": watermark.retired,
+        }));
+    }
+    output::print(&format!(
+        "signed up to epoch {}, round {}; item numbers below {} are used. {meaning}\n",
+        watermark.epoch, watermark.round, watermark.item_seq_reserved
+    ))
+}

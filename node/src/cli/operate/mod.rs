@@ -1,0 +1,10 @@
+//! Commands that set up, run, diagnose and repair a node.
+
+pub(crate) mod anchor;
+pub(crate) mod config;
+pub(crate) mod db;
+pub(crate) mod doctor;
+pub(crate) mod init;
+pub(crate) mod recover;
+pub(crate) mod run;
+pub(crate) mod snapshot;

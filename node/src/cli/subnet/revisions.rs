@@ -1,0 +1,132 @@
+//! `ganglion subnet parameters` and `revisions`: what is in force, and what is to change.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use comfy_table::Cell;
+use serde_json::Value;
+
+use super::task_params;
+use crate::api::Client;
+use crate::api::types::{InForce, RevisionRow, Revisions};
+use crate::cli::common::api::{ApiArgs, Rows, short, units};
+use crate::cli::common::pace::Pace;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+
+/// Show a running subnet's parameters.
+#[derive(Debug, Args)]
+pub(crate) struct ParametersArgs {
+    /// Show those only that are no longer what the subnet began with
+    #[arg(long)]
+    changed: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+/// Show the revisions that wait.
+#[derive(Debug, Args)]
+pub(crate) struct RevisionsArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    if global.json {
+        return print(&client, "/v1/parameters", "ganglion/parameters/1");
+    }
+    let all: InForce = client.get("/v1/parameters")?;
+    let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
+    let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
+    for row in all.parameters.iter().filter(shown) {
+        let genesis = if row.text == row.genesis { "" } else { &row.genesis };
+        rows.add(
+            [&row.name, &row.text, &row.unit, &row.class]
+                .map(Cell::new)
+                .into_iter()
+                .chain([Cell::new(genesis)]),
+        );
+    }
+    let task = task_params::section(&all, args.changed)?;
+    output::print(&format!("In force in epoch {}\n\n{}{task}", all.epoch, rows.render()))
+}
+
+pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    if global.json {
+        return print(&client, "/v1/revisions", "ganglion/revisions/1");
+    }
+    let all: Revisions = client.get("/v1/revisions")?;
+    let pace = Pace::now(&client)?;
+    let mut text = String::new();
+    for one in &all.revisions {
+        let _ = write!(text, "revision {}  {}", one.id, changes(&client, one)?);
+        describe(&mut text, one, &all, pace);
+    }
+    if all.revisions.is_empty() {
+        text.push_str("No revision waits.\n");
+    }
+    let owner = all.owner.as_deref().unwrap_or("nobody");
+    let _ = writeln!(
+        text,
+        "\nThe owner is {owner}. The committee decides with {} of its {} units:",
+        units(all.needed_rao),
+        units(all.committee_rao)
+    );
+    let mut rows = Rows::new(&["COLDKEY", ">STAKE"]);
+    for one in &all.approvers {
+        rows.add([Cell::new(&one.coldkey), Cell::new(units(one.stake_rao))]);
+    }
+    text.push_str(&rows.render());
+    output::print(&text)
+}
+
+fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
+    let mut value = client.get_value(path)?;
+    if let Value::Object(fields) = &mut value {
+        fields.insert("schema".into(), schema.into());
+    }
+    output::print_json(&value)
+}
+
+/// What a revision changes, as one or more whole lines.
+fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
+    if let Some(proposed) = &one.task_params {
+        let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
+        let (from, to) = (task_params::from_json(&current)?, task_params::from_json(proposed)?);
+        return Ok(format!("task params\n{}", task_params::difference(&from, &to, "    ")));
+    }
+    let changes: Vec<String> = one
+        .changes
+        .iter()
+        .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
+        .collect();
+    Ok(changes.join(", ") + "\n")
+}
+
+fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
+    let proposer = short(&one.proposer);
+    let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", one.proposed_at);
+    if let Some(epoch) = one.decided_at {
+        let _ = writeln!(text, "  decided    in epoch {epoch}");
+        let _ = writeln!(text, "  holds      from {}", pace.from(one.effective));
+        return;
+    }
+    let _ = writeln!(text, "  meant for  epoch {} at the earliest", one.effective);
+    let _ = writeln!(
+        text,
+        "  approved   with {} of the {} units it needs",
+        units(one.support_rao),
+        units(all.needed_rao)
+    );
+    for approver in &one.approvals {
+        let _ = writeln!(
+            text,
+            "             {} with {} units",
+            approver.coldkey,
+            units(approver.stake_rao)
+        );
+    }
+    let _ = writeln!(text, "  lapses     at the end of {}", pace.end_of(one.lapses_at));
+}

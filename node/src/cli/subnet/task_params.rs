@@ -1,0 +1,162 @@
+//! Task params in `ganglion subnet revise`, `revisions` and `parameters`.
+
+use std::fmt::Write as _;
+use std::path::PathBuf;
+
+use clap::Args;
+use ganglion_types::{ParamValue, TaskParams};
+use serde_json::Value;
+
+use crate::api::types::{InForce, Revisions};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::fault::Code;
+use crate::files;
+use crate::manifest::params::{self, Assignment, ParamError};
+
+/// Bytes of a file of task params, comments included.
+const FILE_BYTES_MAX: u64 = 256 * 1024;
+
+/// The flags that change task params.
+#[derive(Debug, Args)]
+#[group(id = "task_params", multiple = true)]
+pub(crate) struct TaskParamsArgs {
+    /// Replace all task params with the contents of this TOML file
+    #[arg(long = "params", value_name = "FILE")]
+    file: Option<PathBuf>,
+    /// Set one task param, such as model=org/name or limits.tokens=256; may be repeated
+    #[arg(long = "param", value_name = "KEY=VALUE")]
+    set: Vec<Assignment>,
+    /// Remove one task param; may be repeated
+    #[arg(long = "unset-param", value_name = "KEY")]
+    unset: Vec<String>,
+}
+
+impl TaskParamsArgs {
+    pub(crate) const fn is_given(&self) -> bool {
+        self.file.is_some() || !self.set.is_empty() || !self.unset.is_empty()
+    }
+
+    /// The params to propose: those of the file or those in force, with keys removed and then set.
+    /// Prints how they differ from those in force.
+    pub(crate) fn resolve(
+        &self,
+        now: &InForce,
+        waiting: &Revisions,
+    ) -> Result<TaskParams, Failure> {
+        let Some(current) = &now.task_params else {
+            let message = "cannot revise task params: the subnet's manifest has no [task.params]";
+            return Err(Failure::check(Code::RULE_NO_TASK_PARAMS, message));
+        };
+        let current = from_json(current)?;
+        let mut proposed = match &self.file {
+            Some(path) => {
+                let text = files::read_text(path, FILE_BYTES_MAX)?;
+                params::parse(&path.display().to_string(), &text)?
+            }
+            None => current.clone(),
+        };
+        for key in &self.unset {
+            params::remove(&mut proposed, key).map_err(|error| invalid(&error))?;
+        }
+        for assignment in &self.set {
+            assignment.apply(&mut proposed).map_err(|error| invalid(&error))?;
+        }
+        if let Some(rule) = proposed.violation() {
+            let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
+            return Err(failure.cured("Keep large data in the workers, and name it here."));
+        }
+        let pending = waiting.revisions.iter().rfind(|one| one.task_params.is_some());
+        if let Some(pending) = pending.filter(|_| self.file.is_none()) {
+            output::note(&format!(
+                "Note: revision {} also replaces the task params. This one starts from those in \
+                 force and does not include its changes.",
+                pending.id
+            ));
+        }
+        output::note(&format!(
+            "Task params:\n{}",
+            difference(&current, &proposed, "  ").trim_end()
+        ));
+        Ok(proposed)
+    }
+}
+
+fn invalid(error: &ParamError) -> Failure {
+    let message = format!("cannot change task param {}: {}", error.key, error.rule);
+    Failure::input(Code::CHANGE_VALUE, message).cured(error.hint)
+}
+
+/// Task params as a node's API gives them.
+pub(crate) fn from_json(json: &Value) -> Result<TaskParams, Failure> {
+    match value(json) {
+        Some(ParamValue::Table(params)) => Ok(params),
+        _ => Err(Failure::environment(Code::NODE_ANSWER, "the node sent invalid task params")),
+    }
+}
+
+// Recursion is bounded by the JSON parser's own limit.
+fn value(json: &Value) -> Option<ParamValue> {
+    Some(match json {
+        Value::Null => return None,
+        Value::Bool(boolean) => ParamValue::Boolean(*boolean),
+        Value::Number(number) => ParamValue::Integer(number.as_i64()?),
+        Value::String(text) => ParamValue::Text(text.clone()),
+        Value::Array(values) => ParamValue::Array(values.iter().map(value).collect::<Option<_>>()?),
+        Value::Object(fields) => {
+            let entries = fields.iter().map(|(key, json)| Some((key.clone(), value(json)?)));
+            ParamValue::Table(TaskParams(entries.collect::<Option<_>>()?))
+        }
+    })
+}
+
+/// One line for each top-level key that goes (`-`) and for each that comes (`+`), as TOML.
+pub(crate) fn difference(from: &TaskParams, to: &TaskParams, indent: &str) -> String {
+    if from == to {
+        return format!("{indent}(no change)\n");
+    }
+    let mut text = String::new();
+    for (sign, one, other) in [('-', from, to), ('+', to, from)] {
+        let mut only = one.clone();
+        only.0.retain(|key, value| other.0.get(key) != Some(value));
+        for line in params::render(&only).lines() {
+            let _ = writeln!(text, "{indent}{sign} {line}");
+        }
+    }
+    text
+}
+
+/// The section of `subnet parameters` on task params; empty if there is nothing to show.
+pub(crate) fn section(all: &InForce, changed_only: bool) -> Result<String, Failure> {
+    let (Some(current), Some(genesis)) = (&all.task_params, &all.task_params_genesis) else {
+        return Ok(String::new());
+    };
+    let (current, genesis) = (from_json(current)?, from_json(genesis)?);
+    let mut text = String::new();
+    if !changed_only {
+        let _ = write!(text, "\n[task.params]\n{}", params::render(&current));
+    }
+    if current != genesis {
+        let _ =
+            write!(text, "\nTask params since genesis:\n{}", difference(&genesis, &current, "  "));
+    }
+    Ok(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::api::params_json;
+
+    #[test]
+    fn params_survive_the_api_and_other_json_is_refused() {
+        let toml = "a = [-9223372036854775808, 'x', { b = true }]\nc = {}\nd = []\n";
+        let params = params::parse("params.toml", toml).unwrap();
+        assert_eq!(from_json(&params_json(&params)).ok(), Some(params));
+        for wrong in [json!([]), json!({"a": null}), json!({"a": [0.5]}), json!({"a": u64::MAX})] {
+            assert!(from_json(&wrong).is_err(), "{wrong}");
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! Commands that sign operations with a coldkey or hotkey, and the steps that they share.
+
+pub(crate) mod balances;
+pub(crate) mod burn;
+pub(crate) mod consent;
+pub(crate) mod decision;
+pub(crate) mod delegation;
+pub(crate) mod describe;
+pub(crate) mod funds;
+pub(crate) mod hints;
+pub(crate) mod membership;
+pub(crate) mod operation;
+pub(crate) mod register;
+pub(crate) mod role;
+pub(crate) mod rotate;
+pub(crate) mod show;
