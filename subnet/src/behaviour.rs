@@ -16,7 +16,7 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use ganglion_consensus::ledger::{RowRules, State, Table};
+use ganglion_consensus::ledger::{State, Table};
 use ganglion_types::weights::max_upscale;
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, CutId, Digest, Epoch, Item, OutputBatch, Payload,
@@ -26,7 +26,6 @@ use ganglion_types::{
 use crate::effect::Effect;
 use crate::input::Channel;
 use crate::participant::Participant;
-use crate::scores::fitted;
 
 /// What a participant does. As text: `honest`, `copier`, `lazy`, `withholder`, `equivocator@5`, or
 /// `equivocator@5:votes+weights` for one that does not double everything.
@@ -176,18 +175,8 @@ fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16
 }
 
 impl Participant {
-    /// The row of weights to publish: our own scores, unless we copy.
-    pub(crate) fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
-        let row = if self.config.behaviour == Behaviour::Copier {
-            self.copied_row()
-        } else {
-            self.scores.weights(&self.miners(), &self.config.manifest.task, rules.limit)
-        };
-        fitted(row, rules)
-    }
-
     /// What the state after the last cut shows of the others' rows.
-    fn copied_row(&self) -> Vec<(u16, u16)> {
+    pub(crate) fn copied_row(&self) -> Vec<(u16, u16)> {
         let others = self.state.participants().filter(|(_, seat)| Some(seat.hotkey) != self.me);
         let mut row =
             mean_row(others.map(|(uid, seat)| (seat.stake.get(), self.state.weights(uid))));

@@ -10,9 +10,9 @@ use ganglion_types::{
     VoteType, proto,
 };
 
+use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Job, Ticket};
-use crate::intake::Rejection;
-use crate::round_event::RoundEvent;
+use crate::round::event::RoundEvent;
 
 /// Things to wait for. One of each runs at a time; setting it again moves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -16,28 +16,26 @@
     deny(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing)
 )]
 
-mod arrival;
 pub mod behaviour;
+mod catch_up;
 pub mod close;
-pub mod differences;
-pub mod divergence;
 pub mod effect;
-pub mod evidence;
-pub mod fetch;
-pub mod hidden;
+mod exchange;
 pub mod input;
-pub mod intake;
 pub mod participant;
-pub mod pool;
-mod requests;
-pub mod round_event;
+mod round;
 pub mod runner;
 pub mod schedule;
-pub mod scores;
-pub mod sync;
-pub mod tasks;
-pub mod voting;
-mod work;
+
+pub use catch_up::{divergence, sync};
+pub use close::{evidence, voting};
+pub use exchange::{fetch, intake, pool, reconciliation};
+pub use round::{commit_reveal, event as round_event, scores, tasks};
+
+#[deprecated(note = "renamed to `commit_reveal`")]
+pub use commit_reveal as hidden;
+#[deprecated(note = "renamed to `reconciliation`")]
+pub use reconciliation as differences;
 
 pub use behaviour::{Behaviour, Twice};
 pub use effect::{

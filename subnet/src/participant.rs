@@ -7,7 +7,7 @@
 //!                        └────────────── commit (decided, or fetched) ◄─────────────┘
 //! ```
 //! Validators, miners and observers run the same code: what they hold (a seat, a uid, nothing)
-//! decides what they say. The parts live in modules of their own: [`crate::tasks`] and the work of a
+//! decides what they say. The parts live in modules of their own: [`crate::round::tasks`] and the work of a
 //! window in `work`, lists and agreement in `close`, catch-up in `sync`, the right to sign in `voting`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -23,23 +23,23 @@ use ganglion_types::{
     Manifest, Role, SubnetId, Uid, proto, sign,
 };
 
-use crate::arrival::EarlyMessage;
 use crate::behaviour::{Behaviour, Overheard};
+use crate::catch_up::divergence::{Decided, Divergence};
+use crate::catch_up::sync::Sync;
 use crate::close::Close;
-use crate::differences::Differences;
-use crate::divergence::{Decided, Divergence};
+use crate::close::evidence::Waiting;
+use crate::close::voting::{Recovered, Voting};
 use crate::effect::{Certified, Commit, Effect, Halt, Phase, Report, Timer};
-use crate::evidence::Waiting;
-use crate::fetch::Fetch;
-use crate::hidden::SealedRows;
+use crate::exchange::arrival::EarlyMessage;
+use crate::exchange::fetch::Fetch;
+use crate::exchange::intake::PeerRates;
+use crate::exchange::pool::Pool;
+use crate::exchange::reconciliation::Differences;
 use crate::input::{AskId, Channel, Input, JobId};
-use crate::intake::PeerRates;
-use crate::pool::Pool;
+use crate::round::commit_reveal::SealedRows;
+use crate::round::scores::Scores;
+use crate::round::tasks::Round;
 use crate::schedule::{Now, Schedule};
-use crate::scores::Scores;
-use crate::sync::Sync;
-use crate::tasks::Round;
-use crate::voting::{Recovered, Voting};
 
 /// Name of the local value that holds the moving averages.
 pub const LOCAL_SCORES: &str = "scores";

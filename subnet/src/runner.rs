@@ -15,8 +15,8 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_types::{Epoch, Fork, Hotkey, ItemId, proto};
 
 use crate::effect::{Commit, Effect, Halt, Report, Timer, Verdict};
+use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Input, Job, Ticket};
-use crate::intake::Rejection;
 use crate::participant::Participant;
 use crate::schedule::Now;
 

@@ -144,7 +144,7 @@ const fn restart(bug: Bug) -> Origin {
         Bug::NumbersFromZero => from("persist/src/restart.rs", OWN, 1),
         Bug::SealedLost => from("persist/src/restart.rs", OWN, 2),
         Bug::CommitMadeAnew => {
-            from("subnet/src/work.rs", "this repository, 4ff3214: so it was before", 614)
+            from("subnet/src/round/weights.rs", "this repository, 4ff3214: so it was before", 614)
         }
         Bug::FirstHeightNotResumed => {
             from("subnet/src/participant.rs", "this repository, 92d3e49: so it was before", 6)
@@ -275,7 +275,7 @@ const fn ledger(bug: Bug) -> Origin {
             0,
         ),
         _ => from(
-            "subnet/src/hidden.rs",
+            "subnet/src/round/commit_reveal.rs",
             "RaoFoundation/subtensor#1957: an interval of 0 between commit and reveal",
             2,
         ),
@@ -305,24 +305,24 @@ const fn joining(bug: Bug) -> Origin {
 const fn following(bug: Bug) -> Origin {
     match bug {
         Bug::CertificateUnverified => from(
-            "subnet/src/sync.rs",
+            "subnet/src/catch_up/sync.rs",
             "cometbft/tendermint-rs#390, CVE-2020-15091: a commit is not checked beyond 2/3",
             70,
         ),
         Bug::CutUnbound => from(
-            "subnet/src/sync.rs",
+            "subnet/src/catch_up/sync.rs",
             "ava-labs/Simplex#555: checks are skipped for what only looks the same",
             258,
         ),
         Bug::LiarAskedForever => from(
-            "subnet/src/sync.rs",
+            "subnet/src/catch_up/sync.rs",
             "cometbft GHSA-22qq-3xwm-r5x4, FuelLabs/fuel-core#1969: a false height ends following",
             3,
         ),
-        Bug::BodiesNotFetched => from("subnet/src/fetch.rs", OWN, 1),
-        Bug::FetchedOnce => from("subnet/src/fetch.rs", OWN, 2),
+        Bug::BodiesNotFetched => from("subnet/src/exchange/fetch.rs", OWN, 1),
+        Bug::FetchedOnce => from("subnet/src/exchange/fetch.rs", OWN, 2),
         Bug::SaidOnce => from(
-            "subnet/src/close/messages.rs, differences.rs",
+            "subnet/src/close/messages.rs, subnet/src/exchange/reconciliation.rs",
             "category-labs/monad-bft#1670, circlefin/malachite#922: what is lost is not said again",
             2,
         ),

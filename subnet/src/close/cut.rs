@@ -12,9 +12,9 @@ use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Cut, Hotkey, Item, ItemId, Kind, Proposal, Round};
 
 use super::{EXECUTIONS, proposes};
-use crate::divergence::differing_root;
+use crate::catch_up::divergence::differing_root;
 use crate::effect::{Disagreement, Effect, Report};
-use crate::fetch::Want;
+use crate::exchange::fetch::Want;
 use crate::participant::Participant;
 
 impl Participant {

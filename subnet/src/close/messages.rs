@@ -13,8 +13,8 @@ use ganglion_types::{
 
 use super::SAID;
 use crate::effect::{Effect, Report, Spoken, Timer, Verdict};
+use crate::exchange::intake::Rejection;
 use crate::input::{Channel, GossipToken};
-use crate::intake::Rejection;
 use crate::participant::Participant;
 
 impl Participant {

@@ -6,10 +6,12 @@
 //! ```
 
 mod cut;
+pub mod evidence;
 mod kept;
 mod messages;
 mod rounds;
 mod voices;
+pub mod voting;
 mod whole;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,16 +30,15 @@ use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, Hotkey, InclusionList, Item, ItemId,
     Kind, ListBody, Proposal, Round, limits,
 };
-
-use crate::effect::{Effect, Halt, Phase, Report, Timer};
-use crate::fetch::Want;
-use crate::intake::Rejection;
-use crate::participant::{ExecutedCuts, Participant};
-use crate::voting::Recovered;
-pub(crate) use messages::{encoded_digest, kind_of, message_digest};
-
 use messages::rejection_of;
+pub(crate) use messages::{encoded_digest, kind_of, message_digest};
 use voices::{Voices, proposes};
+
+use crate::close::voting::Recovered;
+use crate::effect::{Effect, Halt, Phase, Report, Timer};
+use crate::exchange::fetch::Want;
+use crate::exchange::intake::Rejection;
+use crate::participant::{ExecutedCuts, Participant};
 
 /// First byte of an agreement-log entry: a record of the engine.
 const RECORD_ENGINE: u8 = 0;

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use ganglion_types::{Canonical as _, Digest, ItemId, Proposal, Round};
 
 use super::{Close, JUDGING, proposes};
-use crate::fetch::Want;
+use crate::exchange::fetch::Want;
 use crate::participant::Participant;
 
 impl Participant {

@@ -17,7 +17,7 @@ use ganglion_types::{
     AgreementMessage, CutId, Digest, Evidence, Hotkey, Proposal, Round, VoteType,
 };
 
-use crate::intake::Rejection;
+use crate::exchange::intake::Rejection;
 
 /// Rounds behind the current one of which everything is kept: votes may be late, and decide.
 const ROUNDS_BEHIND: u32 = 5;

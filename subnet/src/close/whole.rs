@@ -67,7 +67,7 @@ mod tests {
     use ganglion_types::{Body, Epoch, Hotkey, SubnetId, sign};
 
     use super::*;
-    use crate::voting::Recovered;
+    use crate::close::voting::Recovered;
 
     const LISTS: u8 = 64;
 

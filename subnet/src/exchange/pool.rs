@@ -9,7 +9,7 @@ use ganglion_types::{
     limits,
 };
 
-use crate::intake::Rejection;
+use super::intake::Rejection;
 
 /// Items of cut kinds whose signature held and that were admissible when they came.
 ///

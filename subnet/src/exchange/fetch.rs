@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::planted::{self, Bug};
 use ganglion_types::{Canonical, Digest, Hotkey, ItemId, ListBody, limits, proto};
 
+use super::intake::Rejection;
+use crate::catch_up::sync::Asked;
 use crate::effect::{Effect, Timer};
-use crate::intake::Rejection;
 use crate::participant::Participant;
-use crate::sync::Asked;
 
 /// A thing known by name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

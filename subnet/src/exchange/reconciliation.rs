@@ -20,11 +20,12 @@ use ganglion_types::{
     AgreementMessage, Canonical as _, Digest, Hotkey, Item, ItemId, limits, proto,
 };
 
+use super::intake;
+use super::intake::Rejection;
+use crate::catch_up::sync::Asked;
 use crate::effect::{Effect, Phase, Report, Timer};
 use crate::input::Channel;
-use crate::intake::{self, Rejection};
 use crate::participant::Participant;
-use crate::sync::Asked;
 
 /// Peers asked at once.
 const PEERS: usize = 3;

@@ -7,10 +7,10 @@ use ganglion_consensus::ledger::{admissible, execute};
 use ganglion_types::planted::{self, Bug};
 use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
 
-use crate::divergence::differing_root;
+use super::divergence::differing_root;
 use crate::effect::{Disagreement, Effect, Following, Phase, Report, Stranded, Timer};
+use crate::exchange::intake::Rejection;
 use crate::input::AskId;
-use crate::intake::Rejection;
 use crate::participant::Participant;
 
 /// What we wait for from whom.

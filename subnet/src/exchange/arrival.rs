@@ -3,9 +3,10 @@
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, ItemId, Role, proto};
 
+use super::intake;
+use super::intake::Rejection;
 use crate::effect::{Effect, Report, Verdict};
 use crate::input::{Channel, GossipToken, Ticket};
-use crate::intake::{self, Rejection};
 use crate::participant::Participant;
 
 /// A message of the next epoch, kept until this one is decided.
@@ -217,7 +218,7 @@ impl Participant {
             if self.pool.is_full(&item) {
                 return Err(Rejection::Full);
             }
-            self.fetch.found(&crate::fetch::Want::Item(item.id()));
+            self.fetch.found(&super::fetch::Want::Item(item.id()));
             self.note_contradiction(&item);
             self.pool.insert(item);
             self.pursue_agreement();
@@ -255,7 +256,7 @@ impl Participant {
             }
             _ => true,
         };
-        if mechid == 0 && round == crate::tasks::ROUND && task_fits {
+        if mechid == 0 && round == crate::round::tasks::ROUND && task_fits {
             Ok(())
         } else {
             Err(Rejection::Inadmissible)

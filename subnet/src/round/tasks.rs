@@ -13,9 +13,9 @@ use ganglion_types::{
     Payload, TaskBatch, task,
 };
 
+use super::event::Absence;
+use crate::exchange::intake::Rejection;
 use crate::input::{JobId, Response};
-use crate::intake::Rejection;
-use crate::round_event::Absence;
 
 /// The only round of an epoch.
 pub const ROUND: u32 = 0;

@@ -1,0 +1,4 @@
+//! A node that is not in step with its peers: syncing missed epochs, and diagnosing a divergence.
+
+pub mod divergence;
+pub mod sync;

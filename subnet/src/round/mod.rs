@@ -1,0 +1,82 @@
+//! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
+//!
+//! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
+//! `miner` and `weights`; [`tasks`] and [`scores`] keep their state.
+
+pub mod commit_reveal;
+pub mod event;
+mod miner;
+pub mod scores;
+pub mod tasks;
+mod validator;
+mod weights;
+
+use ganglion_consensus::ledger::EpochResult;
+use ganglion_types::{Epoch, Role};
+
+use self::event::RoundEvent;
+use crate::effect::{Report, Timer};
+use crate::input::{Feedback, Standing};
+use crate::participant::Participant;
+
+impl Participant {
+    /// Sets the window's timers for our role and, as a validator, has tasks made.
+    pub(crate) fn start_round(&mut self) {
+        self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
+        let Some((_, seat)) = self.seat() else { return };
+        let (role, permit) = (seat.role, seat.permit);
+        let at = |part: u64| self.window.saturating_add(part);
+        let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
+        let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
+        match role {
+            Role::Miner => {
+                self.set_timer(Timer::Commit, commit);
+                self.set_timer(Timer::Batches, batches);
+            }
+            Role::Validator if permit && self.may_sign() => {
+                self.set_timer(Timer::Score, score);
+                self.set_timer(Timer::Weights, weights);
+                if self.now.mono < commit {
+                    self.make_tasks();
+                } else {
+                    self.report_round(RoundEvent::NoTasks(
+                        "the node started too late in this epoch",
+                    ));
+                }
+            }
+            Role::Validator if permit => {
+                self.report_round(RoundEvent::NoTasks("the node was not allowed to sign yet"));
+            }
+            Role::Validator => {
+                self.report_round(RoundEvent::NoTasks("it holds no validator permit; add stake"));
+            }
+        }
+    }
+
+    fn report_round(&mut self, event: RoundEvent) {
+        self.report(Report::Work(event));
+    }
+
+    /// What the epoch brought, for the worker beside us; `None` if we hold no uid.
+    pub(crate) fn feedback(&self, result: &EpochResult) -> Option<Feedback> {
+        let (uid, _) = self.seat()?;
+        let field = result
+            .rows
+            .iter()
+            .map(|row| {
+                let better = result.rows.iter().filter(|other| other.incentive > row.incentive);
+                let rank = u16::try_from(better.count()).unwrap_or(u16::MAX).saturating_add(1);
+                Standing {
+                    uid: row.uid,
+                    hotkey: row.hotkey,
+                    incentive: row.incentive,
+                    dividends: row.dividends,
+                    consensus: row.consensus,
+                    rank,
+                }
+            })
+            .collect();
+        let epoch: Epoch = result.header.epoch;
+        Some(Feedback { epoch: epoch.get(), uid, field })
+    }
+}

@@ -1,0 +1,144 @@
+//! A validator's steps in a round: it creates tasks, collects the answers and scores them.
+
+use ganglion_types::{Body, Digest, Hotkey, OutputBatch, Payload, TaskBatch, seed};
+
+use super::event::{Absence, RoundEvent, VoidReason};
+use super::tasks::{Made, ROUND, mean_scores};
+use crate::effect::{Effect, MinerScore, Report};
+use crate::input::{Channel, Job, JobId};
+use crate::participant::{LOCAL_SCORES, Participant};
+
+impl Participant {
+    pub(super) fn make_tasks(&mut self) {
+        let Some(element) = self.seed_element() else {
+            let note = "no task-seed chain of this hotkey goes on from the element shown last: no \
+                        tasks and no weights until it begins another with `ganglion serve`";
+            let reason = "its task-seed chain is used up; begin another with `ganglion serve`";
+            self.report_round(RoundEvent::NoTasks(reason));
+            return self.report(Report::Odd(note.into()));
+        };
+        let seed = seed::task_seed(&self.state.head(), &element);
+        let job = self.new_job();
+        let count = self.config.manifest.task.batch_size;
+        self.send(Effect::Work(Job::MakeTasks { job, seed, round: ROUND, count }));
+    }
+
+    /// The element of our task-seed chain for the closing epoch, counted from the one shown last, in
+    /// whichever of our chains that is.
+    pub(super) fn seed_element(&self) -> Option<Digest> {
+        let (_, seat) = self.seat()?;
+        let steps = self.closing().get().checked_sub(seat.seed_epoch.get())?;
+        let mut chains = self.config.seed_chains.iter();
+        chains.find_map(|start| seed::before(start, &seat.seed, steps))
+    }
+
+    pub(crate) fn on_tasks_made(&mut self, job: JobId, inputs: Vec<Payload>) {
+        let Some(signer) = self.me else { return };
+        let late = self.now.mono >= self.window.saturating_add(self.schedule.commit);
+        if inputs.is_empty() || late || self.round.made.is_some() {
+            return self.report_round(RoundEvent::NoTasks("the worker made no tasks in time"));
+        }
+        let count = self.round.count(&inputs);
+        let body = Body::TaskBatch(TaskBatch {
+            signer,
+            mechid: 0,
+            epoch: self.closing(),
+            seq: self.next_seq(),
+            round: ROUND,
+            task: self.config.manifest.task.task_type.clone(),
+            inputs,
+        });
+        let at = self.now.mono;
+        if let Some(item) = self.publish(Channel::Tasks, body) {
+            self.round.made = Some(Made { job, batch: item.id(), count, at });
+        }
+    }
+
+    pub(crate) fn on_output_batch(&mut self, batch: &OutputBatch) {
+        self.overhear(batch);
+        // Before the deadline it exposes only its sender; it counts all the same.
+        self.round.batch_from(batch);
+        self.fetch_bundle(batch.signer);
+        self.score_if_complete();
+    }
+
+    fn fetch_bundle(&mut self, miner: Hotkey) {
+        let made = self.round.made.as_ref().filter(|_| self.round.scoring.is_none());
+        let Some((made, (digest, size))) = made.map(|made| made.job).zip(self.round.bundle(&miner))
+        else {
+            return;
+        };
+        let job = self.new_job();
+        self.round.fetching(job, miner);
+        let due = self.window.saturating_add(self.schedule.score);
+        let deadline_ms = due.saturating_sub(self.now.mono);
+        self.send(Effect::Work(Job::Fetch { job, made, miner, digest, size, deadline_ms }));
+    }
+
+    pub(crate) fn on_fetched(&mut self, job: JobId, outputs: Vec<Payload>) {
+        self.round.fetched(job, outputs);
+        self.score_if_complete();
+    }
+
+    /// Scores early once no commit can count any more and all that do are opened.
+    fn score_if_complete(&mut self) {
+        let closed = self.now.mono > self.window.saturating_add(self.schedule.commit_deadline);
+        if closed && self.round.all_opened() {
+            self.score_round();
+        }
+    }
+
+    pub(crate) fn score_round(&mut self) {
+        let Some(made) = self.round.made.clone() else { return };
+        if self.round.scoring.is_some() {
+            return;
+        }
+        let miners = self.miners();
+        let absent =
+            miners.iter().filter_map(|(_, miner)| Some((*miner, self.round.absence(miner)?)));
+        self.report_round(RoundEvent::Absent(absent.collect()));
+        let responses = self.round.responses(&miners);
+        let job = self.new_job();
+        self.round.scoring = Some(job);
+        let due = self.window.saturating_add(self.schedule.weights);
+        let deadline_ms = due.saturating_sub(self.now.mono);
+        self.send(Effect::Work(Job::Score { job, made: made.job, responses, deadline_ms }));
+    }
+
+    pub(crate) fn on_scored(&mut self, job: JobId, scores: &[(Hotkey, Vec<Option<i64>>)]) {
+        if self.round.scoring != Some(job) {
+            return;
+        }
+        let asked = self.miners();
+        let responses = self.round.responses(&asked);
+        let task = &self.config.manifest.task;
+        let (alpha, equal) = (task.alpha, task.equal_answers_expected);
+        let means = mean_scores(&asked, &responses, scores, equal);
+        // A miner that announced a bundle was heard, so withholding it cannot void the round.
+        let heard =
+            |miner: &Hotkey| matches!(self.round.absence(miner), None | Some(Absence::NotFetched));
+        let answered: Vec<Hotkey> = asked.iter().map(|(_, miner)| *miner).filter(heard).collect();
+        let reason = match &means {
+            Some(_) => VoidReason::FewAnswers,
+            None if asked.is_empty() => VoidReason::NoMiners,
+            None if responses.is_empty() => VoidReason::NoAnswers,
+            None => VoidReason::NoScores,
+        };
+        let Some(means) = means.filter(|_| self.scores.counts(answered.into_iter())) else {
+            self.report_round(RoundEvent::Void(reason));
+            self.report(Report::Scored { miners: Vec::new(), void: true });
+            return;
+        };
+        self.round.keep_scores(&responses, scores);
+        let miners = means
+            .into_iter()
+            .map(|(hotkey, tasks, score)| {
+                let average = self.scores.fold(hotkey, score, alpha);
+                MinerScore { hotkey, tasks, score, average }
+            })
+            .collect();
+        let value = self.scores.to_bytes();
+        self.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
+        self.report(Report::Scored { miners, void: false });
+    }
+}

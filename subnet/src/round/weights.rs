@@ -1,0 +1,66 @@
+//! Turns a validator's scores into its weight vector and publishes it.
+
+use ganglion_consensus::ledger::{Inadmissible, RowRules};
+use ganglion_types::planted::{self, Bug};
+use ganglion_types::{Body, Weights};
+
+use super::scores::fitted;
+use crate::behaviour::Behaviour;
+use crate::effect::Report;
+use crate::input::Channel;
+use crate::participant::Participant;
+
+impl Participant {
+    pub(crate) fn publish_weights(&mut self) {
+        let Some(signer) = self.me.filter(|_| self.may_sign()) else { return };
+        if !planted::is(Bug::CommitMadeAnew) && self.commit_again() {
+            return;
+        }
+        let Some(task_preimage) = self.seed_element() else { return };
+        let Some((uid, _)) = self.seat() else { return };
+        let rules = RowRules::to_write(&self.state, uid);
+        let entries = self.row_to_publish(&rules);
+        if entries.is_empty() || !self.is_fit(&entries, &rules) {
+            return;
+        }
+        if self.state.hyperparameters().commit_reveal_weights_enabled {
+            return self.commit_to(entries, task_preimage);
+        }
+        let body = Body::Weights(Weights {
+            signer,
+            mechid: 0,
+            epoch: self.closing(),
+            seq: self.next_seq(),
+            entries,
+            task_preimage,
+        });
+        if let Some(item) = self.publish(Channel::Weights, body) {
+            self.contradict_weights(&item);
+            self.pool_own(item, "own weights");
+        }
+    }
+
+    /// Whether a cut can take this row. A commit to any other would cost the dividend when it expires.
+    /// The reason is told once, until it is another.
+    fn is_fit(&mut self, entries: &[(u16, u16)], rules: &RowRules) -> bool {
+        let refusal = rules.admit(entries).err();
+        let name = refusal.as_ref().map(Inadmissible::name);
+        if let Some(reason) = refusal.filter(|_| self.unfit != name) {
+            let scored = entries.iter().filter(|entry| entry.1 > 0).count();
+            let note = format!("no weights while {scored} miners have a score: {reason}");
+            self.report(Report::Odd(note));
+        }
+        self.unfit = name;
+        name.is_none()
+    }
+
+    /// The row of weights to publish: our own scores, unless we copy.
+    fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
+        let row = if self.config.behaviour == Behaviour::Copier {
+            self.copied_row()
+        } else {
+            self.scores.weights(&self.miners(), &self.config.manifest.task, rules.limit)
+        };
+        fitted(row, rules)
+    }
+}
