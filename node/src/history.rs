@@ -16,7 +16,7 @@ use ganglion_types::sign::{self, tagged_hash};
 use ganglion_types::{Digest, Hotkey, Signature, SubnetId};
 use serde::{Deserialize, Serialize};
 
-use crate::fault::{Code, Curable, Fault};
+use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::keys::KeyPair;
 
 /// What the file says it is.
@@ -102,7 +102,7 @@ pub enum HistoryError {
     },
 }
 
-impl Curable for HistoryError {
+impl Diagnose for HistoryError {
     fn code(&self) -> Code {
         match self {
             Self::Form(_) => Code::HISTORY_FORM,

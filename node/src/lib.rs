@@ -1,8 +1,12 @@
-//! Wires the parts into a process: keys, manifest, configuration, the command line.
+//! The `ganglion` program: its commands, and one import path for the crates that make up a node.
+//!
+//! [`cli`] parses the command line and calls into the crates under `node/`, which are re-exported
+//! here. To embed a node, start with [`node::run`]; to talk to one, with [`api::Client`].
+//! `docs/ARCHITECTURE.md` shows how the crates depend on each other.
 
 pub mod cli;
+pub mod diagnostics;
 pub mod doctor;
-pub mod fault;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 pub mod history;
@@ -15,8 +19,22 @@ pub use ganglion_http as http;
 pub use ganglion_packs as models;
 pub use ganglion_runtime::{blobs, bridge, driver, host, jobs, node, snapshots, workers};
 pub use ganglion_services::{
-    anchors, audit, library, metrics, observer, proof, tasks, telemetry, view,
+    anchors, audit, metrics, proof, registry_watcher, shared_reader, tasks, telemetry, view,
 };
 #[cfg(unix)]
 pub use ganglion_testnet as testnet;
 pub use ganglion_worker as worker;
+
+#[deprecated(note = "renamed to `registry_watcher`")]
+pub use registry_watcher as observer;
+#[deprecated(note = "renamed to `shared_reader`")]
+pub use shared_reader as library;
+
+/// Former name of [`diagnostics`], with the former names of its items.
+#[deprecated(note = "renamed to `diagnostics`")]
+pub mod fault {
+    #[allow(deprecated, reason = "released names")]
+    pub use ganglion_base::diagnostics::deprecated::{Curable, Told};
+
+    pub use crate::diagnostics::{Code, Fault, code, failed, inadmissible, page, store};
+}

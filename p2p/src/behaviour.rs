@@ -10,11 +10,11 @@ use libp2p::{PeerId, autonat, dcutr, identify, kad, ping, relay};
 
 use ganglion_types::{SubnetId, limits};
 
-use crate::caught::Caught;
 use crate::config::{Checked, Nat};
 use crate::counts::Counts;
 use crate::gate::Gate;
-use crate::shield::Shield;
+use crate::panic_guard::Caught;
+use crate::subnet_filter::Shield;
 use crate::topics::{self, Topics};
 use crate::{gossip, nat, request};
 

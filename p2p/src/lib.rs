@@ -56,7 +56,6 @@
 mod answers;
 mod behaviour;
 mod bucket;
-mod caught;
 mod circuit;
 mod config;
 mod connections;
@@ -72,13 +71,14 @@ mod identity;
 mod metrics;
 mod muxer;
 mod nat;
+mod panic_guard;
 mod partners;
-mod patience;
 mod peers;
 mod record;
 mod request;
 mod service;
-mod shield;
+mod subnet_filter;
+mod timeouts;
 pub mod topics;
 mod traffic;
 mod transport;
@@ -119,7 +119,6 @@ pub mod limits {
         PROBES_PEER_MAX, RESERVATIONS_BURST, RESERVATIONS_MAX, SLOT_WAIT, SLOTS_MAX,
     };
     pub use crate::partners::{PARTNER_DIAL_WAIT, PARTNER_PEERS_MAX};
-    pub use crate::patience::{CLOSE_TIME, WRITE_TIME};
     pub use crate::peers::{
         BAN_POINTS, BAN_TIME, DIAL_WAIT, DIAL_WAIT_ALONE, DIAL_WAIT_GONE, DIAL_WAIT_MOST,
         PEERS_MAX, POINTS_HALF_LIFE, UNPROVEN_PER_PREFIX,
@@ -129,7 +128,8 @@ pub mod limits {
         OUTBOUND_MAX, OUTBOUND_PEER_MAX, OUTBOUND_WORK_MAX, REQUEST_BYTES, RESPONSE_BYTES, TIMEOUT,
     };
     pub use crate::service::{BACKLOG_MAX, EVENTS_MAX};
-    pub use crate::shield::HELD_MAX;
+    pub use crate::subnet_filter::HELD_MAX;
+    pub use crate::timeouts::{CLOSE_TIME, WRITE_TIME};
     pub use crate::topics::RECORD_BYTES;
     pub use crate::uploads::{
         UPLOAD_QUEUE_MAX, UPLOAD_QUEUE_TIME, UPLOADS_MAX, UPLOADS_PEER_MAX, UPLOADS_SLOW_MAX,

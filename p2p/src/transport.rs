@@ -18,7 +18,7 @@ use metrics::{Counter, counter};
 use crate::counts::Counts;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
-use crate::patience::Connection;
+use crate::timeouts::Connection;
 
 /// Time from the first packet to a secure connection. Ten seconds are three lost SYNs.
 const CONNECT: Duration = Duration::from_secs(10);

@@ -21,9 +21,9 @@ use ganglion_subnet::Commit;
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Canonical as _, CutId, Epoch, EpochBundle, Item, Manifest, limits};
 
-use crate::keeper::{committee_of, epoch_commit};
 use crate::restart::{self, RestartError};
 use crate::snapshots::{self, BadSnapshot};
+use crate::store_writer::{committee_of, epoch_commit};
 
 const MAGIC: &[u8; 8] = b"GNGLARCH";
 /// Newest format that this release reads, and the one it writes.

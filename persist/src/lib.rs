@@ -17,15 +17,18 @@
 
 pub mod answer;
 pub mod archive;
-pub mod keeper;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;
+pub mod store_writer;
 pub mod stored;
 pub mod verify;
 
+#[deprecated(note = "renamed to `store_writer`")]
+pub use store_writer as keeper;
+
 pub use answer::stored_answer;
-pub use keeper::{Keeper, committee_of, epoch_commit};
 pub use restart::{KnownFork, RestartError};
 pub use retention::{Compaction, Removed};
+pub use store_writer::{Keeper, committee_of, epoch_commit};
 pub use stored::StoredResult;

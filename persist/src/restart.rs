@@ -17,15 +17,15 @@ use ganglion_storage::{
 };
 use ganglion_subnet::divergence::Decided;
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     Canonical as _, Certificate, CommitteeMembers, Cut, CutId, DecodeError, Digest, Epoch,
     EpochBundle, Fork, Manifest, limits, proto,
 };
 use prost::Message as _;
 
-use crate::keeper::{committee_of, epoch_commit};
 use crate::snapshots;
+use crate::store_writer::{committee_of, epoch_commit};
 
 /// Rows read from the store at once.
 const PAGE: usize = 1_000;
@@ -231,9 +231,9 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
     Ok(Recovered {
         signed: signed.map(Epoch::new),
         log,
-        seq_reserved: if planted::is(Bug::NumbersFromZero) { 0 } else { found.item_seq_reserved },
+        seq_reserved: if injected::is(Bug::NumbersFromZero) { 0 } else { found.item_seq_reserved },
         scores: store.reader().local(ganglion_subnet::participant::LOCAL_SCORES)?,
-        sealed: sealed.filter(|_| !planted::is(Bug::SealedLost)),
+        sealed: sealed.filter(|_| !injected::is(Bug::SealedLost)),
     })
 }
 

@@ -18,9 +18,9 @@ use ganglion_types::{
 };
 use prost::Message as _;
 
-use crate::keeper::committee_of;
 use crate::restart::stored_state;
 use crate::snapshots;
+use crate::store_writer::committee_of;
 use crate::stored::StoredResult;
 
 /// What is being walked through.

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
-use ganglion_sim::planted::{Bug, Hunt, Seeds, choose, hunt, json, named, origin, show};
+use ganglion_sim::injected::{Bug, Hunt, Seeds, choose, hunt, json, named, origin, show};
 
 use crate::Arguments;
 

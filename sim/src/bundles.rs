@@ -7,7 +7,7 @@ use ganglion_types::{Digest, Hotkey, Payload};
 
 use crate::checkers::rounds::{Process, Step};
 use crate::plan::{Fault, Serving};
-use crate::world::{Event, World};
+use crate::simulation::{Event, World};
 
 /// Milliseconds between two attempts.
 const RETRY_MS: u64 = 250;

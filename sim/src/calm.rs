@@ -6,7 +6,7 @@ use ganglion_types::{AgreementMessage, Canonical as _, limits};
 use crate::checkers::justice;
 use crate::node::Node;
 use crate::plan::EPOCH_MS;
-use crate::world::World;
+use crate::simulation::World;
 
 impl World {
     /// Takes the power from an honest validator that has committed to a row, before the cut that holds the commit. It

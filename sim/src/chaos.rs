@@ -13,7 +13,7 @@ use crate::clock::Clock;
 use crate::genesis::{self, hotkey};
 use crate::node::{NoStart, Node};
 use crate::plan::{EPOCH_MS, Fault, Mode, Trick};
-use crate::world::{Event, World};
+use crate::simulation::{Event, World};
 
 /// Trouble may come this often.
 const TICK: u64 = EPOCH_MS / 4;

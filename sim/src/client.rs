@@ -12,7 +12,7 @@ use crate::byzantine::ALL;
 use crate::genesis::{coldkey, hotkey, owner, tail};
 use crate::node::Node;
 use crate::plan::Trick;
-use crate::world::{Event, World};
+use crate::simulation::{Event, World};
 
 /// What the owners remember.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use crate::byzantine::Liar;
 use crate::node::Node;
 use crate::plan::{Begin, EPOCH_MS, Mode, Plan, Trick, Validator};
 use crate::random::Random;
-use crate::world::GENESIS;
+use crate::simulation::GENESIS;
 
 /// Hotkeys are the same in every world, by position: what is slow to make is made once.
 pub(crate) fn hotkey(at: usize) -> SigningKey {

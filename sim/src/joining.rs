@@ -22,7 +22,7 @@ use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Epoch, Hotkey, Manifest};
 
 use crate::host::{Note, Out};
-use crate::world::World;
+use crate::simulation::World;
 
 type Answer = Result<proto::Response, String>;
 

@@ -18,31 +18,38 @@ pub mod checkers;
 mod client;
 mod clock;
 mod deaf;
+mod delivery;
 mod genesis;
 mod host;
+#[cfg(feature = "planted-bugs")]
+pub mod injected;
 mod joining;
-mod mail;
 mod net;
 mod node;
 pub mod plan;
-#[cfg(feature = "planted-bugs")]
-pub mod planted;
 mod proposing;
 mod random;
 pub mod report;
 mod show;
+pub mod simulation;
 mod spoil;
 mod trace;
 mod untimely;
 mod workers;
-pub mod world;
+
+#[deprecated(note = "renamed to `simulation`")]
+pub use simulation as world;
+
+#[cfg(feature = "planted-bugs")]
+#[deprecated(note = "renamed to `injected`")]
+pub use injected as planted;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::checkers::Violation;
 use crate::plan::{EPOCH_MS, Mode, Plan};
 use crate::report::Counts;
-use crate::world::World;
+use crate::simulation::World;
 
 /// What came of a world.
 #[derive(Clone, Debug, Default)]

@@ -15,7 +15,7 @@ use crate::byzantine::{ALL, Liar, Send};
 use crate::checkers::wire;
 use crate::plan::{EPOCH_MS, Trick};
 use crate::random::Random;
-use crate::world::{Event, World};
+use crate::simulation::{Event, World};
 
 /// The tricks of this kind.
 const TRICKS: [Trick; 3] = [Trick::Ahead, Trick::FalsePolka, Trick::OldPolka];

@@ -5,7 +5,7 @@ use ganglion_types::Payload;
 
 use crate::bundles::Purpose;
 use crate::checkers::rounds::Step;
-use crate::world::{Event, World};
+use crate::simulation::{Event, World};
 
 /// A wrong answer to any task.
 const WRONG: u8 = 99;

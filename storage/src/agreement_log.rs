@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 use crate::{
     disk::{Disk, parent, remove_if_there},
@@ -196,10 +196,10 @@ impl AgreementLog {
     /// # Errors
     /// What the disk says; the node must then sign nothing more.
     pub fn sync(&self) -> Result<(), StoreError> {
-        if planted::is(Bug::RecordNotSynced) {
+        if injected::is(Bug::RecordNotSynced) {
             return Ok(());
         }
-        if planted::is(Bug::SyncTriedAgain) && self.frames.sync().is_err() {
+        if injected::is(Bug::SyncTriedAgain) && self.frames.sync().is_err() {
             return self.frames.sync().map_err(StoreError::io(&self.path));
         }
         self.frames.sync().map_err(StoreError::io(&self.path))

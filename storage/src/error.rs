@@ -131,7 +131,7 @@ pub enum OpenError {
         known: u32,
     },
     /// Something on the disk is not what was written.
-    #[error("the {part} in {} is damaged: {damage}; {}", dir.display(), cure(*part))]
+    #[error("the {part} in {} is damaged: {damage}; {}", dir.display(), hint(*part))]
     Damaged {
         /// The data directory.
         dir: PathBuf,
@@ -160,7 +160,7 @@ pub enum OpenError {
     },
 }
 
-fn cure(part: Part) -> &'static str {
+fn hint(part: Part) -> &'static str {
     match part {
         Part::State => "move it aside and it is rebuilt from the certificate log",
         Part::CertificateLog => {
@@ -223,7 +223,7 @@ pub enum StoreError {
         full: bool,
     },
     /// What was read is not what was written, or is gone.
-    #[error("the {part} is damaged: {damage}; {}", cure(*part))]
+    #[error("the {part} is damaged: {damage}; {}", hint(*part))]
     Damaged {
         /// What is damaged.
         part: Part,

@@ -8,7 +8,7 @@
 
 use std::{io, path::Path, sync::Arc};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 use crate::{
     codec::{Context, Fields, check, hash, len_u32},
@@ -79,7 +79,7 @@ impl FrameFile {
         file.write_at(0, &bytes)?;
         file.sync_data()?;
         disk.rename(&temporary, path)?;
-        if !planted::is(Bug::NameNotSynced) {
+        if !injected::is(Bug::NameNotSynced) {
             disk.sync_dir(parent(path))?;
         }
         let frame_bytes_max = identity.frame_bytes_max;
@@ -154,7 +154,7 @@ impl FrameFile {
     /// frames that it never synced. The number of bytes removed.
     pub(crate) fn cut_tail(&mut self) -> io::Result<u64> {
         let tail = self.tail()?;
-        if planted::is(Bug::TornTailKept) {
+        if injected::is(Bug::TornTailKept) {
             self.end += tail;
         } else if tail > 0 {
             self.file.truncate(self.end)?;

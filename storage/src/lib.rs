@@ -67,11 +67,11 @@ mod local_file;
 mod lock;
 mod look;
 pub mod memory;
-mod mend;
 mod migrate;
 mod open;
 mod partial;
 mod reader;
+mod repair;
 mod schema;
 mod signer;
 mod signing;
@@ -91,9 +91,9 @@ pub use crate::{
     inspect::{Contents, PARTS, Sizes, inspect, sizes},
     lock::{DirectoryLock, Holder},
     look::look,
-    mend::{BALLAST_BYTES, Keep, LogState, Mended, Workshop, quarantine},
     partial::{Partial, Piece},
     reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow},
+    repair::{BALLAST_BYTES, Keep, LogState, Mended, Workshop, quarantine},
     schema::SCHEMA,
     signing::{AdoptError, SigningHistory},
     sled_backend::SledBackend,

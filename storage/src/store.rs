@@ -22,7 +22,7 @@ use std::{
     sync::Arc,
 };
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS, AgedTable},
@@ -315,7 +315,7 @@ impl Store {
     ) -> Result<(), StoreError> {
         let epoch = commit.epoch;
         let step = self.step_of(commit)?;
-        if planted::is(Bug::TablesBeforeLog) {
+        if injected::is(Bug::TablesBeforeLog) {
             self.reader.tables.commit(step)?;
             self.reader.tables.flush()?;
             if let Some(record) = record {

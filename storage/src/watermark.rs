@@ -13,7 +13,7 @@
 
 use std::{io, path::Path, sync::Arc};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 use crate::{
     codec::{Context, Fields, hash},
@@ -124,7 +124,7 @@ impl WatermarkFile {
                 Slot::Whole { generation, watermark } => {
                     held += 1;
                     // A slot in the wrong place was not written by us.
-                    let in_place = generation % 2 == slot || planted::is(Bug::WatermarkOneSlot);
+                    let in_place = generation % 2 == slot || injected::is(Bug::WatermarkOneSlot);
                     if in_place && newest.is_none_or(|(other, _)| generation > other) {
                         newest = Some((generation, watermark));
                     }
@@ -147,7 +147,7 @@ impl WatermarkFile {
     /// What the disk says; the caller must then sign nothing more.
     pub fn write(&mut self, watermark: &Watermark) -> io::Result<()> {
         let generation = self.generation.saturating_add(1);
-        let slot = if planted::is(Bug::WatermarkOneSlot) { 0 } else { generation % 2 };
+        let slot = if injected::is(Bug::WatermarkOneSlot) { 0 } else { generation % 2 };
         let offset = slot * SLOT_SPACING;
         self.file.write_at(offset, &encode(generation, watermark))?;
         self.file.sync_data()?;

@@ -17,7 +17,7 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::agreement::{Step, Watermark};
 use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::{Executed, Participant as Seat, State};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     Body, Canonical as _, Certificate, Cut, CutId, Digest, Epoch, EpochBundle, Fork, Hotkey, Item,
     Manifest, Role, SubnetId, Uid, proto, sign,
@@ -329,7 +329,7 @@ impl Participant {
         }
         // Also at the first height: nobody listens there, but a log may be there to be kept to.
         let first = self.state.epoch() == Epoch::GENESIS;
-        if !(first && planted::is(Bug::FirstHeightNotResumed)) {
+        if !(first && injected::is(Bug::FirstHeightNotResumed)) {
             self.resume_agreement();
         }
         self.schedule_status();
@@ -428,7 +428,7 @@ impl Participant {
         self.state = state;
         self.schedule = schedule_of(&self.state);
         if let Some(committee) = committee_of(&self.state)
-            && !planted::is(Bug::CommitteeKept)
+            && !injected::is(Bug::CommitteeKept)
         {
             self.committee = committee;
         }

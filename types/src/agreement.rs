@@ -5,8 +5,8 @@ use ed25519_dalek::SigningKey;
 use crate::codec::{self, Canonical, DecodeError};
 use crate::cut::{Cut, signatures_from_proto, signatures_to_proto};
 use crate::ids::{CutId, Epoch, Hotkey, Round, Signature, SubnetId};
+use crate::injected::{self, Bug};
 use crate::item::{Item, Kind};
-use crate::planted::{self, Bug};
 use crate::{limits, proto, sign};
 
 /// The two votes of a round.
@@ -63,7 +63,7 @@ pub fn vote_hash(
 ) -> [u8; 32] {
     let body = vote_body(vote_type, epoch, round, cut);
     let anywhere = SubnetId::new([0; 32]);
-    let subnet = if planted::is(Bug::SubnetUnsigned) { &anywhere } else { subnet };
+    let subnet = if injected::is(Bug::SubnetUnsigned) { &anywhere } else { subnet };
     sign::preimage_hash(subnet, Kind::Vote, &prost::Message::encode_to_vec(&body))
 }
 

@@ -2,8 +2,8 @@
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Digest, Epoch, Hotkey, ItemId, Round, Signature, SubnetId};
+use crate::injected::{self, Bug};
 use crate::item::Item;
-use crate::planted::{self, Bug};
 use crate::sign::tagged_hash;
 use crate::{limits, proto};
 
@@ -118,7 +118,7 @@ pub(crate) fn signatures_from_proto(
             Ok((signer, codec::signature(&entry.signature)?))
         })
         .collect::<Result<_, DecodeError>>()?;
-    let repeats = planted::is(Bug::SignerCountedTwice);
+    let repeats = injected::is(Bug::SignerCountedTwice);
     if list.is_sorted_by(|a, b| a.0 < b.0 || (repeats && a.0 == b.0)) {
         Ok(list)
     } else {

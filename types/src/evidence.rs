@@ -12,8 +12,8 @@ use prost::Message as _;
 use crate::agreement::{proposal_body, proposal_hash};
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Epoch, Hotkey, ItemId, Round, Signature, SubnetId};
+use crate::injected::{self, Bug};
 use crate::item::{Body, Item, Kind};
-use crate::planted::{self, Bug};
 use crate::sign::{self, tagged_hash};
 use crate::{Proposal, Vote, proto};
 
@@ -204,7 +204,7 @@ impl Evidence {
     /// Whether the offender signed both statements, for `subnet`. About 90 us.
     #[must_use]
     pub fn verify(&self, subnet: &SubnetId) -> bool {
-        if planted::is(Bug::EvidenceUnverified) {
+        if injected::is(Bug::EvidenceUnverified) {
             return true;
         }
         match &self.proof {
@@ -246,7 +246,7 @@ fn statement(item: &Item) -> Option<Statement> {
         Body::WeightCommit(body) => (body.signer, body.mechid, body.epoch, body.seq),
         _ => return None,
     };
-    let seq = if planted::is(Bug::EvidenceOfNone) { 0 } else { seq };
+    let seq = if injected::is(Bug::EvidenceOfNone) { 0 } else { seq };
     Some(Statement { kind: item.kind(), signer, mechid, epoch, seq })
 }
 

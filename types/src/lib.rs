@@ -27,6 +27,7 @@ pub mod codec;
 pub mod cut;
 pub mod evidence;
 pub mod ids;
+pub mod injected;
 pub mod item;
 pub mod limits;
 pub mod list;
@@ -37,7 +38,6 @@ pub mod merkle;
 pub mod op;
 pub mod parameters;
 pub mod peer;
-pub mod planted;
 mod preimage;
 pub mod proof;
 pub mod registry;
@@ -48,6 +48,9 @@ pub mod ss58;
 pub mod task;
 pub mod task_params;
 pub mod weights;
+
+#[deprecated(note = "renamed to `injected`")]
+pub use injected as planted;
 
 /// The generated protobuf messages of `docs/spec/proto`: the wire itself, unchecked.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]

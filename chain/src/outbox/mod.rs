@@ -30,13 +30,13 @@ mod apply;
 mod carry;
 mod flight;
 mod open;
-mod owed;
+mod pending_costs;
 mod record;
 
 pub use carry::{Cuts, carry_out, judge, payload};
 pub use flight::{Flight, Standing};
 pub use open::OutboxError;
-use owed::Owed;
+use pending_costs::Owed;
 pub use record::Record;
 
 /// How the outbox goes about its work. Times in milliseconds.

@@ -24,12 +24,12 @@ mod golden;
 mod history;
 mod link;
 mod metagraph;
+mod rate_limit;
 #[cfg(test)]
 mod recorded;
 mod refusal;
 #[cfg(test)]
 mod registry_tests;
-mod room;
 mod signature;
 mod state;
 mod verify;

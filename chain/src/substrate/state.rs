@@ -12,8 +12,8 @@ use ganglion_types::Hotkey;
 use super::call::{Commitment, Place};
 use super::history::{self, Outcome, Sighting};
 use super::link::{At, Chain, Head};
+use super::rate_limit::Room;
 use super::refusal::unreachable;
-use super::room::Room;
 use crate::{AnchorError, Reason, limits};
 
 /// Time of a block where the runtime does not say, as on subtensor.

@@ -2,7 +2,7 @@
 
 use arc_malachitebft_core_consensus::Input;
 use arc_malachitebft_core_types as bft;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     AgreementMessage, CutId, Epoch, Hotkey, PolkaCertificate, Proposal, Round, RoundCertificate,
     Vote,
@@ -81,7 +81,7 @@ impl Running {
         if votes.is_saturated_conflict(&signed) {
             return Err(Ignored::Saturated);
         }
-        if self.handler.own.contains(&vote.signature) && !planted::is(Bug::OwnVotesForeign) {
+        if self.handler.own.contains(&vote.signature) && !injected::is(Bug::OwnVotesForeign) {
             return Err(Ignored::Repeated);
         }
         if own == Some(vote.signer) {

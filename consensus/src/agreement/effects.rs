@@ -12,7 +12,7 @@ use arc_malachitebft_core_consensus::{
 };
 use arc_malachitebft_core_types as bft;
 use ed25519_dalek::SigningKey;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     AgreementMessage, Cut, CutId, Epoch, Hotkey, Round, Signature, SubnetId, sign,
 };
@@ -222,7 +222,7 @@ impl Handler {
     }
 
     fn schedule(&mut self, timeout: bft::Timeout) {
-        if planted::is(Bug::RoundTimerLost) && timeout.round.as_u32() > Some(0) {
+        if injected::is(Bug::RoundTimerLost) && timeout.round.as_u32() > Some(0) {
             return;
         }
         if let Some(timer) = self.timer(timeout) {
@@ -287,7 +287,7 @@ impl Handler {
     }
 
     fn sign_vote(&mut self, mut ballot: Ballot) -> SignedVote {
-        if planted::is(Bug::LockIgnored)
+        if injected::is(Bug::LockIgnored)
             && ballot.kind == bft::VoteType::Prevote
             && let Some(newest) = &self.proposal
             && newest.message.round == ballot.round
@@ -320,7 +320,7 @@ impl Handler {
         };
         self.count_verified(1);
         let is_vote = matches!(message.message, ConsensusMsg::Vote(_));
-        let holds = (is_vote && planted::is(Bug::VoteUnverified))
+        let holds = (is_vote && injected::is(Bug::VoteUnverified))
             || sign::verify(signer.as_bytes(), &hash, &message.signature.0);
         if !holds {
             self.refused = Some(Ignored::BadSignature(signer));
@@ -363,7 +363,7 @@ impl Handler {
         };
         // Only a node that votes has promises to keep. During replay a signature without a record
         // is the one that the crash cut off, so it was never sent: it is recorded now.
-        let forgets = own && planted::is(Bug::OwnVoteNotLogged);
+        let forgets = own && injected::is(Bug::OwnVoteNotLogged);
         if self.key.is_some() && (own || !self.replaying) && !forgets {
             let has_proposal =
                 |id: &CutId| self.cuts.get(id).is_some_and(|known| known.proposal.is_some());

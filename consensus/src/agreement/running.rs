@@ -7,7 +7,7 @@ use arc_malachitebft_core_consensus::{
     RecordKind, State, process,
 };
 use arc_malachitebft_core_types as bft;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{AgreementMessage, Certificate, Cut, CutId, Epoch, Hotkey, Proposal, Round};
 
 use super::context::{Address, Ctx, Height, Seats, SharedCut};
@@ -59,15 +59,15 @@ impl Running {
         let height = Height(self.handler.epoch);
         let policy = bft::VoteExtensionPolicy::Disabled;
         let start = Input::StartHeight(height, self.seats.clone(), false, None, policy);
-        if log.is_empty() || planted::is(Bug::LogNotReplayed) {
+        if log.is_empty() || injected::is(Bug::LogNotReplayed) {
             self.step(start)?;
             return self.finish();
         }
         let mut inputs = self.read(log)?;
-        if planted::is(Bug::LogEndNotReplayed) {
+        if injected::is(Bug::LogEndNotReplayed) {
             inputs.pop();
         }
-        if planted::is(Bug::LockNotRestored) {
+        if injected::is(Bug::LockNotRestored) {
             let me = self.state.address().0;
             inputs.retain(|input| match input {
                 Input::Vote(vote) => vote.message.voter.0 == me,
@@ -386,7 +386,7 @@ impl Running {
         });
         let watermark = self.watermark();
         let news = self.dirty || self.synced != Some(watermark);
-        if planted::is(Bug::SentBeforeSync) && self.handler.key.is_some() && promises && news {
+        if injected::is(Bug::SentBeforeSync) && self.handler.key.is_some() && promises && news {
             self.dirty = false;
             self.synced = Some(watermark);
             rest.push(Output::Sync(watermark));

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 /// Splits `amount` in proportion to `shares`.
 ///
@@ -27,13 +27,13 @@ pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
         parts.push(part);
         remainders.push(product.checked_rem(total).unwrap_or(0));
     }
-    if total == 0 || planted::is(Bug::RemainderLost) {
+    if total == 0 || injected::is(Bug::RemainderLost) {
         return parts;
     }
     let mut order: Vec<(Reverse<u128>, usize)> =
         remainders.into_iter().enumerate().map(|(at, rest)| (Reverse(rest), at)).collect();
     order.sort_unstable();
-    if planted::is(Bug::UnstableOrder) && planted::draw().is_multiple_of(2) {
+    if injected::is(Bug::UnstableOrder) && injected::draw().is_multiple_of(2) {
         order.reverse();
     }
     let units = usize::try_from(left).unwrap_or(usize::MAX);

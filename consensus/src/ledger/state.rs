@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::manifest::Violation;
-use ganglion_types::planted::{self, Bug};
 use ganglion_types::{
     Coldkey, Cut, CutId, Digest, Epoch, Hotkey, Hyperparameters, Manifest, Parameters, Rao, Role,
     SubnetId, TaskParams, Timing, Uid,
@@ -534,7 +534,7 @@ impl State {
     /// Clears all that was said by and about a uid: its rows and its columns.
     pub(super) fn forget(&mut self, uid: Uid) {
         self.silence(uid);
-        let bonds = if planted::is(Bug::BondsInherited) { &mut [][..] } else { &mut self.bonds };
+        let bonds = if injected::is(Bug::BondsInherited) { &mut [][..] } else { &mut self.bonds };
         for row in self.weights.iter_mut().chain(bonds) {
             row.retain(|(target, _)| *target != uid.get());
         }

@@ -1,10 +1,10 @@
 //! Everything the crate promises, through its public API only.
 
 mod agreement;
+mod commit_reveal;
 #[path = "../fixture/mod.rs"]
 mod fixture;
 mod frozen;
-mod hidden;
 mod ledger;
 mod participation;
 #[path = "../reference/mod.rs"]

@@ -10,7 +10,7 @@ use ganglion::api::types::{ErrorBody, TaskAnswers};
 use ganglion::http::{
     AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError, WorkerHealth,
 };
-use ganglion::library::Library;
+use ganglion::shared_reader::Library;
 use ganglion::view::View;
 use ganglion_storage::Store;
 use ganglion_subnet::{Channel, intake};

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -85,7 +85,7 @@ impl ApiError {
     }
 }
 
-impl Curable for ApiError {
+impl Diagnose for ApiError {
     fn code(&self) -> Code {
         match self {
             Self::Address { .. } => Code::API_ADDRESS,
@@ -104,12 +104,12 @@ impl Curable for ApiError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
             // The command knows a better way than to send a header.
-            Self::Refused { status: 401, .. } => Code::UNAUTHORIZED.cure().into(),
-            Self::Refused { cure: Some(cure), .. } => cure.clone(),
-            _ => self.code().cure().into(),
+            Self::Refused { status: 401, .. } => Code::UNAUTHORIZED.hint().into(),
+            Self::Refused { cure: Some(hint), .. } => hint.clone(),
+            _ => self.code().hint().into(),
         }
     }
 }
@@ -270,8 +270,8 @@ impl Client {
             return Ok(value);
         }
         let error: ErrorBody = self.typed(value)?;
-        let ErrorBody { code, message, rule, cure } = error;
-        Err(ApiError::Refused { status, code, message, rule, cure })
+        let ErrorBody { code, message, rule, cure: hint } = error;
+        Err(ApiError::Refused { status, code, message, rule, cure: hint })
     }
 
     fn body(
@@ -330,7 +330,7 @@ mod tests {
         let closed = socket.local_addr().unwrap().to_string();
         let error = Client::new(&closed).unwrap().get_value("/v1/status").unwrap_err();
         assert!(matches!(error, ApiError::Unreachable { .. }), "{error}");
-        assert!(error.cure().contains("ganglion run"));
+        assert!(error.hint().contains("ganglion run"));
         assert!(error.is_transient());
     }
 }

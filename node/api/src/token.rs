@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files;
 use ganglion_base::files::{Access, FileError};
 
@@ -103,7 +103,7 @@ pub enum TokenError {
     Random(String),
 }
 
-impl Curable for TokenError {
+impl Diagnose for TokenError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -120,10 +120,10 @@ impl Curable for TokenError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::File(error) => error.cure(),
-            Self::Form { .. } | Self::Random(_) => self.code().cure().into(),
+            Self::File(error) => error.hint(),
+            Self::Form { .. } | Self::Random(_) => self.code().hint().into(),
         }
     }
 }

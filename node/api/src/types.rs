@@ -41,7 +41,7 @@ pub struct Status {
     pub hotkey: String,
     /// Own libp2p peer id.
     pub peer_id: String,
-    /// `validator`, `miner` or `observer` (no uid).
+    /// `validator`, `miner` or `registry_watcher` (no uid).
     pub role: String,
     /// Own uid.
     pub uid: Option<u16>,
@@ -168,7 +168,7 @@ pub struct Peer {
     pub peer_id: String,
     /// Uid, if registered.
     pub uid: Option<u16>,
-    /// `validator`, `miner` or `observer`.
+    /// `validator`, `miner` or `registry_watcher`.
     pub role: String,
     /// Known addresses.
     pub addresses: Vec<String>,

@@ -15,7 +15,7 @@ use std::process::{ExitCode, Termination};
 
 use serde_json::json;
 
-use crate::fault::{Code, Curable, Fault, Told};
+use crate::diagnostics::{Code, Diagnostic, Fault};
 
 /// An exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,13 +55,24 @@ impl Termination for Exit {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     exit: Exit,
-    problems: Vec<Told>,
+    problems: Vec<Diagnostic>,
 }
 
 impl Failure {
     /// One sentence, with the cure of its code.
     fn new(exit: Exit, code: Code, sentence: impl Into<String>) -> Self {
-        Self { exit, problems: vec![Told::new(code, sentence)] }
+        Self { exit, problems: vec![Diagnostic::new(code, sentence)] }
+    }
+
+    /// A failure with the exit code that belongs to `fault`.
+    pub(crate) const fn from_diagnostics(fault: Fault, problems: Vec<Diagnostic>) -> Self {
+        let exit = match fault {
+            Fault::Check => Exit::Failed,
+            Fault::Input => Exit::Input,
+            Fault::Environment => Exit::Environment,
+            Fault::Divergence => Exit::Divergence,
+        };
+        Self { exit, problems }
     }
 
     /// Wrong input.
@@ -84,9 +95,9 @@ impl Failure {
 
     /// The same with a cure for this very case.
     #[must_use]
-    pub fn cured(mut self, cure: impl Into<String>) -> Self {
+    pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
         if let Some(last) = self.problems.last_mut() {
-            last.cure = cure.into();
+            last.cure = hint.into();
         }
         self
     }
@@ -101,8 +112,8 @@ impl Failure {
     #[must_use]
     pub fn render(&self) -> String {
         let mut text = String::new();
-        for Told { code, sentence, cure } in &self.problems {
-            text.push_str(&format!("error[{}]: {sentence}\n  help: {cure}\n", code.name()));
+        for Diagnostic { code, sentence, cure: hint } in &self.problems {
+            text.push_str(&format!("error[{}]: {sentence}\n  help: {hint}\n", code.name()));
         }
         text
     }
@@ -110,21 +121,9 @@ impl Failure {
     /// The line for standard error where a script reads it.
     #[must_use]
     pub fn json(&self) -> String {
-        let error = |one: &Told| json!({"code": one.code.name(), "message": one.sentence, "cure": one.cure});
+        let error = |one: &Diagnostic| json!({"code": one.code.name(), "message": one.sentence, "cure": one.cure});
         let errors: Vec<_> = self.problems.iter().map(error).collect();
         format!("{}\n", json!({"errors": errors, "exit": self.exit.number()}))
-    }
-}
-
-impl<E: Curable> From<E> for Failure {
-    fn from(error: E) -> Self {
-        let exit = match error.fault() {
-            Fault::Check => Exit::Failed,
-            Fault::Input => Exit::Input,
-            Fault::Environment => Exit::Environment,
-            Fault::Divergence => Exit::Divergence,
-        };
-        Self { exit, problems: error.each() }
     }
 }
 

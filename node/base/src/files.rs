@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use crate::fault::{Code, Curable, Fault};
+use crate::diagnostics::{Code, Diagnose, Fault};
 
 /// What goes wrong with a file.
 #[derive(Debug, thiserror::Error)]
@@ -55,7 +55,7 @@ pub enum FileError {
     },
 }
 
-impl Curable for FileError {
+impl Diagnose for FileError {
     fn code(&self) -> Code {
         match self {
             Self::Missing { .. } => Code::FILE_MISSING,
@@ -77,12 +77,12 @@ impl Curable for FileError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
             Self::TooOpen { path, .. } => {
                 format!("Run: chmod 600 {}", shell_word(&path.display().to_string()))
             }
-            _ => self.code().cure().into(),
+            _ => self.code().hint().into(),
         }
     }
 }
@@ -288,7 +288,7 @@ mod tests {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();
             let error = require_private(&path).unwrap_err();
             assert!(error.to_string().contains(&format!("mode {mode:04o}")), "{error}");
-            assert_eq!(error.cure(), format!("Run: chmod 600 {}", path.display()));
+            assert_eq!(error.hint(), format!("Run: chmod 600 {}", path.display()));
         }
     }
 

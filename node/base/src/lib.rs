@@ -2,8 +2,8 @@
 //! that users write, and a rate limiter for logs.
 
 pub mod bucket;
+pub mod diagnostics;
 pub mod document;
 pub mod exit;
-pub mod fault;
 pub mod files;
 pub mod units;

@@ -1,7 +1,7 @@
 //! The parameters of a subnet as people write them: names and units of the manifest's file.
 
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::document::Field;
-use ganglion_base::fault::{Code, Curable, Fault};
 use ganglion_base::units;
 use ganglion_types::{Change, Parameter, Rao};
 
@@ -42,7 +42,7 @@ pub enum ChangeError {
     },
 }
 
-impl Curable for ChangeError {
+impl Diagnose for ChangeError {
     fn code(&self) -> Code {
         match self {
             Self::Form { .. } => Code::CHANGE_FORM,
@@ -56,10 +56,10 @@ impl Curable for ChangeError {
         Fault::Input
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
             Self::Value { unit, bounds, .. } => format!("Its unit: {unit}. Allowed: {bounds}."),
-            _ => self.code().cure().into(),
+            _ => self.code().hint().into(),
         }
     }
 }
@@ -183,7 +183,7 @@ mod tests {
 
     #[test]
     fn what_is_no_change_is_refused_with_its_cure() {
-        for (text, said, cure) in [
+        for (text, said, hint) in [
             ("kappa", "no change", "NAME=VALUE"),
             ("kapa=1", "no parameter \"kapa\"", "subnet parameters"),
             ("kappa=half", "no value of kappa", "u16 fraction"),
@@ -193,7 +193,7 @@ mod tests {
         ] {
             let error = parse(text).unwrap_err();
             assert!(error.to_string().contains(said), "{error}");
-            assert!(error.cure().contains(cure), "{text}: {:?}", error.cure());
+            assert!(error.hint().contains(hint), "{text}: {:?}", error.hint());
         }
         let all =
             |texts: &[&str]| parse_all(&texts.iter().map(|t| (*t).into()).collect::<Vec<_>>());

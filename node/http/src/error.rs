@@ -5,7 +5,7 @@ use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use ganglion_api::types::ErrorBody;
-use ganglion_base::fault::Code;
+use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Inadmissible;
 use ganglion_storage::StoreError;
 
@@ -98,7 +98,7 @@ impl IntoResponse for ApiError {
             code: word_of(self.status),
             message: self.message,
             rule: self.rule.map(|(name, _)| name.into()),
-            cure: Some(self.rule.map_or(code, |(_, code)| code).cure().into()),
+            cure: Some(self.rule.map_or(code, |(_, code)| code).hint().into()),
         };
         let mut response = (self.status, Json(body)).into_response();
         if self.status == StatusCode::SERVICE_UNAVAILABLE {

@@ -150,13 +150,13 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 
 fn not_signing(now: &Snapshot) -> String {
     let reason = now.signing_reason;
-    let cure = if reason.starts_with("mute") || reason.starts_with("listening") {
+    let hint = if reason.starts_with("mute") || reason.starts_with("listening") {
         "This keeps it from contradicting what it signed before; it ends by itself once epochs are \
          certified without it"
     } else {
         "It begins by itself; if it does not, see the log"
     };
-    format!("signs nothing: {reason}. {cure}")
+    format!("signs nothing: {reason}. {hint}")
 }
 
 fn warnings(now: &Snapshot) -> Vec<String> {

@@ -33,8 +33,8 @@ use axum::routing::get;
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
-use ganglion_services::library::Library;
 pub use ganglion_services::network::{Network, PeerSeen};
+use ganglion_services::shared_reader::Library;
 pub use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::Reader;
@@ -104,7 +104,7 @@ pub struct Context {
     /// What brings epochs to a chain, if anything does.
     pub anchors: Option<ganglion_services::anchors::Anchors>,
     /// What this node reads of the registry that the subnet follows, if it reads it.
-    pub registry: Option<ganglion_services::observer::SharedSeen>,
+    pub registry: Option<ganglion_services::registry_watcher::SharedSeen>,
     /// What whoever changes the node's state has to show; none where nothing can be changed.
     pub token: Option<ApiToken>,
     /// Host names that the server answers to, besides `localhost` and all IP addresses.

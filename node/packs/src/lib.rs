@@ -10,7 +10,7 @@ use self::digits::classify::{Centroid, Knn, LogReg, Majority};
 use self::digits::scorer::Scorer;
 use self::digits::workers::{LearningMiner, Miner};
 use self::digits::{Mlp, TASK};
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_worker::Role;
 use ganglion_worker::serve::{Worker, serve};
 
@@ -99,7 +99,7 @@ pub fn builtin_command(ganglion: &Path, name: &str) -> Result<Vec<String>, Unkno
     Ok(vec![ganglion.to_string_lossy().into_owned(), "worker".to_owned(), builtin.name.to_owned()])
 }
 
-impl Curable for UnknownBuiltin {
+impl Diagnose for UnknownBuiltin {
     fn code(&self) -> Code {
         Code::WORKER_UNKNOWN
     }
@@ -120,7 +120,7 @@ pub enum RunError {
     Io(#[from] std::io::Error),
 }
 
-impl Curable for RunError {
+impl Diagnose for RunError {
     fn code(&self) -> Code {
         match self {
             Self::Unknown(unknown) => unknown.code(),

@@ -1,7 +1,7 @@
 //! State and background services that the node's runtime and its HTTP server share.
 //!
-//! The driver publishes its state through [`view`] and the store through [`library`]; everything else
-//! here reads those two. [`anchors`] and [`observer`] talk to external chains, [`tasks`] sends external
+//! The driver publishes its state through [`view`] and the store through [`shared_reader`]; everything else
+//! here reads those two. [`anchors`] and [`registry_watcher`] talk to external chains, [`tasks`] sends external
 //! tasks to miners, [`audit`] and [`proof`] recompute and prove certified epochs, [`rounds`] explains
 //! lost score, and [`metrics`] and [`telemetry`] serve operators.
 
@@ -11,13 +11,13 @@ pub mod clock;
 pub mod codes;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
-pub mod library;
 pub mod metrics;
 pub mod network;
-pub mod observer;
 pub mod proof;
 pub mod quorum;
+pub mod registry_watcher;
 pub mod rounds;
+pub mod shared_reader;
 pub mod submit;
 pub mod tasks;
 pub mod telemetry;

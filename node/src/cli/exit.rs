@@ -2,7 +2,7 @@
 
 pub use ganglion_base::exit::{Exit, Failure};
 
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// The failure of a command that the system gives no random bytes.
 pub(super) fn no_randomness(error: getrandom::Error) -> Failure {

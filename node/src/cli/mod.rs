@@ -17,7 +17,7 @@ use std::path::PathBuf;
 use clap::{ArgAction, Args, CommandFactory as _, Parser, Subcommand};
 use exit::{Exit, Failure};
 
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::home::Home;
 
 /// A node for decentralized AI subnets: no coordinator, certified rewards.

@@ -6,7 +6,7 @@ use ganglion_types::Rao;
 use serde_json::Value;
 
 use super::exit::Failure;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// Writes text to standard output. A reader that went away is no failure: `ganglion ... | head`.
 ///

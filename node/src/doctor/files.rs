@@ -9,7 +9,7 @@ use ganglion_types::{Hotkey, Manifest};
 
 use super::{Known, Patient, Report};
 use crate::config::Config;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files;
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
 use crate::manifest::{self, Committee};
@@ -47,7 +47,7 @@ pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
     if let [(uid, most), _, ..] = committee.members[..]
         && most >= committee.to_halt()
     {
-        report.warning_cured(Code::STAKE_CONCENTRATED, format!(
+        report.warning_with_hint(Code::STAKE_CONCENTRATED, format!(
                 "uid {uid} holds {} of the committee's stake at genesis: without it nothing is certified",
                 committee.share(most)
             ), "More stake on others spreads this: `ganglion delegate`, or another manifest before genesis.");
@@ -100,7 +100,7 @@ pub(super) fn key(
 pub(super) fn directory(config: &Config, report: &mut Report) -> bool {
     let dir = &config.data_dir;
     if !dir.is_dir() {
-        report.error_cured(
+        report.error_with_hint(
             Code::NOT_INITIALISED,
             format!("{} is no data directory", dir.display()),
             "Create it with `ganglion init --manifest FILE --hotkey NAME`, or name another node with --node.",
@@ -145,15 +145,15 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
     );
     let before = report.findings.len();
     if let Err(error) = &seen.certificates {
-        report.error_cured(
+        report.error_with_hint(
             Code::DAMAGED,
             format!("the certificate log: {error}"),
             recover.as_str(),
         );
     }
     match &seen.watermark {
-        Err(error) => report.error_cured(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
-        Ok(_) if seen.standing.as_ref().is_some_and(Standing::is_retired) => report.error_cured(
+        Err(error) => report.error_with_hint(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
+        Ok(_) if seen.standing.as_ref().is_some_and(Standing::is_retired) => report.error_with_hint(
             Code::RETIRED,
             "the signing history of this node was exported, so it signs nothing: its key may sign elsewhere",
             format!(
@@ -196,7 +196,7 @@ fn mute(seen: &Contents, report: &mut Report) {
         Some(Standing::MuteUnknown) => "until one whole epoch has passed".into(),
         _ => return,
     };
-    report.warning_cured(
+    report.warning_with_hint(
         Code::MUTE,
         format!("the node signs nothing {until}: what it signed before is not all there"),
         "It ends by itself once epochs are certified without it. Never copy an older data directory over \
@@ -278,7 +278,7 @@ fn writable(dir: &Path, report: &mut Report) {
         let mode = meta.permissions().mode() & 0o7777;
         if mode & 0o022 != 0 {
             let word = files::shell_word(&dir.display().to_string());
-            report.warning_cured(
+            report.warning_with_hint(
                 Code::DIRECTORY_OPEN,
                 format!("others may change files in {} (mode {mode:04o})", dir.display()),
                 format!("Run: chmod go-w {word}"),

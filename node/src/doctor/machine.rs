@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::{Patient, Report};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::units::{show_bytes, show_ms};
 
 /// Below this a node with a built-in worker is likely to be ended by the system, in bytes.
@@ -52,7 +52,7 @@ pub(super) fn open_files(connections: u32, report: &mut Report) {
     let needed = u64::from(connections) + OWN_FILES;
     let sentence = format!("{most} files may be open, {needed} may be needed");
     if most < needed {
-        report.error_cured(
+        report.error_with_hint(
             Code::OPEN_FILES,
             sentence,
             format!(

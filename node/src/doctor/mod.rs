@@ -17,7 +17,7 @@ use ganglion_types::{Hotkey, Manifest};
 use serde::Serialize;
 
 use crate::config::{self, Config, ConfigArgs};
-use crate::fault::{Code, Curable};
+use crate::diagnostics::{Code, Diagnose};
 use crate::home::Home;
 use crate::keys::KeyPair;
 
@@ -65,30 +65,40 @@ impl Report {
     }
 
     fn warning(&mut self, code: Code, sentence: impl Into<String>) {
-        self.warning_cured(code, sentence, code.cure());
+        self.warning_with_hint(code, sentence, code.hint());
     }
 
-    fn warning_cured(&mut self, code: Code, sentence: impl Into<String>, cure: impl Into<String>) {
-        self.add(Level::Warning, code.name(), sentence.into(), Some(cure.into()));
+    fn warning_with_hint(
+        &mut self,
+        code: Code,
+        sentence: impl Into<String>,
+        hint: impl Into<String>,
+    ) {
+        self.add(Level::Warning, code.name(), sentence.into(), Some(hint.into()));
     }
 
     fn error(&mut self, code: Code, sentence: impl Into<String>) {
-        self.error_cured(code, sentence, code.cure());
+        self.error_with_hint(code, sentence, code.hint());
     }
 
-    fn error_cured(&mut self, code: Code, sentence: impl Into<String>, cure: impl Into<String>) {
-        self.add(Level::Error, code.name(), sentence.into(), Some(cure.into()));
+    fn error_with_hint(
+        &mut self,
+        code: Code,
+        sentence: impl Into<String>,
+        hint: impl Into<String>,
+    ) {
+        self.add(Level::Error, code.name(), sentence.into(), Some(hint.into()));
     }
 
     /// Every sentence of an error with its cure.
-    fn failed(&mut self, code: Code, error: &impl Curable) {
-        for told in error.each() {
-            self.error_cured(code, told.sentence, told.cure);
+    fn failed(&mut self, code: Code, error: &impl Diagnose) {
+        for told in error.diagnostics() {
+            self.error_with_hint(code, told.sentence, told.cure);
         }
     }
 
-    fn add(&mut self, level: Level, code: &'static str, sentence: String, cure: Option<String>) {
-        self.findings.push(Finding { code, level, sentence, cure });
+    fn add(&mut self, level: Level, code: &'static str, sentence: String, hint: Option<String>) {
+        self.findings.push(Finding { code, level, sentence, cure: hint });
     }
 
     /// How many findings of a level there are.

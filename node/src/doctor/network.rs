@@ -11,7 +11,7 @@ use multiaddr::{Multiaddr, Protocol};
 use super::machine::PATIENCE;
 use super::{Patient, Report};
 use crate::config::Address;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::keys::peer_id;
 
 /// A host and a TCP port of a multiaddr.
@@ -151,7 +151,7 @@ fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &m
         Ok(listener) => return held.push(listener),
         Err(error) => error,
     };
-    let (code, cure) = match error.kind() {
+    let (code, hint) = match error.kind() {
         ErrorKind::AddrInUse => (
             Code::PORT_TAKEN,
             format!(
@@ -172,7 +172,7 @@ fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &m
             format!("Set --{flag} to a port from 1024 on, or allow this user the port."),
         ),
     };
-    report.error_cured(code, format!("cannot listen at {address}: {error}"), cure);
+    report.error_with_hint(code, format!("cannot listen at {address}: {error}"), hint);
 }
 
 /// What became of a try to reach a bootnode.

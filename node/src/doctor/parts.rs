@@ -9,7 +9,7 @@ use super::machine::PATIENCE;
 use super::{Patient, Report};
 use crate::anchors::chains;
 use crate::config::{AnchorBackend, Worker};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::worker_spec;
@@ -27,7 +27,7 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
             Err(_) if genesis_role(patient).is_none() => {
                 report.note("worker", "none: set worker_command before this node mines or validates");
             }
-            Err(error) => report.warning_cured(
+            Err(error) => report.warning_with_hint(
                 Code::WORKER_UNKNOWN,
                 format!("the manifest's scorer: {error}"),
                 "A newer release may have it; else set worker_command to a program that scores these tasks.",
@@ -57,7 +57,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
                 .error(Code::WORKER_MISSING, format!("the worker's program {word} is not there"));
         }
         Found::Forbidden => {
-            return report.error_cured(
+            return report.error_with_hint(
                 Code::WORKER_NOT_EXECUTABLE,
                 format!("the worker's program {word} cannot be run"),
                 format!("Run: chmod +x {}", crate::files::shell_word(word)),
@@ -88,7 +88,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
         Ok(Err(_)) => Some("it does not answer".into()),
         Err(_) => {
             let waited = WORKER_PATIENCE.as_secs();
-            report.warning_cured(
+            report.warning_with_hint(
                 Code::WORKER_SILENT,
                 format!("the worker is still loading after {waited} s"),
                 "Wait for it in `ganglion status`: the node allows it worker_startup_timeout.",
@@ -98,7 +98,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     };
     handle.stop().await;
     if let Some(reason) = reason {
-        report.error_cured(
+        report.error_with_hint(
             Code::WORKER_SILENT,
             format!("the worker does not come up: {reason}"),
             "Run its command by hand to see what it says; `ganglion worker check -- COMMAND` measures it, and \
@@ -175,7 +175,7 @@ async fn ask(patient: &Patient, chain: &dyn ganglion_chain::Anchor, report: &mut
             return report.error(Code::ANCHOR_CHAIN, format!("the chain of anchors: {error}"));
         }
         Err(_) => {
-            return report.error_cured(
+            return report.error_with_hint(
                 Code::ANCHOR_CHAIN,
                 "the chain of anchors does not answer",
                 "Check that the node at anchor_rpc runs and can be reached from here.",

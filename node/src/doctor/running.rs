@@ -3,7 +3,7 @@
 use super::{Patient, Report};
 use crate::api::types::{Ready, Status};
 use crate::api::{ApiError, Client, reachable};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::http;
 
 /// Of this program.
@@ -22,14 +22,14 @@ pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
         (Some(Ok((status, ready))), held) => return judge(patient, &status, &ready, held, report),
         (Some(Err(error)), Some(pid)) => {
             let process = pid.map_or_else(|| "a process".into(), |pid| format!("process {pid}"));
-            report.error_cured(
+            report.error_with_hint(
                 Code::HELD,
                 format!("{process} holds the data directory and does not answer at {}: {error}", config.api),
                 "If it is this node, end it with SIGTERM, and with SIGKILL if it is still there after ten \
                  seconds: nothing that it signed is lost. If it is another program, end that one.",
             );
         }
-        (None, Some(_)) => report.error_cured(
+        (None, Some(_)) => report.error_with_hint(
             Code::HELD,
             "a process holds the data directory, and where its API is was not written down",
             "End it with SIGTERM, and start the node again.",

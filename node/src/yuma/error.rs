@@ -6,7 +6,7 @@ use std::io;
 use ganglion_consensus::yuma::YumaError;
 use thiserror::Error;
 
-use crate::fault::{Code, Curable, Fault};
+use crate::diagnostics::{Code, Diagnose, Fault};
 
 /// A line of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,7 +140,7 @@ impl VectorError {
     }
 }
 
-impl Curable for VectorError {
+impl Diagnose for VectorError {
     fn code(&self) -> Code {
         match self {
             Self::Open { .. } => Code::VECTORS_OPEN,
@@ -161,8 +161,8 @@ impl Curable for VectorError {
         }
     }
 
-    fn cure(&self) -> String {
-        let cure = match self {
+    fn hint(&self) -> String {
+        let hint = match self {
             Self::Step { rule, .. } => match rule {
                 Rule::Both(_) => "Keep one of the two.",
                 Rule::NoSuchRow { .. } => "Name uids below `n`, or set the whole matrix with `n`.",
@@ -177,8 +177,8 @@ impl Curable for VectorError {
             Self::Epoch { source: YumaError::DuplicateUid { .. }, .. } => {
                 "Keep one entry for each uid in a row."
             }
-            _ => self.code().cure(),
+            _ => self.code().hint(),
         };
-        cure.to_owned()
+        hint.to_owned()
     }
 }

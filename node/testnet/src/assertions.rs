@@ -285,8 +285,8 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
         let at = format!("assert[{index}].against");
         if subject.is_everybody() {
             let rule = "names nobody to compare with".to_owned();
-            let cure = "Add role, node, behaviour or model, or write a number.".to_owned();
-            notes.broken(&at, rule, cure);
+            let hint = "Add role, node, behaviour or model, or write a number.".to_owned();
+            notes.broken(&at, rule, hint);
         }
         if matches!(subject.of, Of::Each | Of::Any) {
             let rule = "has to be one figure".to_owned();
@@ -377,8 +377,8 @@ fn check_subject(
     at: &str,
     nodes: &[NodeSpec],
 ) {
-    let mut wrong = |key: &str, rule: String, cure: String| {
-        notes.problem(one.line, &format!("assert {:?}: {at}{key}", one.name), None, rule, cure);
+    let mut wrong = |key: &str, rule: String, hint: String| {
+        notes.problem(one.line, &format!("assert {:?}: {at}{key}", one.name), None, rule, hint);
     };
     let scope = one.metric.scope();
     if scope == Scope::Subnet {
@@ -397,8 +397,8 @@ fn check_subject(
     if let Some(model) = subject.model.as_deref().filter(|model| !models().any(|one| one == *model))
     {
         let known: Vec<String> = models().collect();
-        let cure = did_you_mean(model, known.iter().map(String::as_str));
-        return wrong("model", format!("no miner runs {model:?}"), cure);
+        let hint = did_you_mean(model, known.iter().map(String::as_str));
+        return wrong("model", format!("no miner runs {model:?}"), hint);
     }
     let is_meant = |node: &&NodeSpec| {
         let model = node.model.as_ref().map(super::spec::Model::name).unwrap_or_default();
@@ -417,7 +417,7 @@ fn check_subject(
 
 #[cfg(test)]
 mod tests {
-    use ganglion_base::fault::Curable as _;
+    use ganglion_base::diagnostics::Diagnose as _;
 
     use super::*;
     use crate::spec::{Flags, Spec};
@@ -427,7 +427,7 @@ mod tests {
         match Spec::parse("t.toml", &text, &Flags::default()) {
             Ok(spec) => Ok(spec.assertions),
             Err(error) => Err(error
-                .each()
+                .diagnostics()
                 .into_iter()
                 .map(|one| format!("{} | {}", one.sentence, one.cure))
                 .collect()),

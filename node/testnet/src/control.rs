@@ -6,7 +6,7 @@
 use std::io;
 use std::time::Duration;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -97,7 +97,7 @@ pub enum ControlError {
     },
 }
 
-impl Curable for ControlError {
+impl Diagnose for ControlError {
     fn code(&self) -> Code {
         match self {
             Self::NotRunning { .. } => Code::TESTNET_NOT_RUNNING,
@@ -114,10 +114,10 @@ impl Curable for ControlError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::Refused { cure: Some(cure), .. } => cure.clone(),
-            _ => self.code().cure().into(),
+            Self::Refused { cure: Some(hint), .. } => hint.clone(),
+            _ => self.code().hint().into(),
         }
     }
 }
@@ -146,8 +146,8 @@ pub async fn give(
         match serde_json::from_str(&line).map_err(|error| broken(error.to_string()))? {
             Line::Note(text) => note(&text),
             Line::Done(value) => return Ok(value),
-            Line::Failed { sentence, cure, input } => {
-                return Err(ControlError::Refused { sentence, cure, input });
+            Line::Failed { sentence, cure: hint, input } => {
+                return Err(ControlError::Refused { sentence, cure: hint, input });
             }
         }
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-use ganglion_base::fault::Curable as _;
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::files::shell_word;
 use ganglion_config::manifest;
 use ganglion_types::Rao;
@@ -58,12 +58,12 @@ pub struct Fleet {
     down: tokio::sync::Notify,
 }
 
-fn refused(sentence: impl Into<String>, cure: impl Into<String>) -> ControlError {
-    ControlError::Refused { sentence: sentence.into(), cure: Some(cure.into()), input: true }
+fn refused(sentence: impl Into<String>, hint: impl Into<String>) -> ControlError {
+    ControlError::Refused { sentence: sentence.into(), cure: Some(hint.into()), input: true }
 }
 
-fn failed(sentence: impl Into<String>, cure: Option<String>) -> ControlError {
-    ControlError::Refused { sentence: sentence.into(), cure, input: false }
+fn failed(sentence: impl Into<String>, hint: Option<String>) -> ControlError {
+    ControlError::Refused { sentence: sentence.into(), cure: hint, input: false }
 }
 
 impl Fleet {
@@ -193,11 +193,11 @@ impl Fleet {
         };
         let line = match done {
             Ok(value) => Line::Done(value),
-            Err(ControlError::Refused { sentence, cure, input }) => {
-                Line::Failed { sentence, cure, input }
+            Err(ControlError::Refused { sentence, cure: hint, input }) => {
+                Line::Failed { sentence, cure: hint, input }
             }
             Err(other) => {
-                Line::Failed { sentence: other.to_string(), cure: Some(other.cure()), input: false }
+                Line::Failed { sentence: other.to_string(), cure: Some(other.hint()), input: false }
             }
         };
         orderer.say(&line).await;
@@ -225,8 +225,8 @@ impl Fleet {
         let life = self.life(name)?;
         let process = self.processes().remove(name);
         let Some(process) = process.filter(|_| life == Life::Running) else {
-            let cure = format!("Start it with `ganglion testnet start {name}`.");
-            return Err(refused(format!("{name} does not run"), cure));
+            let hint = format!("Start it with `ganglion testnet start {name}`.");
+            return Err(refused(format!("{name} does not run"), hint));
         };
         if let Some(node) = self.seen().node_mut(name) {
             node.end_life(Life::Stopped);
@@ -260,8 +260,8 @@ impl Fleet {
     async fn start(&self, name: &str) -> Result<serde_json::Value, ControlError> {
         let _change = self.changes.lock().await;
         if self.life(name)? == Life::Running {
-            let cure = format!("Stop it with `ganglion testnet stop {name}`.");
-            return Err(refused(format!("{name} runs already"), cure));
+            let hint = format!("Stop it with `ganglion testnet stop {name}`.");
+            return Err(refused(format!("{name} runs already"), hint));
         }
         self.launch_for(name).await
     }
@@ -420,7 +420,7 @@ impl Fleet {
         let mut seen = self.seen();
         let known = seen.nodes.iter().flat_map(|node| [node.record.p2p_port, node.record.api_port]);
         let mut ports = Ports::except(known);
-        let wrong = |error: setup::SetupError| failed(error.to_string(), Some(error.cure()));
+        let wrong = |error: setup::SetupError| failed(error.to_string(), Some(error.hint()));
         let made = setup::make_node(&self.layout, &spec, &mut ports).map_err(wrong)?;
         drop(ports);
         let record = NodeRecord { from_genesis: false, ..made.record };

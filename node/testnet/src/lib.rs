@@ -20,8 +20,8 @@ pub mod accuracy;
 pub mod assertions;
 pub mod behaviour;
 pub mod control;
+pub mod deployment;
 pub mod fleet;
-pub mod handout;
 pub mod layout;
 pub mod load;
 pub mod measure;
@@ -39,3 +39,6 @@ pub mod trial;
 pub mod up;
 pub mod usage;
 pub mod verdict;
+
+#[deprecated(note = "renamed to `deployment`")]
+pub use deployment as handout;

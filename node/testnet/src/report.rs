@@ -103,7 +103,7 @@ pub struct EpochReport {
 pub struct NodeReport {
     /// Its name.
     pub name: String,
-    /// `bootnode`, `validator`, `miner` or `observer`.
+    /// `bootnode`, `validator`, `miner` or `registry_watcher`.
     pub role: Role,
     /// `honest`, or what else it does.
     pub behaviour: String,

@@ -1,7 +1,7 @@
 //! Makes keys, manifest and data directories.
 
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problem, Problems};
-use ganglion_base::fault::{Code, Curable, Fault, Told};
 use ganglion_base::files;
 use ganglion_base::files::{Access, FileError};
 use ganglion_config::home::Home;
@@ -170,7 +170,7 @@ pub enum SetupError {
     },
 }
 
-impl Curable for SetupError {
+impl Diagnose for SetupError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -193,20 +193,20 @@ impl Curable for SetupError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::File(error) => error.cure(),
-            Self::Key(error) => error.cure(),
-            Self::Manifest(error) => error.cure(),
-            Self::Node(error) => error.cure(),
-            Self::Port(_) | Self::State { .. } => self.code().cure().into(),
+            Self::File(error) => error.hint(),
+            Self::Key(error) => error.hint(),
+            Self::Manifest(error) => error.hint(),
+            Self::Node(error) => error.hint(),
+            Self::Port(_) | Self::State { .. } => self.code().hint().into(),
         }
     }
 
-    fn each(&self) -> Vec<Told> {
+    fn diagnostics(&self) -> Vec<Diagnostic> {
         match self {
-            Self::Manifest(error) => error.each(),
-            _ => vec![self.told()],
+            Self::Manifest(error) => error.diagnostics(),
+            _ => vec![self.diagnostic()],
         }
     }
 }
@@ -439,7 +439,7 @@ mod tests {
         let text = "[manifest.hyperparameters]\nkappa = 32767\nbonds_moving_avg = 980000\n";
         let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
         let error = base_manifest(&spec).unwrap_err();
-        let sentence = error.each().remove(0).sentence;
+        let sentence = error.diagnostics().remove(0).sentence;
         assert!(
             sentence.starts_with("t.toml:3: manifest.hyperparameters.bonds_moving_avg = 980000"),
             "{sentence}"

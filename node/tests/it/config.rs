@@ -125,8 +125,8 @@ fn wrong_settings_end_with_exit_code_2_and_a_cure_each() {
     let ended = ganglion.run_with(&show, &[("GANGLION_LOG_FORMAT", "xml")], "");
     assert_eq!((ended.code, &ended.out[..]), (2, ""));
     let errors = ended.err.lines().filter(|line| line.starts_with("error[settings]: ")).count();
-    let cures = ended.err.lines().filter(|line| line.starts_with("  help: ")).count();
-    assert_eq!((errors, cures), (3, 3), "{}", ended.err);
+    let hints = ended.err.lines().filter(|line| line.starts_with("  help: ")).count();
+    assert_eq!((errors, hints), (3, 3), "{}", ended.err);
 }
 
 #[test]

@@ -89,11 +89,11 @@ fn nothing() -> Kept {
 }
 
 macro_rules! fault {
-    ($code:literal, $level:literal, $names:literal, $cure:literal, $make:expr) => {
-        fault!($code, $level, $names, $cure, $make, &[])
+    ($code:literal, $level:literal, $names:literal, $hint:literal, $make:expr) => {
+        fault!($code, $level, $names, $hint, $make, &[])
     };
-    ($code:literal, $level:literal, $names:literal, $cure:literal, $make:expr, $flags:expr) => {
-        Fault { code: $code, level: $level, names: $names, cure: $cure, make: $make, flags: $flags }
+    ($code:literal, $level:literal, $names:literal, $hint:literal, $make:expr, $flags:expr) => {
+        Fault { code: $code, level: $level, names: $names, cure: $hint, make: $make, flags: $flags }
     };
 }
 
@@ -293,13 +293,13 @@ fn each_planted_fault_is_found_with_its_cure() {
 /// What is wrong with the report on a node with this fault.
 fn missed(fault: &Fault) -> Option<String> {
     let ward = Ward::new();
-    let Fault { code, level, names, cure, make, flags } = fault;
+    let Fault { code, level, names, cure: hint, make, flags } = fault;
     let kept = make(&ward);
     let (exit, report) = ward.examine(flags, &[]);
     drop(kept);
     let fits = found(&report, code).iter().any(|(seen, sentence, help)| {
         let helps = *level == "note" || !help.is_empty();
-        seen == level && sentence.contains(names) && help.contains(cure) && helps
+        seen == level && sentence.contains(names) && help.contains(hint) && helps
     });
     let errors = report["errors"].as_u64()? > 0;
     let ends_well = exit == i32::from(errors) && errors == (*level == "error");
@@ -362,8 +362,8 @@ fn faults_of_the_machine_are_found() {
         .output()
         .unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let [(level, _, cure)] = &found(&report, "open-files")[..] else { panic!("{report:#}") };
-    assert!(level == "error" && cure.contains("ulimit -n 512"), "{cure}");
+    let [(level, _, hint)] = &found(&report, "open-files")[..] else { panic!("{report:#}") };
+    assert!(level == "error" && hint.contains("ulimit -n 512"), "{hint}");
 
     fs::create_dir(ward.home.path("bin")).unwrap();
     ward.home.file("bin/timedatectl", "#!/bin/sh\necho no\n", 0o700);

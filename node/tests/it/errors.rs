@@ -1,6 +1,6 @@
 //! How errors are told: a code, a sentence and a cure, to people and to scripts.
 
-use ganglion::fault::Code;
+use ganglion::diagnostics::Code;
 use serde_json::{Value, json};
 
 use crate::run::Ganglion;
@@ -16,7 +16,7 @@ fn a_failure_with_json_is_one_line_that_a_script_can_read() {
     let error = &told["errors"][0];
     assert_eq!(error["code"], "no-such-key");
     assert!(error["message"].as_str().unwrap().contains("nobody"), "{told}");
-    assert_eq!(error["cure"], Code::NO_SUCH_KEY.cure());
+    assert_eq!(error["cure"], Code::NO_SUCH_KEY.hint());
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn explain_tells_one_code_or_all() {
     let home = Ganglion::new();
     let one = home.ok(&["explain", "port-taken"]);
     let code = Code::PORT_TAKEN;
-    assert_eq!(one, format!("error[port-taken]\n{}\n  help: {}\n", code.meaning(), code.cure()));
+    assert_eq!(one, format!("error[port-taken]\n{}\n  help: {}\n", code.meaning(), code.hint()));
     let (all, listed) = (home.ok(&["explain"]), home.json(&["explain"]));
     let listed = listed["codes"].as_array().unwrap();
     assert_eq!(listed.len(), Code::all().count());

@@ -10,7 +10,7 @@ use ganglion::api::types::{
     TaskAnswers,
 };
 use ganglion::api::{ApiError, Client};
-use ganglion::fault::{Code, Curable as _};
+use ganglion::diagnostics::{Code, Diagnose as _};
 use ganglion::http::{ApiToken, WorkerHealth};
 use ganglion::view::ScoreView;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
@@ -56,7 +56,7 @@ fn refusal((status, head, body): (u16, String, String), expected: u16, code: &st
     assert_eq!(error.code, code, "{body}");
     assert!(error.message.len() > 10, "{body}");
     assert!(
-        Code::named(code).is_some() && error.cure.is_some_and(|cure| cure.ends_with('.')),
+        Code::named(code).is_some() && error.cure.is_some_and(|hint| hint.ends_with('.')),
         "{body}"
     );
     error.message
@@ -357,7 +357,7 @@ fn an_operation_is_checked_before_it_is_signed_and_nothing_is_sent() {
         let told = check(&world, item).unwrap();
         assert!(!told.succeeds && told.message.is_some(), "{told:?}");
         let rule = told.rule.unwrap();
-        assert_eq!(told.cure.as_deref(), Some(Code::of_rule(&rule).cure()), "{rule}");
+        assert_eq!(told.cure.as_deref(), Some(Code::of_rule(&rule).hint()), "{rule}");
         (told.admissible, rule, told.passes_from_epoch)
     };
     assert_eq!(told(&transfer(&world, 0, 5_000)), (true, "balance".into(), None));
@@ -454,10 +454,10 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
         let error = submit(&world, item).unwrap_err();
         assert_eq!(error.status(), Some(status), "{error}");
         assert!(error.to_string().contains(said), "{error}");
-        (error.code(), error.cure())
+        (error.code(), error.hint())
     };
     let nonce = refused(&transfer(&world, 99, 1), 422, "nonce is 99");
-    assert_eq!(nonce, (Code::RULE_NONCE, Code::RULE_NONCE.cure().to_owned()));
+    assert_eq!(nonce, (Code::RULE_NONCE, Code::RULE_NONCE.hint().to_owned()));
     let elsewhere = World::with(
         &[50, 30],
         2,

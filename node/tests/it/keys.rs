@@ -33,8 +33,8 @@ fn the_development_accounts_are_substrates() {
     let ganglion = Ganglion::new();
     let import = ["keys", "import", "--name", "alice", "--uri", "//Alice", "--no-password"];
     let sentence = "a path without a phrase derives from the public development phrase";
-    let cure = "Add --dev if that is what you want: everybody can sign with such a key.";
-    ganglion.refused(&import, 2, sentence, cure);
+    let hint = "Add --dev if that is what you want: everybody can sign with such a key.";
+    ganglion.refused(&import, 2, sentence, hint);
     let shown = ganglion.json(&[&import[..], &["--dev"]].concat());
     assert_eq!(shown["keys"][0]["address"], ALICE);
     assert_eq!(
@@ -78,8 +78,8 @@ fn key_files_are_private_and_open_ones_refused() {
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o644);
     let tail = ["keys", "seed-tail", "v", "--password-file", &password];
     let sentence = "home/keys/hotkeys/v.json is open to others (mode 0644)";
-    let cure = "Run: chmod 600 home/keys/hotkeys/v.json";
-    ganglion.refused(&tail, 3, sentence, cure);
+    let hint = "Run: chmod 600 home/keys/hotkeys/v.json";
+    ganglion.refused(&tail, 3, sentence, hint);
 
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o600);
     ganglion.file("password", "secret", 0o640);
@@ -123,8 +123,8 @@ fn no_key_is_lost_by_accident() {
     let address = || ganglion.json(&["keys", "show", "v"])["keys"][0]["address"].clone();
     let before = address();
     let sentence = "home/keys/hotkeys/v.json exists and is not overwritten";
-    let cure = "Choose another name, or replace it with --force.";
-    ganglion.refused(&new, 2, sentence, cure);
+    let hint = "Choose another name, or replace it with --force.";
+    ganglion.refused(&new, 2, sentence, hint);
     assert_eq!(address(), before);
     ganglion.ok(&[&new[..], &["--force"]].concat());
     assert_ne!(address(), before);
@@ -134,12 +134,12 @@ fn no_key_is_lost_by_accident() {
 fn keys_without_a_password_are_made_on_purpose_only() {
     let ganglion = Ganglion::new();
     let sentence = "a password is needed, and there is no terminal to ask on";
-    let cure = "Name a file with the password in its first line (--password-file FILE), or store \
+    let hint = "Name a file with the password in its first line (--password-file FILE), or store \
                 the key unencrypted on purpose (--no-password).";
-    ganglion.refused(&["keys", "new", "--name", "v"], 2, sentence, cure);
+    ganglion.refused(&["keys", "new", "--name", "v"], 2, sentence, hint);
     let empty = ganglion.file("empty", "\n", 0o600);
     let new = ["keys", "new", "--name", "v", "--password-file", &empty];
-    ganglion.refused(&new, 2, "the password is empty", cure);
+    ganglion.refused(&new, 2, "the password is empty", hint);
     assert!(!ganglion.path("home/keys/hotkeys/v.json").exists());
 }
 
@@ -159,8 +159,8 @@ fn secrets_stay_off_the_command_line_and_out_of_errors() {
     let phrase = ganglion.file("phrase", &DEVELOPMENT.replace("lonely", "lonly"), 0o600);
     let import = ["keys", "import", "--name", "x", "--mnemonic-file", &phrase, "--no-password"];
     let sentence = "word 10 of the phrase is not in the English BIP-39 list";
-    let cure = "Compare the phrase with your copy, word by word.";
-    ganglion.refused(&import, 2, sentence, cure);
+    let hint = "Compare the phrase with your copy, word by word.";
+    ganglion.refused(&import, 2, sentence, hint);
 }
 
 #[test]

@@ -306,13 +306,13 @@ const BAD: [Bad; 26] = [
 #[test]
 fn a_bad_manifest_gets_the_line_the_rule_and_the_cure() {
     let (ganglion, text) = subnet();
-    for (good, bad, sentence, cure) in BAD {
+    for (good, bad, sentence, hint) in BAD {
         let at = text.find(&format!("\n{good}")).unwrap_or_else(|| panic!("{good}")) + 1;
         let edited = format!("{}{bad}{}", &text[..at], &text[at + good.len()..]);
         ganglion.file("bad.toml", &edited, 0o644);
         let ended = ganglion.run(&["subnet", "show", "bad.toml"]);
         assert_eq!((ended.code, &ended.out[..]), (2, ""), "{bad}: {ended:?}");
-        let problem = format!(": {sentence}\n  help: {cure}\n");
+        let problem = format!(": {sentence}\n  help: {hint}\n");
         let position = ended.err.find(&problem);
         let position = position.unwrap_or_else(|| panic!("{problem}in\n{}", ended.err));
         let head = ended.err[..position].rsplit("error[file-rules]: ").next().unwrap();

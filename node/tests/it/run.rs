@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use ganglion::fault::Code;
+use ganglion::diagnostics::Code;
 
 /// A temporary home and the commands run in it.
 pub(crate) struct Ganglion {
@@ -82,10 +82,10 @@ impl Ganglion {
     }
 
     /// Runs what must fail with `code`, one sentence and its cure, and nothing on standard output.
-    pub(crate) fn refused(&self, args: &[&str], code: i32, sentence: &str, cure: &str) {
+    pub(crate) fn refused(&self, args: &[&str], code: i32, sentence: &str, hint: &str) {
         let ended = self.run(args);
         let dir = format!("{}/", self.dir.path().display());
-        let expected = format!("error: {sentence}\n  help: {cure}\n");
+        let expected = format!("error: {sentence}\n  help: {hint}\n");
         assert_eq!((ended.code, &ended.out[..]), (code, ""), "{args:?}: {ended:?}");
         assert_eq!(uncoded(&ended.err).replace(&dir, ""), expected, "{args:?}");
     }

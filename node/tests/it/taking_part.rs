@@ -13,19 +13,19 @@ fn units(text: &str) -> Rao {
 }
 
 /// Runs what must be refused by a rule of the ledger: one sentence, its cure, and no nonce used.
-fn refused(ganglion: &Ganglion, world: &World, args: &[&str], sentence: &str, cure: &str) {
+fn refused(ganglion: &Ganglion, world: &World, args: &[&str], sentence: &str, hint: &str) {
     let before = world.view.now().state;
     let ended = ask(ganglion, world, args);
     assert_eq!(ended.code, 1, "{args:?}: {ended:?}");
     let error = ended.err.lines().find(|line| line.starts_with("error[rule-")).expect("a sentence");
     assert!(error.contains(sentence), "{args:?}: {ended:?}");
     let help = ended.err.lines().find(|line| line.starts_with("  help: ")).expect("a cure");
-    assert!(help.contains(cure), "{args:?}: {ended:?}");
+    assert!(help.contains(hint), "{args:?}: {ended:?}");
     assert_eq!(world.view.now().state.head(), before.head(), "{args:?}: nothing was sent");
     // Asked beforehand, it says the same.
     let dry = ask(ganglion, world, &[args, &["--dry-run"]].concat());
     assert_eq!(dry.code, 1, "{dry:?}");
-    assert!(dry.err.contains(sentence) && dry.err.contains(cure), "{dry:?}");
+    assert!(dry.err.contains(sentence) && dry.err.contains(hint), "{dry:?}");
 }
 
 fn quick(stakes: &[u64], miners: u8) -> World {
@@ -134,12 +134,12 @@ fn a_coldkey_delegates_earns_and_takes_back() {
     let delegate =
         |amount, hotkey, coldkey| ["delegate", amount, "--hotkey", hotkey, "--coldkey", coldkey];
     let miner = hotkey(1).to_string();
-    for (args, sentence, cure) in [
+    for (args, sentence, hint) in [
         (delegate("1", &hot, "c0"), "belongs to the signer", "Use `ganglion stake`"),
         (delegate("1", &miner, "c0"), "is a miner", "`ganglion serve --role validator`"),
         (delegate("500", &hot, "c1"), "but the balance is", "Give a smaller amount"),
     ] {
-        refused(&ganglion, &world, &args, sentence, cure);
+        refused(&ganglion, &world, &args, sentence, hint);
     }
     let much = ["undelegate", "5", "--hotkey", &hot, "--coldkey", "c1"];
     refused(&ganglion, &world, &much, "the stake that may leave is 4", "`ganglion wallet`");
@@ -376,14 +376,14 @@ fn a_revision_that_breaks_a_rule_is_told_which() {
     refused(&ganglion, &world, &revise("kappa=70000", "c9"), "cannot be 70000", "parameters");
     refused(&ganglion, &world, &revise("max_allowed_uids=3", "c9"), "below the 4 uids", "subnet");
     refused(&ganglion, &world, &revise("kappa=1", "c3"), "no say in revisions", "committee member");
-    for (change, said, cure) in [
+    for (change, said, hint) in [
         ("kapa=1", "there is no parameter \"kapa\"", "`ganglion subnet parameters`"),
         ("kappa", "\"kappa\" is no change of a parameter", "Write NAME=VALUE"),
         ("epoch_length=30", "\"30\" is no value of epoch_length", "2s to 24h"),
     ] {
         let wrong = ask(&ganglion, &world, &revise(change, "c9"));
         assert_eq!(wrong.code, 2, "{wrong:?}");
-        assert!(wrong.err.contains(said) && wrong.err.contains(cure), "{wrong:?}");
+        assert!(wrong.err.contains(said) && wrong.err.contains(hint), "{wrong:?}");
     }
 }
 

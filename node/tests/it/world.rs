@@ -13,7 +13,7 @@ use ganglion::http::{
     self, ApiToken, AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError,
     WorkerHealth,
 };
-use ganglion::library::Library;
+use ganglion::shared_reader::Library;
 use ganglion::view::View;
 use ganglion_consensus::ledger::{Participant, State, execute};
 use ganglion_storage::faulty::FaultyDisk;

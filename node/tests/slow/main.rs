@@ -4,7 +4,6 @@
 
 #[cfg(feature = "chains")]
 mod anchors;
-mod following;
 #[path = "../it/forward.rs"]
 mod forward;
 mod full_disk;
@@ -16,6 +15,7 @@ mod places;
 mod process;
 #[path = "../it/run.rs"]
 mod run;
+mod syncing;
 mod testnet;
 #[path = "../it/world.rs"]
 mod world;

@@ -18,7 +18,7 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::{RowKey, State, StateError, Table};
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::{EpochCommit, Logged, SnapshotFiles, StateChange, StoreError};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::snapshot::SnapshotError;
 use ganglion_types::{
     Canonical as _, Certificate, CommitteeMembers, Cut, DecodeError, Hotkey, Manifest, Snapshot,
@@ -86,7 +86,7 @@ pub fn make(
     certificate: &Certificate,
 ) -> Result<Vec<Vec<u8>>, BadSnapshot> {
     let mut rows = state.rows();
-    if planted::is(Bug::SnapshotIncomplete) {
+    if injected::is(Bug::SnapshotIncomplete) {
         rows.retain(|(table, _), _| *table != Table::Commits.number());
     }
     let rows = rows.iter().map(|((table, key), value)| (*table, key.as_slice(), value.as_slice()));

@@ -19,7 +19,7 @@
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
 //!
-//! Liveness is demanded by the world itself ([`crate::world`]).
+//! Liveness is demanded by the world itself ([`crate::simulation`]).
 
 #[cfg(test)]
 mod awake;

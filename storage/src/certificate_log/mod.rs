@@ -31,7 +31,7 @@ use std::{
 pub use compact::{Compacted, Compactor};
 pub(crate) use salvage::{behind_damage, latest, rewrite, salvage};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 
 use self::segment::{
     HEADER_BYTES, SegmentFile, SegmentHeader, Walked, encode_record, ordinals, path_of,
@@ -325,7 +325,7 @@ impl CertificateLog {
     /// What the disk says; the node must then sign nothing more.
     pub fn sync(&mut self) -> Result<(), StoreError> {
         let path = path_of(&self.shared.dir, self.active.header.ordinal);
-        if !planted::is(Bug::CertificateNotSynced) {
+        if !injected::is(Bug::CertificateNotSynced) {
             self.active.file.sync_data().map_err(StoreError::io(&path))?;
         }
         let pending = std::mem::take(&mut self.pending);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_consensus::ledger::{admissible, execute};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
 
 use super::divergence::differing_root;
@@ -394,7 +394,7 @@ impl Participant {
     pub(crate) fn on_follow_timer(&mut self) {
         self.sync.patience = 0;
         let Some(slow) = self.sync.fetching else { return };
-        if self.is_stopping() || planted::is(Bug::LiarAskedForever) {
+        if self.is_stopping() || injected::is(Bug::LiarAskedForever) {
             return;
         }
         if self.sync.slow.len() < SLOW {
@@ -439,7 +439,7 @@ impl Participant {
 
     /// A peer did not give the epochs that it was asked for.
     fn fetch_elsewhere(&mut self, failed: Hotkey) {
-        if planted::is(Bug::LiarAskedForever) {
+        if injected::is(Bug::LiarAskedForever) {
             return;
         }
         // Asked again once it has told its epoch anew, after those that failed less often.
@@ -530,9 +530,9 @@ impl Participant {
         let id = cut.id();
         let sound = cut.subnet == self.subnet
             && cut.prev == head
-            && (certificate.cut == id || planted::is(Bug::CutUnbound))
+            && (certificate.cut == id || injected::is(Bug::CutUnbound))
             && certificate.epoch == cut.epoch
-            && (planted::is(Bug::CertificateUnverified)
+            && (injected::is(Bug::CertificateUnverified)
                 || verify_certificate(&certificate, &self.subnet, cut.epoch, &self.committee)
                     .is_ok());
         if !sound || !items.iter().all(|item| *item.subnet() == self.subnet && item.verify()) {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use ganglion_consensus::agreement::Equivocation;
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::evidence::ProposalHead;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Body, Canonical as _, Evidence, Item, ItemId, Kind};
 
 use crate::effect::{Effect, Report};
@@ -40,7 +40,7 @@ impl Participant {
     /// that nobody who has heard both of its votes does.
     pub(crate) fn prove_offences_heard(&mut self) {
         for (offender, evidence) in self.close.voices.take_offences() {
-            if Some(offender) != self.me && !planted::is(Bug::EquivocatorSpared) {
+            if Some(offender) != self.me && !injected::is(Bug::EquivocatorSpared) {
                 self.hold_evidence(Some(evidence));
             }
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ganglion_consensus::agreement::Ignored;
 use ganglion_consensus::agreement::proposer::proposer_order;
 use ganglion_consensus::certificate::{verify_polka, verify_round_certificate};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{
     AgreementMessage, Canonical as _, Digest, Hotkey, Item, Kind, Proposal, limits, proto,
@@ -34,7 +34,7 @@ impl Participant {
             Err(Rejection::Early) if self.keep_early(from, token, Channel::Agreement, bytes) => {
                 return;
             }
-            Err(Rejection::Stale) if planted::is(Bug::LateBlamed) => Verdict::Reject,
+            Err(Rejection::Stale) if injected::is(Bug::LateBlamed) => Verdict::Reject,
             Err(rejection) => rejection.verdict(),
         };
         self.send(Effect::Verdict(token, verdict));
@@ -81,7 +81,7 @@ impl Participant {
         let closing = self.close.epoch;
         let list = matches!(message, AgreementMessage::List(_));
         match message.epoch() {
-            epoch if list && epoch.next() == closing && planted::is(Bug::StaleListCounted) => {}
+            epoch if list && epoch.next() == closing && injected::is(Bug::StaleListCounted) => {}
             epoch if epoch < closing => return Err(Rejection::Stale),
             epoch if epoch == closing.next() => return Err(Rejection::Early),
             epoch if epoch > closing => return Err(Rejection::Future),
@@ -204,7 +204,7 @@ impl Participant {
     /// Pushes what we said at this height to every peer, while it is undecided.
     pub(crate) fn on_resend(&mut self) {
         let again = self.now.mono.saturating_add(self.schedule.resend.saturating_mul(2));
-        if !planted::is(Bug::SaidOnce) {
+        if !injected::is(Bug::SaidOnce) {
             self.set_timer(Timer::Resend, again);
         }
         let messages: Vec<proto::AgreementMessage> =

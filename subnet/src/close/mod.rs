@@ -5,14 +5,14 @@
 //! own list, engine records ► log ► sync ► watermark ► sync ► send
 //! ```
 
+mod complete_lists;
 mod cut;
 pub mod evidence;
 mod kept;
+mod message_buffer;
 mod messages;
 mod rounds;
-mod voices;
 pub mod voting;
-mod whole;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,14 +25,14 @@ use ganglion_consensus::agreement::{
 };
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::{admissible, select};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, Hotkey, InclusionList, Item, ItemId,
     Kind, ListBody, Proposal, Round, limits,
 };
+use message_buffer::{Voices, proposes};
 use messages::rejection_of;
 pub(crate) use messages::{encoded_digest, kind_of, message_digest};
-use voices::{Voices, proposes};
 
 use crate::close::voting::Recovered;
 use crate::effect::{Effect, Halt, Phase, Report, Timer};
@@ -239,7 +239,7 @@ impl Participant {
                 let note = format!("two lists of {} for epoch {}", list.signer, list.epoch);
                 self.report(Report::Odd(note));
             }
-            _ if cited && !planted::is(Bug::ThirdListRefused) => {}
+            _ if cited && !injected::is(Bug::ThirdListRefused) => {}
             _ => return,
         }
         self.close.hold(list, item);
@@ -346,7 +346,7 @@ impl Participant {
         }
         let all = members.len() == self.committee.members().len();
         let over = self.close.grace == Grace::Over || self.others_vote();
-        if all || (over && !planted::is(Bug::WaitsForAll)) {
+        if all || (over && !injected::is(Bug::WaitsForAll)) {
             self.start_engine(&[]);
         } else if self.close.grace == Grace::Unset {
             self.close.grace = Grace::Running;
@@ -543,7 +543,7 @@ impl Participant {
                 Output::Build { round } => self.close.build = Some(round),
                 Output::Judge(proposal) => self.judge_later(*proposal),
                 Output::Decided(decision) => return self.decided(*decision),
-                Output::Misbehaviour(_) if planted::is(Bug::EquivocatorSpared) => {}
+                Output::Misbehaviour(_) if injected::is(Bug::EquivocatorSpared) => {}
                 Output::Misbehaviour(pairs) => {
                     for pair in &pairs {
                         self.prove_equivocation(pair);

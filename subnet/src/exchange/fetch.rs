@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Canonical, Digest, Hotkey, ItemId, ListBody, limits, proto};
 
 use super::intake::Rejection;
@@ -45,7 +45,7 @@ const WANTED: usize = limits::CUT_ITEMS + limits::COMMITTEE;
 impl Fetch {
     /// Notes that `peer` should hold `want`. False if the table is full of what was hardly asked for yet.
     pub fn want(&mut self, want: Want, peer: Hotkey) -> bool {
-        if matches!(want, Want::Body(_)) && planted::is(Bug::BodiesNotFetched) {
+        if matches!(want, Want::Body(_)) && injected::is(Bug::BodiesNotFetched) {
             return false;
         }
         if !self.wanted.contains_key(&want) && self.wanted.len() >= WANTED && !self.make_room() {
@@ -171,7 +171,7 @@ impl Participant {
     }
 
     pub(crate) fn on_fetch(&mut self) {
-        if planted::is(Bug::FetchedOnce) {
+        if injected::is(Bug::FetchedOnce) {
             return;
         }
         self.fetch.fired();

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::admissible;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::weights::{self, CommitScope};
 use ganglion_types::{
     Body, Canonical as _, Digest, Epoch, Item, WeightCommit, WeightReveal, limits,
@@ -91,7 +91,7 @@ impl Participant {
             salt: weights::salt(&key, &self.subnet, scope, seq),
             task_preimage,
         };
-        if planted::is(Bug::ShownEarly) {
+        if injected::is(Bug::ShownEarly) {
             self.publish(Channel::Weights, Body::WeightReveal(reveal.clone()));
         }
         self.sealed.seal(reveal);

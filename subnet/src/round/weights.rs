@@ -1,7 +1,7 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
 use ganglion_consensus::ledger::{Inadmissible, RowRules};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Body, Weights};
 
 use super::scores::fitted;
@@ -13,7 +13,7 @@ use crate::participant::Participant;
 impl Participant {
     pub(crate) fn publish_weights(&mut self) {
         let Some(signer) = self.me.filter(|_| self.may_sign()) else { return };
-        if !planted::is(Bug::CommitMadeAnew) && self.commit_again() {
+        if !injected::is(Bug::CommitMadeAnew) && self.commit_again() {
             return;
         }
         let Some(task_preimage) = self.seed_element() else { return };

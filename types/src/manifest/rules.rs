@@ -41,8 +41,8 @@ impl Manifest {
     }
     fn check_parameters(&self, found: &mut Vec<Violation>) {
         if !(2_000..=86_400_000).contains(&self.epoch_ms) {
-            let cure = "use 10s for a testnet, 20m for a real one";
-            reject(found, "epoch_length", "must be 2 s to 24 h", cure);
+            let hint = "use 10s for a testnet, 20m for a real one";
+            reject(found, "epoch_length", "must be 2 s to 24 h", hint);
         }
         self.check_phases(found);
         self.check_hyperparameters(found);
@@ -71,16 +71,16 @@ impl Manifest {
         let phases = &self.phases;
         let batches = phases.commit_deadline.saturating_add(phases.margin);
         if phases.commit_deadline < 50 || phases.margin < 10 {
-            let cure = "use 350 and 50";
-            reject(found, "phases.commit_deadline", "must be at least 50, margin 10", cure);
+            let hint = "use 350 and 50";
+            reject(found, "phases.commit_deadline", "must be at least 50, margin 10", hint);
         }
         if phases.weights <= batches {
             let rule = "must lie after commit_deadline + margin, to leave time for scoring";
             reject(found, "phases.weights", rule, "raise it, e.g. to 600");
         }
         if phases.least_window <= phases.weights || phases.least_window > 950 {
-            let cure = "raise it above phases.weights, e.g. to 650";
-            reject(found, "phases.least_window", "must lie after weights, at most 950", cure);
+            let hint = "raise it above phases.weights, e.g. to 650";
+            reject(found, "phases.least_window", "must lie after weights, at most 950", hint);
         }
         for (field, value) in [
             ("phases.propose", phases.propose),
@@ -101,20 +101,20 @@ impl Manifest {
             let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
             (1..=64).contains(&text.len()) && text.chars().all(fits)
         };
-        let cure = "write it in lower case with hyphens, such as my-task";
+        let hint = "write it in lower case with hyphens, such as my-task";
         if !word(&task.task_type) {
-            reject(found, "task.type", "must be 1 to 64 of a-z, 0-9 and -", cure);
+            reject(found, "task.type", "must be 1 to 64 of a-z, 0-9 and -", hint);
         }
         if !word(&task.scorer) {
-            reject(found, "task.scorer", "must be 1 to 64 of a-z, 0-9 and -", cure);
+            reject(found, "task.scorer", "must be 1 to 64 of a-z, 0-9 and -", hint);
         }
         let batch = usize::try_from(task.batch_size).unwrap_or(usize::MAX);
         if !(1..=limits::BATCH_TASKS).contains(&batch) {
             reject(found, "task.batch_size", "must be 1 to 1024", "use 64");
         }
         if !(1..=1_000_000).contains(&task.alpha) {
-            let cure = "use 100000, that is 0.1";
-            reject(found, "task.alpha", "must be 1 to 1000000 millionths", cure);
+            let hint = "use 100000, that is 0.1";
+            reject(found, "task.alpha", "must be 1 to 1000000 millionths", hint);
         }
         if !(1..=8).contains(&task.score_power) {
             reject(found, "task.score_power", "must be 1 to 8", "use 2");
@@ -125,8 +125,8 @@ impl Manifest {
         ] {
             let Some(limit) = limit else { continue };
             if !(1..=limits::PAYLOAD_BYTES).contains(&limit) {
-                let cure = "use the size of the largest payload as JSON";
-                reject(found, field, "must be 1 to 16777216 bytes (16 MiB)", cure);
+                let hint = "use the size of the largest payload as JSON";
+                reject(found, field, "must be 1 to 16777216 bytes (16 MiB)", hint);
             } else if task.batch_bytes(limit) > limits::BUNDLE_BYTES.into() {
                 let rule = "times task.batch_size must be at most 1 GiB";
                 reject(found, field, rule, "lower it, or task.batch_size");
@@ -138,9 +138,9 @@ impl Manifest {
     }
     fn check_hyperparameters(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, cure: &str| {
+        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
             if !holds {
-                reject(found, &format!("hyperparameters.{field}"), rule, cure);
+                reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
         let emission_max = Rao::new(1_000_000 * Rao::PER_UNIT);
@@ -187,9 +187,9 @@ impl Manifest {
     }
     fn check_spans(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, cure: &str| {
+        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
             if !holds {
-                reject(found, &format!("hyperparameters.{field}"), rule, cure);
+                reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
         check((1..=3).contains(&h.reveal_grace), "reveal_grace", "must be 1 to 3 epochs", "use 1");
@@ -202,9 +202,9 @@ impl Manifest {
     }
     fn check_registration(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, cure: &str| {
+        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
             if !holds {
-                reject(found, &format!("hyperparameters.{field}"), rule, cure);
+                reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
         check(
@@ -253,9 +253,9 @@ impl Manifest {
     }
     fn check_stake(&self, found: &mut Vec<Violation>) {
         let h = &self.hyperparameters;
-        let mut check = |holds: bool, field: &str, rule: &str, cure: &str| {
+        let mut check = |holds: bool, field: &str, rule: &str, hint: &str| {
             if !holds {
-                reject(found, &format!("hyperparameters.{field}"), rule, cure);
+                reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
         // With more than anybody holds no account could send the revision that lowers it again.
@@ -287,8 +287,8 @@ impl Manifest {
         let mut hotkeys = BTreeSet::new();
         let mut validators: usize = 0;
         for (uid, one) in self.participants.iter().enumerate() {
-            let mut bad = |field: &str, rule: &str, cure: &str| {
-                reject(found, &format!("participants[{uid}].{field}"), rule, cure);
+            let mut bad = |field: &str, rule: &str, hint: &str| {
+                reject(found, &format!("participants[{uid}].{field}"), rule, hint);
             };
             if !hotkeys.insert(one.hotkey) {
                 bad("hotkey", "must not occur twice", "give each participant a hotkey of its own");
@@ -306,8 +306,8 @@ impl Manifest {
                         bad("stake", "must be above 0 for a validator", "give it stake");
                     }
                     if one.seed_tail.is_none() {
-                        let cure = "take the tail that `ganglion keys seed-tail` prints";
-                        bad("seed_tail", "must be given for a validator", cure);
+                        let hint = "take the tail that `ganglion keys seed-tail` prints";
+                        bad("seed_tail", "must be given for a validator", hint);
                     }
                 }
                 Role::Miner => {
@@ -324,12 +324,12 @@ impl Manifest {
         }
     }
     fn check_supply(&self, found: &mut Vec<Violation>) {
-        let cure = "use an address of `ganglion keys`";
+        let hint = "use an address of `ganglion keys`";
         if self.owner.is_some_and(|owner| !is_sound_key(owner.as_bytes())) {
-            reject(found, "owner", "must be a sound ed25519 key", cure);
+            reject(found, "owner", "must be a sound ed25519 key", hint);
         }
         for (coldkey, _) in self.accounts.iter().filter(|one| !is_sound_key(one.0.as_bytes())) {
-            reject(found, "accounts", &format!("hold {coldkey}, no sound ed25519 key"), cure);
+            reject(found, "accounts", &format!("hold {coldkey}, no sound ed25519 key"), hint);
         }
         if !self.accounts.is_sorted_by(|a, b| a.0 < b.0) {
             reject(found, "accounts", "must not name a coldkey twice", "add up its balances");
@@ -344,8 +344,8 @@ impl Manifest {
     }
 }
 
-fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, cure: &str) {
-    found.push(Violation { field: field.into(), rule: rule.into(), cure: cure.into() });
+fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {
+    found.push(Violation { field: field.into(), rule: rule.into(), cure: hint.into() });
 }
 
 #[cfg(test)]

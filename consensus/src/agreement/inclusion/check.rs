@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Cut, CutId, Epoch, Hotkey, InclusionList, ItemId, Kind, SubnetId, limits};
 
 use super::{List, mandatory, median_time, per_list};
@@ -131,7 +131,7 @@ pub fn check_cut(
     let must = mandatory(context.committee, cited.iter().copied());
     let omitted = |id: &&ItemId| !present.contains(id) && !context.excused.contains(id);
     if let Some(id) = must.iter().find(omitted)
-        && !planted::is(Bug::OmissionUnseen)
+        && !injected::is(Bug::OmissionUnseen)
     {
         return Err(CutError::Omits(*id));
     }
@@ -160,12 +160,12 @@ fn cited<'a>(
     for id in &cut.lists {
         let list = *by_id.get(id).ok_or(CutError::NotHeld(*id))?;
         let InclusionList { signer, epoch, .. } = list.header;
-        if epoch != context.epoch && !planted::is(Bug::StaleListCounted) {
+        if epoch != context.epoch && !injected::is(Bug::StaleListCounted) {
             return Err(CutError::ListEpoch { list: *id, epoch });
         }
         let stake = context.committee.stake_of(&signer);
         let stake = stake.ok_or(CutError::NotMember { list: *id, signer })?;
-        if !signers.insert(signer) && !planted::is(Bug::MemberCitedTwice) {
+        if !signers.insert(signer) && !injected::is(Bug::MemberCitedTwice) {
             return Err(CutError::TwoLists(signer));
         }
         held = held.saturating_add(stake);

@@ -11,7 +11,7 @@ mod fixture;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Body, Epoch, Hotkey, InclusionList, Item, ItemId, Kind, ListBody, limits};
 
 pub use check::{CutContext, CutError, check_cut};
@@ -120,7 +120,7 @@ pub fn mandatory<'a>(
         }
     }
     let named = named.into_iter().filter(|(_, held)| committee.exceeds_third(*held));
-    let most = if planted::is(Bug::MandatoryCapped) { 4 } else { usize::MAX };
+    let most = if injected::is(Bug::MandatoryCapped) { 4 } else { usize::MAX };
     named.map(|(id, _)| id).take(most).collect()
 }
 
@@ -141,7 +141,7 @@ pub fn median_time<'a>(
         .filter_map(|list| Some((list.header.time, committee.stake_of(&list.header.signer)?)))
         .collect();
     readings.sort_unstable();
-    if planted::is(Bug::TimeOfFastest) {
+    if injected::is(Bug::TimeOfFastest) {
         readings = readings.pop().into_iter().collect();
     }
     let total = readings.iter().fold(0_u64, |total, (_, stake)| total.saturating_add(*stake));

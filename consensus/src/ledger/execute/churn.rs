@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::super::split::split;
@@ -14,7 +14,7 @@ impl Execution {
     /// Moves what waits, shared out if it is more than an epoch has room for, then releases what is
     /// due and forgets hotkeys that can no longer be called to account, and accounts without anything.
     pub(super) fn churn(&mut self) {
-        let capacity = if planted::is(Bug::ChurnUnbounded) {
+        let capacity = if injected::is(Bug::ChurnUnbounded) {
             u64::MAX
         } else {
             self.state.churn_capacity().get()
@@ -106,7 +106,7 @@ impl Execution {
         let waiting = self.state.unbonding.split_off(&later);
         let due = std::mem::replace(&mut self.state.unbonding, waiting);
         for ((_, hotkey, coldkey), amount) in due {
-            if planted::is(Bug::UnbondedTwice) {
+            if injected::is(Bug::UnbondedTwice) {
                 add(&mut self.state.unbonding, (later.0, hotkey, coldkey), amount);
             }
             self.state.credit(coldkey, amount);

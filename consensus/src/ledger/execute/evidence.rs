@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Coldkey, Evidence, Hotkey, ItemId, Rao, Uid};
 
 use super::super::admission::{LostEpoch, lost_epoch};
@@ -131,7 +131,7 @@ impl Execution {
         let stake = one.stake.get();
         let most = if stays { stake.saturating_sub(1) } else { stake };
         let taken = taken.min(most);
-        if !planted::is(Bug::SlashKept) {
+        if !injected::is(Bug::SlashKept) {
             one.stake = Rao::new(stake.saturating_sub(taken));
         }
         taken

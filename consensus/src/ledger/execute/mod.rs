@@ -22,12 +22,12 @@ use crate::yuma::YumaError;
 
 mod churn;
 mod evidence;
+mod membership;
 mod operations;
 mod registrations;
 mod reveals;
 mod revisions;
 mod stake;
-mod tenancy;
 mod weights;
 
 pub use registrations::{next_difficulty, raised_burn_price};

@@ -15,9 +15,9 @@ use super::*;
 
 mod beforehand;
 mod delegation;
+mod membership;
 mod registrations;
 mod stake;
-mod tenancy;
 
 const UNIT: u64 = Rao::PER_UNIT;
 

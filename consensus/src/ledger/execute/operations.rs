@@ -1,6 +1,6 @@
 //! Step 6: operations of accounts, then those of hotkeys.
 
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Coldkey, Hotkey, ItemId, Operation, Rao, Uid};
 
 use super::super::receipt::{Failure, Outcome};
@@ -112,7 +112,7 @@ impl Execution {
         }
         let before = self.state.account(to);
         self.pay(from, amount)?;
-        if planted::is(Bug::SelfTransfer) {
+        if injected::is(Bug::SelfTransfer) {
             let balance = Rao::new(before.balance.get().saturating_add(amount.get()));
             self.state.open(*to).balance = balance;
             return Ok(());

@@ -33,7 +33,7 @@ pub struct Field {
 }
 
 impl Field {
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self.default {
             "" => format!("Write {}: {}.", self.unit, self.bounds),
             default => format!("Set it to {default}, the default."),
@@ -70,8 +70,8 @@ impl Notes {
             Err(error) => {
                 let line = notes.line(error.span().map_or(0, |span| span.start));
                 let rule = error.message().trim().replace('\n', "; ");
-                let cure = "Mend the TOML syntax there.".into();
-                notes.problem(line, "", None, rule, cure);
+                let hint = "Mend the TOML syntax there.".into();
+                notes.problem(line, "", None, rule, hint);
                 Err(notes.into_problems(file))
             }
         }
@@ -84,24 +84,24 @@ impl Notes {
         field: &str,
         found: Option<String>,
         rule: String,
-        cure: String,
+        hint: String,
     ) {
-        self.problems.push(Problem { line, field: field.into(), found, rule, cure });
+        self.problems.push(Problem { line, field: field.into(), found, rule, cure: hint });
     }
 
     /// Notes a broken rule of a field that was read before. A field that was left out, or an element
     /// of a list, is reported where the nearest thing around it stands.
-    pub fn broken(&mut self, field: &str, rule: String, cure: String) {
+    pub fn broken(&mut self, field: &str, rule: String, hint: String) {
         let mut around = field;
         loop {
             if let Some(span) = self.lines.get(around).cloned() {
                 let line = self.line(span.start);
                 let found = (around == field).then(|| self.value(span)).flatten();
-                return self.problem(line, field, found, rule, cure);
+                return self.problem(line, field, found, rule, hint);
             }
             match around.rfind(['.', '[']) {
                 Some(end) => around = &around[..end],
-                None => return self.problem(1, field, None, rule, cure),
+                None => return self.problem(1, field, None, rule, hint),
             }
         }
     }
@@ -212,9 +212,9 @@ impl<'d> Section<'d> {
             section.table = item.as_table_like();
             if section.table.is_none() {
                 let rule = "must be a table".to_owned();
-                let cure =
+                let hint =
                     format!("Write [{}] on a line of its own, then its fields.", section.path);
-                notes.broken(&section.path, rule, cure);
+                notes.broken(&section.path, rule, hint);
             }
         }
         section
@@ -248,8 +248,8 @@ impl<'d> Section<'d> {
             let start = span.as_ref().map_or(0, |span| span.start);
             notes.at(path.clone(), span);
             if table.is_none() {
-                let cure = format!("Write [[{key}]] on a line of its own, then its fields.");
-                notes.broken(&path, "must be a table".into(), cure);
+                let hint = format!("Write [[{key}]] on a line of its own, then its fields.");
+                notes.broken(&path, "must be a table".into(), hint);
             }
             let line = notes.line(start);
             sections
@@ -285,7 +285,7 @@ impl<'d> Section<'d> {
         match take(&Found { item, raw }) {
             Ok(value) => Some(value),
             Err(rule) => {
-                notes.broken(&path, rule, field.cure());
+                notes.broken(&path, rule, field.hint());
                 None
             }
         }
@@ -316,22 +316,22 @@ impl<'d> Section<'d> {
             }
             let span = table.get_key_value(key).and_then(|(key, _)| key.span());
             let line = span.map_or(self.line, |span| notes.line(span.start));
-            let cure = match nearest(key, self.known.iter().copied()) {
+            let hint = match nearest(key, self.known.iter().copied()) {
                 Some(meant) => {
                     self.missing.retain(|field| field.key != meant);
                     format!("Did you mean {meant}?")
                 }
                 None => format!("Remove it. Known here: {}.", self.known.join(", ")),
             };
-            notes.problem(line, &self.path_of(key), None, "is no field of this file".into(), cure);
+            notes.problem(line, &self.path_of(key), None, "is no field of this file".into(), hint);
         }
         for field in &self.missing {
-            let cure = match field.default {
+            let hint = match field.default {
                 "" => format!("Add a line `{} = ...`: {}.", field.key, field.unit),
                 default => format!("Add `{} = {default}`, the default.", field.key),
             };
             let path = self.path_of(field.key);
-            notes.problem(self.line, &path, None, "is missing".into(), cure);
+            notes.problem(self.line, &path, None, "is missing".into(), hint);
         }
     }
 

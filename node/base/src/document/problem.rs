@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::fault::{Code, Curable, Fault, Told};
+use crate::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 
 /// One thing wrong with a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ impl fmt::Display for Problems {
 
 impl std::error::Error for Problems {}
 
-impl Curable for Problems {
+impl Diagnose for Problems {
     fn code(&self) -> Code {
         Code::FILE_RULES
     }
@@ -61,9 +61,10 @@ impl Curable for Problems {
         Fault::Input
     }
 
-    fn each(&self) -> Vec<Told> {
-        let each =
-            |one: &Problem| Told::new(self.code(), format!("{}:{one}", self.file)).cured(&one.cure);
+    fn diagnostics(&self) -> Vec<Diagnostic> {
+        let each = |one: &Problem| {
+            Diagnostic::new(self.code(), format!("{}:{one}", self.file)).with_hint(&one.cure)
+        };
         self.list.iter().map(each).collect()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files::{FileError, shell_word};
 
 use super::KeyKind;
@@ -131,7 +131,7 @@ fn of(path: &Option<PathBuf>) -> String {
     path.as_ref().map(|path| format!(" for {}", path.display())).unwrap_or_default()
 }
 
-impl Curable for KeyError {
+impl Diagnose for KeyError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -169,9 +169,9 @@ impl Curable for KeyError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::File(error) => error.cure(),
+            Self::File(error) => error.hint(),
             Self::SoftJunction { junction } => format!("Write the hard step '//{junction}'."),
             Self::WrongKind { expected, .. } => format!("Name the file of a {expected}."),
             Self::Mismatch { path } => format!(
@@ -183,8 +183,8 @@ impl Curable for KeyError {
                     .into()
             }
             // A new key may also do without.
-            Self::NoPassword { path: None } => Code::EMPTY_PASSWORD.cure().into(),
-            _ => self.code().cure().into(),
+            Self::NoPassword { path: None } => Code::EMPTY_PASSWORD.hint().into(),
+            _ => self.code().hint().into(),
         }
     }
 }

@@ -14,8 +14,8 @@ mod timetable;
 
 use std::path::Path;
 
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::Problems;
-use ganglion_base::fault::{Code, Curable, Fault, Told};
 use ganglion_base::files;
 use ganglion_base::files::FileError;
 use ganglion_types::Manifest;
@@ -37,7 +37,7 @@ pub enum ManifestError {
     Problems(#[from] Problems),
 }
 
-impl Curable for ManifestError {
+impl Diagnose for ManifestError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -52,20 +52,20 @@ impl Curable for ManifestError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
             Self::File(FileError::Missing { .. }) => {
                 "Check the path, or write a manifest with `ganglion subnet new`.".into()
             }
-            Self::File(error) => error.cure(),
-            Self::Problems(error) => error.cure(),
+            Self::File(error) => error.hint(),
+            Self::Problems(error) => error.hint(),
         }
     }
 
-    fn each(&self) -> Vec<Told> {
+    fn diagnostics(&self) -> Vec<Diagnostic> {
         match self {
-            Self::File(_) => vec![self.told()],
-            Self::Problems(error) => error.each(),
+            Self::File(_) => vec![self.diagnostic()],
+            Self::Problems(error) => error.diagnostics(),
         }
     }
 }

@@ -79,8 +79,8 @@ pub fn parse_genesis(file: &str, text: &str) -> Result<Genesis, Problems> {
 fn section<'d>(notes: &mut Notes, root: &mut Section<'d>, key: &'static str) -> Section<'d> {
     let section = root.table(notes, key);
     if section.is_absent() && !notes.has_problem(key) {
-        let cure = format!("Add [{key}]; `ganglion subnet new` writes a complete file.");
-        notes.problem(1, key, None, "is missing".into(), cure);
+        let hint = format!("Add [{key}]; `ganglion subnet new` writes a complete file.");
+        notes.problem(1, key, None, "is missing".into(), hint);
     }
     section
 }
@@ -217,8 +217,8 @@ fn read_registry(notes: &mut Notes, root: &mut Section<'_>) -> Option<RegistrySo
     }
     let source = table.require(notes, &fields::REGISTRY_SOURCE, take::text);
     if source.is_some_and(|source| source != "substrate") {
-        let cure = "Write source = \"substrate\".".into();
-        notes.broken("registry.source", "must be substrate: no other is read".into(), cure);
+        let hint = "Write source = \"substrate\".".into();
+        notes.broken("registry.source", "must be substrate: no other is read".into(), hint);
     }
     let genesis = table.require(notes, &fields::REGISTRY_GENESIS, take::bytes);
     let field = fields::REGISTRY_NETUID;
@@ -293,9 +293,9 @@ fn in_file(field: &str, paths: &[String]) -> String {
     }
 }
 
-fn sentence(cure: &str) -> String {
-    let mut letters = cure.chars();
+fn sentence(hint: &str) -> String {
+    let mut letters = hint.chars();
     let first = letters.next().map(|letter| letter.to_ascii_uppercase());
-    let end = if cure.ends_with(['.', '?']) { "" } else { "." };
+    let end = if hint.ends_with(['.', '?']) { "" } else { "." };
     first.into_iter().chain(letters).collect::<String>() + end
 }

@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 pub use anchor::{AnchorBackend, AnchorConfig, EvmConfig, SubstrateConfig, SubstratePlace};
 pub use anchor::{contract, genesis};
-use ganglion_base::fault::{Code, Curable, Fault, Told};
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
@@ -181,7 +181,7 @@ pub enum ConfigError {
     Problems(Vec<(String, Option<String>)>),
 }
 
-impl Curable for ConfigError {
+impl Diagnose for ConfigError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -198,22 +198,22 @@ impl Curable for ConfigError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::File(error) => error.cure(),
-            Self::Key(error) => error.cure(),
-            Self::Problems(_) => self.code().cure().into(),
+            Self::File(error) => error.hint(),
+            Self::Key(error) => error.hint(),
+            Self::Problems(_) => self.code().hint().into(),
         }
     }
 
-    fn each(&self) -> Vec<Told> {
-        let told = |(sentence, cure): &(String, Option<String>)| {
-            let told = Told::new(self.code(), sentence.as_str());
-            cure.iter().fold(told, Told::cured)
+    fn diagnostics(&self) -> Vec<Diagnostic> {
+        let told = |(sentence, hint): &(String, Option<String>)| {
+            let told = Diagnostic::new(self.code(), sentence.as_str());
+            hint.iter().fold(told, Diagnostic::with_hint)
         };
         match self {
             Self::Problems(list) => list.iter().map(told).collect(),
-            _ => vec![self.told()],
+            _ => vec![self.diagnostic()],
         }
     }
 }

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::document::{Notes, Problems, Section};
-use ganglion_base::fault::Curable as _;
 use ganglion_base::files;
 use ganglion_base::files::FileError;
 use multiaddr::{Multiaddr, Protocol};
@@ -271,11 +271,11 @@ impl<'a> Resolver<'a> {
 
     pub(super) fn problem(&mut self, setting: &Setting, source: &Source, text: &str, rule: &str) {
         let field = &setting.field;
-        let cure = match field.default {
+        let hint = match field.default {
             "" => format!("Write {}: {}.", field.unit, field.bounds),
             default => format!("Write {}: {}. Default: {default}.", field.unit, field.bounds),
         };
-        self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(cure)));
+        self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(hint)));
     }
 }
 
@@ -309,7 +309,7 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
 }
 
 fn told(problems: &Problems) -> Vec<(String, Option<String>)> {
-    problems.each().into_iter().map(|one| (one.sentence, Some(one.cure))).collect()
+    problems.diagnostics().into_iter().map(|one| (one.sentence, Some(one.cure))).collect()
 }
 
 fn texts_of(item: &Item, many: bool) -> Result<Vec<String>, String> {
@@ -423,7 +423,7 @@ mod tests {
 
         fn problems(&self) -> Vec<String> {
             let dir = format!("{}/", self.dir.path().display());
-            let problems = self.resolve().unwrap_err().each();
+            let problems = self.resolve().unwrap_err().diagnostics();
             problems.into_iter().map(|one| one.sentence.replace(&dir, "")).collect()
         }
 

@@ -10,7 +10,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use ganglion_api::types::{OpCheck, OpStatus, SubmitOp, SubmittedOp};
-use ganglion_base::fault::Code;
+use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{
     self, Failure, NONCE_WINDOW, Outcome, Preflight, State as Ledger,
 };
@@ -170,7 +170,7 @@ fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
         succeeds: false,
         rule: Some(rule.into()),
         message: Some(message),
-        cure: Some(code.cure().into()),
+        cure: Some(code.hint().into()),
         passes_from_epoch: from.map(Epoch::get),
     };
     match ledger::preflight(state, op) {

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
-use ganglion_base::fault::{Curable as _, Fault};
+use ganglion_base::diagnostics::{Diagnose as _, Fault};
 use ganglion_services::proof::{BuildError, ProofFile, build};
 use ganglion_types::{Epoch, Hotkey};
 use serde::Deserialize;

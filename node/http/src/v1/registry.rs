@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::types::{RegistryPoint, RegistryView};
-use ganglion_services::observer;
+use ganglion_services::registry_watcher;
 
 use crate::{ApiError, Shared};
 
@@ -32,6 +32,6 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<RegistryView>, ApiErr
         netuid: source.netuid,
         every: source.every,
         taken,
-        read: app.context.registry.as_ref().map(observer::seen_now),
+        read: app.context.registry.as_ref().map(registry_watcher::seen_now),
     }))
 }

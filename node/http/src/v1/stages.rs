@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::types::{ReplayReport, StageDigest, StageRow, StageRows, Stages};
-use ganglion_base::fault::{Curable as _, Fault};
+use ganglion_base::diagnostics::{Diagnose as _, Fault};
 use ganglion_consensus::ledger::stages::{Stage, stage_name, stage_number, stages};
 use ganglion_services::audit::{AuditError, Dump, read_epoch, verdict};
 use ganglion_types::{Cut, Epoch, hex};

@@ -16,8 +16,8 @@ use std::time::{Duration, Instant};
 
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::{self, RestartError, Who};
-use ganglion_services::library::Library;
 use ganglion_services::metrics;
+use ganglion_services::shared_reader::Library;
 use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Store, Workshop};
 use ganglion_subnet::runner::Stopped;

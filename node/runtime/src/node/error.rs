@@ -3,7 +3,7 @@
 use std::io;
 use std::net::SocketAddr;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_http::TokenError;
 use ganglion_p2p as p2p;
 use ganglion_packs as models;
@@ -71,7 +71,7 @@ pub enum NodeError {
     },
 }
 
-impl Curable for NodeError {
+impl Diagnose for NodeError {
     fn code(&self) -> Code {
         match self {
             Self::Open(error) => of_opening(error),
@@ -106,13 +106,13 @@ impl Curable for NodeError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::Token(error) => error.cure(),
+            Self::Token(error) => error.hint(),
             Self::Open(OpenError::NoCopy { .. }) if self.code() != Code::DISK_FAILING => {
                 "Set TMPDIR to a directory with room for the copy, and run it again.".into()
             }
-            _ => self.code().cure().into(),
+            _ => self.code().hint().into(),
         }
     }
 }

@@ -14,7 +14,7 @@ use ganglion_http::{SubmitError, WorkerHealth};
 use ganglion_p2p as p2p;
 use ganglion_persist::restart;
 use ganglion_persist::snapshots::join::JoinError;
-use ganglion_services::library::Library;
+use ganglion_services::shared_reader::Library;
 use ganglion_services::view::View;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};

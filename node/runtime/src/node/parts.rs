@@ -8,12 +8,12 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
 use ganglion_services::anchors::{Anchors, Exchange};
-use ganglion_services::library::Library;
 use ganglion_services::metrics::DriverMetrics;
-use ganglion_services::observer::Observer;
+use ganglion_services::registry_watcher::Observer;
+use ganglion_services::shared_reader::Library;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
-use ganglion_services::{anchors, observer};
+use ganglion_services::{anchors, registry_watcher};
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Item, Manifest, SubnetId};
@@ -177,7 +177,7 @@ fn observer(
         );
         return None;
     };
-    match observer::open(source, rpc) {
+    match registry_watcher::open(source, rpc) {
         Ok(source) => {
             let (view, submit) = (context.view.clone(), Arc::clone(&context.submit));
             Some(Observer::new(source, view, submit, hotkey.clone()))

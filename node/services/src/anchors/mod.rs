@@ -8,16 +8,15 @@
 //! The task owns the outbox. What it says is on the [`Board`]. A file that fails, or a chain that does, ends anchoring or
 //! delays it, and never the node.
 
-mod board;
 pub mod chains;
 mod exchange;
 mod file;
+mod status;
 mod task;
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 
-pub use board::{Board, FlightSeen};
 pub use exchange::Exchange;
 pub use exchange::Shelf;
 pub use file::PaperFile;
@@ -27,10 +26,11 @@ use ganglion_chain::{Anchor, AnchorError, CutHead, Reason, range_path};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_types::{Canonical as _, Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, limits};
+pub use status::{Board, FlightSeen};
 pub use task::Task;
 use tokio::sync::mpsc;
 
-use crate::library::Library;
+use crate::shared_reader::Library;
 use crate::view::View;
 
 /// Log target, which operators name in `log_level`.
@@ -70,7 +70,7 @@ struct Witness {
 
 /// Shows as 0 what has not happened yet.
 pub(crate) fn begin_metrics() {
-    board::begin_metrics();
+    status::begin_metrics();
     exchange::begin_metrics();
 }
 

@@ -12,7 +12,7 @@ use ganglion_types::{Epoch, Hotkey, SubnetId};
 use tokio::sync::{mpsc, watch};
 
 use super::{Board, LibraryCuts, Order, PaperFile, StartError};
-use crate::library::Library;
+use crate::shared_reader::Library;
 use crate::view::View;
 
 /// Log target, which operators name in `log_level`.

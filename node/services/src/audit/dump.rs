@@ -1,6 +1,6 @@
 //! An epoch taken apart, as JSON: what `ganglion epoch export` writes and `diff` reads.
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::ledger::stages::{
     Stage, StageDifference, digests, roots_in, roots_of, stage_name, stage_number,
 };
@@ -46,7 +46,7 @@ pub enum DumpError {
     Roots(&'static str),
 }
 
-impl Curable for DumpError {
+impl Diagnose for DumpError {
     fn code(&self) -> Code {
         Code::DUMP_FORM
     }

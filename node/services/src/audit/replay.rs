@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::stages::{
     self, RESULT, Stage, StageDifference, digests, roots_in, roots_of, stage_name, stages,
@@ -89,7 +89,7 @@ fn missing(oldest: Option<Epoch>) -> String {
     }
 }
 
-impl Curable for AuditError {
+impl Diagnose for AuditError {
     fn code(&self) -> Code {
         match self {
             Self::Store(error) => of_the_store(error),
@@ -113,7 +113,7 @@ impl Curable for AuditError {
 }
 
 /// The cure for what is not kept here.
-pub const ASK_AN_ARCHIVE: &str = Code::EPOCH_PRUNED.cure();
+pub const ASK_AN_ARCHIVE: &str = Code::EPOCH_PRUNED.hint();
 
 /// Walks through the stored epochs, from genesis or a snapshot on.
 #[derive(Debug)]

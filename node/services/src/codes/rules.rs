@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::{Failure, Inadmissible};
 
-use ganglion_base::fault::Code;
+use ganglion_base::diagnostics::Code;
 
 /// The code of a rule that keeps an item out of a cut.
 #[must_use]

@@ -5,7 +5,7 @@ use std::io;
 use ganglion_storage::disk::takes_no_writes;
 use ganglion_storage::{OpenError, StoreError};
 
-use ganglion_base::fault::Code;
+use ganglion_base::diagnostics::Code;
 
 /// What the system calls a device that fails.
 const EIO: i32 = 5;

@@ -10,7 +10,7 @@ use ganglion_subnet::{Certified, Disagreement, Following, Rejection, Spoken};
 use ganglion_types::{Epoch, Hotkey, Role};
 use metrics::{counter, gauge, histogram};
 
-use super::standing::weight_age;
+use super::node_status::weight_age;
 use super::tally::{OFFENCES, REVEALS, Tally};
 use super::{float, float64};
 

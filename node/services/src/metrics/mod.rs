@@ -7,9 +7,9 @@
 mod disk;
 mod driver;
 mod http;
+mod node_status;
 pub mod page;
 mod process;
-mod standing;
 pub mod table;
 mod tally;
 mod text;
@@ -92,7 +92,7 @@ fn begin() {
     ganglion_worker::begin_metrics();
     crate::rounds::begin_metrics();
     crate::anchors::begin_metrics();
-    crate::observer::begin_metrics();
+    crate::registry_watcher::begin_metrics();
 }
 
 /// All metrics in the text format, with what is only looked at when somebody asks: where the node stands, and what
@@ -102,7 +102,7 @@ pub fn scrape(
     (now, ready): (&Snapshot, bool),
     of_libp2p: &str,
 ) -> String {
-    standing::record(now, ready);
+    node_status::record(now, ready);
     text_of(handle, of_libp2p)
 }
 

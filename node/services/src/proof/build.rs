@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::proof::{members_of, row_owner};
 use ganglion_persist::snapshots::read_committee;
 use ganglion_persist::{StoredResult, committee_of};
@@ -87,7 +87,7 @@ impl BuildError {
     }
 }
 
-impl Curable for BuildError {
+impl Diagnose for BuildError {
     fn code(&self) -> Code {
         match self {
             Self::NotHere { .. } => Code::EPOCH_NOT_HERE,
@@ -112,13 +112,13 @@ impl Curable for BuildError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
             Self::Pruned { .. } | Self::TooEarly { .. } => {
                 format!("Start from a later epoch. Or: {ASK_AN_ARCHIVE}")
             }
-            Self::Replay(error) => error.cure(),
-            _ => self.code().cure().into(),
+            Self::Replay(error) => error.hint(),
+            _ => self.code().hint().into(),
         }
     }
 }

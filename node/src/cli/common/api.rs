@@ -11,7 +11,7 @@ use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{self, ConfigArgs};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::http::{self, ApiToken};
 use crate::keys::KeyKind;
 
@@ -72,10 +72,10 @@ fn token_of_neighbour(global: &Global, base: &str) -> Option<ApiToken> {
 }
 
 /// A refusal that needs a cure of this command.
-pub(crate) fn cured(error: ApiError, status: u16, cure: &str) -> Failure {
+pub(crate) fn with_hint(error: ApiError, status: u16, hint: &str) -> Failure {
     let special = error.status() == Some(status);
     let failure = Failure::from(error);
-    if special { failure.cured(cure) } else { failure }
+    if special { failure.with_hint(hint) } else { failure }
 }
 
 /// The hotkey that `text` means: an address, or the name of a key file here.

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files::{self, Access, FileError};
 use crate::models;
 
@@ -41,7 +41,9 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let paths = TEMPLATE.map(|(name, _)| dir.join(name));
     if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
         let sentence = format!("{} already exists; nothing was written", path.display());
-        return Err(Failure::input(Code::FILE_EXISTS, sentence).cured("Choose another directory."));
+        return Err(
+            Failure::input(Code::FILE_EXISTS, sentence).with_hint("Choose another directory.")
+        );
     }
     let io = |source| FileError::Io { verb: "create", path: dir.clone(), source };
     std::fs::create_dir_all(dir).map_err(io)?;

@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 
 use crate::api::Client;
 use crate::api::types::{Status, TaskAnswers, TaskCall, TaskSample};
-use crate::cli::common::api::{ApiArgs, Rows, cured, short};
+use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files;
 use crate::models::{self, Pack, Sample};
 use crate::tasks::INPUT_BYTES;
@@ -114,7 +114,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
         let sentence = format!(
             "the task has {bytes} bytes; one from outside a round has at most {INPUT_BYTES}"
         );
-        return Err(Failure::input(Code::TASK_FORM, sentence).cured("Send a smaller task."));
+        return Err(Failure::input(Code::TASK_FORM, sentence).with_hint("Send a smaller task."));
     }
     let call = TaskCall {
         input: input.clone(),
@@ -123,7 +123,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
     };
     let timeout = Duration::from_millis(args.timeout) + MARGIN;
     client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
-        cured(
+        with_hint(
             error,
             504,
             "Ask more miners with --miners or wait longer with --timeout, unless they rejected the input: \
@@ -198,7 +198,7 @@ fn ask_sample(
 
 fn no_sample(number: usize, count: usize) -> Failure {
     Failure::input(Code::SAMPLE_UNKNOWN, format!("there is no sample {number}"))
-        .cured(format!("Give 0 to {}.", count - 1))
+        .with_hint(format!("Give 0 to {}.", count - 1))
 }
 
 /// A value for a terminal; `--json` has all of it.

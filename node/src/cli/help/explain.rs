@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// Say what the code of an error means, and what to do.
 #[derive(Debug, Args)]
@@ -70,11 +70,11 @@ pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
 }
 
 fn value(area: &str, code: Code) -> Value {
-    json!({"code": code.name(), "area": area, "meaning": code.meaning(), "cure": code.cure()})
+    json!({"code": code.name(), "area": area, "meaning": code.meaning(), "cure": code.hint()})
 }
 
 fn one(code: Code) -> String {
-    format!("error[{}]\n{}\n  help: {}\n", code.name(), code.meaning(), code.cure())
+    format!("error[{}]\n{}\n  help: {}\n", code.name(), code.meaning(), code.hint())
 }
 
 fn list() -> String {
@@ -146,7 +146,7 @@ mod tests {
         let mut program = Cli::command();
         program.build();
         let mut texts: Vec<(String, String)> =
-            Code::all().map(|code| (code.name().into(), code.cure().into())).collect();
+            Code::all().map(|code| (code.name().into(), code.hint().into())).collect();
         for part in
             ["src", "base/src", "packs/src", "../storage/src", "../persist/src", "../p2p/src"]
         {

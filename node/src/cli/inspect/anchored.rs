@@ -14,7 +14,7 @@ use crate::api::types::AnchorFound;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::config::{AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::{config, files};
 
 /// Far above a thousand anchors with their paths.

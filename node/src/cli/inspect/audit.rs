@@ -15,11 +15,11 @@ use serde_json::{Value, json};
 use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
 use crate::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
-use crate::cli::common::api::{ApiArgs, Rows, cured, hotkey, short_hash};
+use crate::cli::common::api::{ApiArgs, Rows, hotkey, short_hash, with_hint};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::node::NodeError;
 use crate::proof::{ProofFile, build};
 use crate::{files, manifest};
@@ -97,13 +97,13 @@ impl Stopped {
 fn patient(client: &Client, path: &str) -> Result<Value, Failure> {
     let missing = "List the epochs with `ganglion epoch list`.";
     client.get_value_within(path, PATIENCE).map_err(|error| match error.status() {
-        Some(504) => cured(
+        Some(504) => with_hint(
             error,
             504,
             "Stop a node, or copy its directory, and use --dir: it takes its time.",
         ),
-        Some(410) => cured(error, 410, ASK_AN_ARCHIVE),
-        _ => cured(error, 404, missing),
+        Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
+        _ => with_hint(error, 404, missing),
     })
 }
 

@@ -9,7 +9,7 @@ use super::audit;
 use crate::api::types::{EpochDetail, EpochSummary, Status};
 use crate::api::{Client, Explanation};
 use crate::audit::ASK_AN_ARCHIVE;
-use crate::cli::common::api::{ApiArgs, Rows, about, cured, share, short, short_hash, units};
+use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash, units, with_hint};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
@@ -134,8 +134,8 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let (path, explain) = (format!("/v1/epochs/{epoch}"), args.explain);
     let path = if explain { format!("{path}/explain") } else { path };
     let value = client.get_value(&path).map_err(|error| match error.status() {
-        Some(410) => cured(error, 410, ASK_AN_ARCHIVE),
-        _ => cured(error, 404, "List the epochs with `ganglion epoch list`."),
+        Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
+        _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
     })?;
     if global.json {
         return output::print_json(&value);

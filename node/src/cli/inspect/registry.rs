@@ -15,8 +15,8 @@ use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config;
-use crate::fault::Code;
-use crate::observer::Seen;
+use crate::diagnostics::Code;
+use crate::registry_watcher::Seen;
 
 /// See the module's head.
 #[derive(Debug, Subcommand)]

@@ -9,7 +9,7 @@ use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::{ApiArgs, about, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::units::show_ms;
 
 /// What a node does and how its subnet is.

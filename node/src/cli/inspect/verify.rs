@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::manifest;
 use crate::proof::{FILE_BYTES_MAX, Refusal, check};
 

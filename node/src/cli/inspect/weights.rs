@@ -5,10 +5,10 @@ use comfy_table::Cell;
 use serde_json::json;
 
 use crate::api::types::{EpochDetail, Status, WeightsRow};
-use crate::cli::common::api::{ApiArgs, Rows, cured, share, short};
+use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// The weights that counted in an epoch, as shares of each validator's row.
 #[derive(Debug, Args)]
@@ -35,7 +35,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     };
     let detail = client.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"));
     let detail =
-        detail.map_err(|error| cured(error, 404, "List them with `ganglion epoch list`."))?;
+        detail.map_err(|error| with_hint(error, 404, "List them with `ganglion epoch list`."))?;
     if !detail.items_kept {
         let sentence = format!("the weights of epoch {epoch} are no longer kept by this node");
         return Err(Failure::input(Code::WEIGHTS_PRUNED, sentence));

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::yuma::{self, Report, VectorError};
 
 /// What to do with vector files.

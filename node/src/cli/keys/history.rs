@@ -11,7 +11,7 @@ use crate::cli::common::stopped::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files;
 use crate::history::{FILE_BYTES_MAX, HistoryFile, LOCAL, Local};
 use crate::keys::{KeyError, KeyFile, KeyKind};
@@ -147,7 +147,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let now = history.watermark().unwrap_or(given);
     if history.is_retired() {
         let sentence = "the key was given away here, and the file is no later than that: this node signs nothing";
-        return Err(Failure::check(Code::RETIRED, sentence).cured(format!(
+        return Err(Failure::check(Code::RETIRED, sentence).with_hint(format!(
             "Export the history on the machine that has the key now, and import that. If the key signs \
              nowhere: ganglion keys history reinstate {} --yes",
             args.node.flag()
@@ -162,7 +162,7 @@ fn refused(error: AdoptError, node: &NodeArgs) -> Failure {
         AdoptError::Open(error) => NodeError::from(error).into(),
         AdoptError::Unknown => unknown(),
         AdoptError::NotLater { .. } => {
-            Failure::input(Code::HISTORY_NOT_LATER, sentence).cured(format!(
+            Failure::input(Code::HISTORY_NOT_LATER, sentence).with_hint(format!(
                 "There is nothing to take over: start the node with `ganglion run {}`. If this file \
                  should be the newer one, export it again from the machine that signed last.",
                 node.flag()
@@ -178,7 +178,7 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
         history.watermark().ok_or_else(unknown)?;
         let sentence = "the history of this node was not exported: it may sign";
         return Err(Failure::input(Code::HISTORY_KEPT, sentence)
-            .cured(format!("Start it with `ganglion run {}`.", args.node.flag())));
+            .with_hint(format!("Start it with `ganglion run {}`.", args.node.flag())));
     }
     if !args.yes {
         return Err(Failure::input(

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use self::history::HistoryCommand;
 use super::exit::Failure;
 use super::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files;
 use crate::keys::{
     KeyError, KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, Prompt, SecretUri,

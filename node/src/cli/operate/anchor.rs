@@ -10,7 +10,7 @@ use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
 
 /// See the module's head.
@@ -229,7 +229,7 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
     let raw = serde_json::value::RawValue::from_string(text).map_err(|error| {
         let sentence = format!("{} is no proof file: {error}", proof.display());
         Failure::input(Code::PROOF_FORM, sentence)
-            .cured("Write it with `ganglion epoch prove` on the other side.")
+            .with_hint("Write it with `ganglion epoch prove` on the other side.")
     })?;
     let value = api.client(global)?.post_value("/v1/forks", &raw, None)?;
     if global.json {

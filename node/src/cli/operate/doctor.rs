@@ -8,8 +8,8 @@ use serde_json::json;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
+use crate::diagnostics::Code;
 use crate::doctor::{self, Level, Report};
-use crate::fault::Code;
 
 /// Find what hinders a node, and how to mend it.
 #[derive(Debug, Args)]
@@ -74,8 +74,8 @@ fn text(report: &Report) -> String {
             Level::Error => "ERROR",
         };
         let _ = writeln!(text, "{mark:<7}  {:<width$}  {}", finding.code, finding.sentence);
-        if let Some(cure) = &finding.cure {
-            let _ = writeln!(text, "{:<7}  {:<width$}  help: {cure}", "", "");
+        if let Some(hint) = &finding.cure {
+            let _ = writeln!(text, "{:<7}  {:<width$}  help: {hint}", "", "");
         }
     }
     text

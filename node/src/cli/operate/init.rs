@@ -10,7 +10,7 @@ use serde_json::json;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Source};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;

@@ -18,7 +18,7 @@ use crate::cli::exit::Failure;
 use crate::cli::keys::history::hotkey;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::node::NodeError;
 
 /// Find out what is wrong with a node's data, and mend it
@@ -115,7 +115,7 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     }
     match diagnosis.findings.iter().find(|one| one.stays.is_some()) {
         Some(Finding { what, then, stays: Some(code) }) => {
-            Err(Failure::check(*code, what.as_str()).cured(then))
+            Err(Failure::check(*code, what.as_str()).with_hint(then))
         }
         _ => Ok(()),
     }

@@ -8,7 +8,7 @@ use ganglion_types::Manifest;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{Config, ConfigArgs};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
 use crate::testnet::setup::MARKER;

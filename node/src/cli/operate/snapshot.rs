@@ -14,7 +14,7 @@ use crate::cli::common::api::{Rows, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::manifest;
 use crate::node::NodeError;

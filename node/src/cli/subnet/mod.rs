@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files::{Access, write_whole};
 use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Committee, Genesis, timetable};

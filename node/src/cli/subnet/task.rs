@@ -7,7 +7,7 @@ use ganglion_types::{Manifest, Phases, Role, TaskSpec, limits};
 use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::manifest::params::{self, Assignment};
 use crate::manifest::round::{self, RoundBytes, RoundTimes};
 use crate::units;
@@ -46,12 +46,12 @@ impl TaskFlags {
             let applied = assignment.apply(task.params.get_or_insert_default());
             applied.map_err(|error| {
                 Failure::input(Code::USAGE, format!("--param {}: {}", error.key, error.rule))
-                    .cured(error.hint)
+                    .with_hint(error.hint)
             })?;
         }
         if let Some(rule) = task.params.as_ref().and_then(|params| params.violation()) {
             return Err(Failure::input(Code::USAGE, format!("--param: task parameters {rule}"))
-                .cured("Keep large data in the workers, and name it here."));
+                .with_hint("Keep large data in the workers, and name it here."));
         }
         Ok(())
     }
@@ -70,7 +70,7 @@ impl TaskFlags {
         let scoring = self.scoring_time.or(base.map(|times| times.scoring_ms));
         round::derive_schedule(answer, scoring, task).map(Some).map_err(|error| {
             Failure::input(Code::USAGE, error.to_string())
-                .cured("Shorten --answer-time or --scoring-time.")
+                .with_hint("Shorten --answer-time or --scoring-time.")
         })
     }
 }

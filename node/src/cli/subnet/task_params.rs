@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::api::types::{InForce, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files;
 use crate::manifest::params::{self, Assignment, ParamError};
 
@@ -64,7 +64,7 @@ impl TaskParamsArgs {
         }
         if let Some(rule) = proposed.violation() {
             let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
-            return Err(failure.cured("Keep large data in the workers, and name it here."));
+            return Err(failure.with_hint("Keep large data in the workers, and name it here."));
         }
         let pending = waiting.revisions.iter().rfind(|one| one.task_params.is_some());
         if let Some(pending) = pending.filter(|_| self.file.is_none()) {
@@ -84,7 +84,7 @@ impl TaskParamsArgs {
 
 fn invalid(error: &ParamError) -> Failure {
     let message = format!("cannot change task param {}: {}", error.key, error.rule);
-    Failure::input(Code::CHANGE_VALUE, message).cured(error.hint)
+    Failure::input(Code::CHANGE_VALUE, message).with_hint(error.hint)
 }
 
 /// Task params as a node's API gives them.

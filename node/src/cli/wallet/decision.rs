@@ -10,7 +10,7 @@ use crate::api::{ApiError, Client};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// Pause between two questions.
 const PAUSE: Duration = Duration::from_millis(400);
@@ -103,7 +103,7 @@ fn expired(op: OpStatus, valid_until: u64) -> Failure {
 fn standstill(id: &str, closing: u64) -> Failure {
     let sentence =
         format!("epoch {closing} is not certified for a long time, so the operation waits");
-    Failure::check(Code::EPOCH_STALLED, sentence).cured(format!(
+    Failure::check(Code::EPOCH_STALLED, sentence).with_hint(format!(
         "See `ganglion status`: validators with more than two thirds of the stake must be online. The \
          operation stays; ask for {id} at /v1/ops later."
     ))

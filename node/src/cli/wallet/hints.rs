@@ -3,7 +3,7 @@
 use crate::api::types::OpCheck;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 
 /// What a check says, as a failure with its next step.
 pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
@@ -11,15 +11,15 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     let message = check.message.as_deref().unwrap_or("the node gives no reason");
     let code = Code::of_rule(check.rule.as_deref().unwrap_or_default());
     // Of a rule that only the node knows, its word counts.
-    let cure = match &check.cure {
-        Some(cure) if code == Code::RULE_UNKNOWN => cure,
-        _ => code.cure(),
+    let hint = match &check.cure {
+        Some(hint) if code == Code::RULE_UNKNOWN => hint,
+        _ => code.hint(),
     };
-    let cure = match check.passes_from_epoch {
+    let hint = match check.passes_from_epoch {
         Some(epoch) => {
-            format!("It passes from {}, if nothing else changes. {cure}", pace.from(epoch))
+            format!("It passes from {}, if nothing else changes. {hint}", pace.from(epoch))
         }
-        None => cure.to_owned(),
+        None => hint.to_owned(),
     };
-    Failure::check(code, format!("{would}: {message}")).cured(cure)
+    Failure::check(code, format!("{would}: {message}")).with_hint(hint)
 }

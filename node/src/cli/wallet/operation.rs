@@ -22,12 +22,12 @@ use super::describe::sentence;
 use super::hints::refusal;
 use crate::api::Client;
 use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp, SubmittedOp};
-use crate::cli::common::api::{ApiArgs, cured};
+use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::keys::{PasswordArgs, find};
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// Epochs that an operation may wait: room for a few that are slow.
@@ -117,7 +117,11 @@ impl<'a> Sender<'a> {
         let coldkey = Coldkey::new(public).to_string();
         let account = self.client.get::<Account>(&format!("/v1/accounts/{coldkey}"));
         let account = account.map_err(|error| {
-            cured(error, 404, "Name another key with --coldkey; `ganglion keys list` shows them.")
+            with_hint(
+                error,
+                404,
+                "Name another key with --coldkey; `ganglion keys list` shows them.",
+            )
         })?;
         let nonce = self.args.nonce.or(account.next_nonce).ok_or_else(|| {
             Failure::check(

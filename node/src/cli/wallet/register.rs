@@ -25,7 +25,7 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::keys::find;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 use crate::pow::{self, Progress, Search};
 
@@ -205,7 +205,7 @@ fn require_room(registration: &Registration) -> Result<(), Failure> {
     }
     if registration.free == 0 && registration.replaces.is_none() {
         let sentence = "the subnet is full: every uid is held by the committee or the owner";
-        return Err(Failure::check(Code::RULE_FULL, sentence).cured(
+        return Err(Failure::check(Code::RULE_FULL, sentence).with_hint(
             "Wait until one is given back, or choose a subnet with a higher max_allowed_uids.",
         ));
     }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::describe::percent;
 use crate::api::types::{Account, Waiting};
-use crate::cli::common::api::{ApiArgs, Rows, coldkey, cured, short, units};
+use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, units, with_hint};
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -41,7 +41,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let coldkey = coldkey(global, &args.coldkey)?;
     let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
     let mut value = client.get_value(&path).map_err(|error| {
-        cured(error, 404, "Let somebody send it a transfer, or register a hotkey for it.")
+        with_hint(error, 404, "Let somebody send it a transfer, or register a hotkey for it.")
     })?;
     if global.json {
         if let Value::Object(fields) = &mut value {

@@ -13,7 +13,7 @@ use ganglion_api::types::{
     Account, Metagraph, OpStatus, Registration, Revisions, Status, SubmitOp, SubmittedOp,
 };
 use ganglion_api::{ApiError, ApiToken, Client};
-use ganglion_base::fault::{Code, Curable, Fault};
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_config::keys::{KeyError, KeyFile, KeyKind, Password};
 use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 
@@ -67,7 +67,7 @@ pub enum LoadError {
     Nobody(String),
 }
 
-impl Curable for LoadError {
+impl Diagnose for LoadError {
     fn code(&self) -> Code {
         match self {
             Self::Key(error) => error.code(),
@@ -84,10 +84,10 @@ impl Curable for LoadError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::Key(error) => error.cure(),
-            Self::Api(error) => error.cure(),
+            Self::Key(error) => error.hint(),
+            Self::Api(error) => error.hint(),
             Self::Nobody(_) => "Start one with `ganglion testnet up` in another terminal.".into(),
         }
     }

@@ -1,7 +1,7 @@
 //! Why a file makes no testnet.
 
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problems, nearest};
-use ganglion_base::fault::{Code, Curable, Fault, Told};
 use ganglion_base::files;
 
 use super::Role;
@@ -51,7 +51,7 @@ pub enum SpecError {
     },
 }
 
-impl Curable for SpecError {
+impl Diagnose for SpecError {
     fn code(&self) -> Code {
         match self {
             Self::File(error) => error.code(),
@@ -72,10 +72,10 @@ impl Curable for SpecError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::File(error) => error.cure(),
-            Self::Problems(error) => error.cure(),
+            Self::File(error) => error.hint(),
+            Self::Problems(error) => error.hint(),
             Self::Listed { flag, role, .. } => {
                 format!("Leave {flag} out, or every [[node]] that is a {}.", role.name())
             }
@@ -91,10 +91,10 @@ impl Curable for SpecError {
         }
     }
 
-    fn each(&self) -> Vec<Told> {
+    fn diagnostics(&self) -> Vec<Diagnostic> {
         match self {
-            Self::Problems(error) => error.each(),
-            _ => vec![self.told()],
+            Self::Problems(error) => error.diagnostics(),
+            _ => vec![self.diagnostic()],
         }
     }
 }

@@ -133,8 +133,8 @@ fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
     ] {
         if given && role != others {
             let rule = format!("is for {}s, and this is a {}", others.name(), role.name());
-            let cure = format!("Remove it, or set role = \"{}\".", others.name());
-            notes.broken(&at(key), rule, cure);
+            let hint = format!("Remove it, or set role = \"{}\".", others.name());
+            notes.broken(&at(key), rule, hint);
         }
     }
     if draft.command.is_some() && !matches!(role, Role::Miner | Role::Validator) {
@@ -165,9 +165,9 @@ fn check_model(
     // One that was refused is not lacking.
     let refused = ["worker", "command"].iter().any(|key| notes.has_problem(&at(key)));
     if role == Role::Miner && !is_lazy && !has_model && !refused {
-        let cure = "Add `command = [...]`, or a `worker` from `ganglion worker list`.".to_owned();
+        let hint = "Add `command = [...]`, or a `worker` from `ganglion worker list`.".to_owned();
         let node = at("").trim_end_matches('.').to_owned();
-        notes.broken(&node, "a miner needs a model".into(), cure);
+        notes.broken(&node, "a miner needs a model".into(), hint);
     }
 }
 
@@ -182,25 +182,25 @@ fn settle_behaviour(
     let name = behaviour.name();
     if let Some(others) = behaviour.role().filter(|others| *others != role) {
         let (others, is) = (others.name(), role.name());
-        let cure = format!("Remove it, or set role = \"{others}\".");
-        notes.broken(&at("behaviour"), format!("is for a {others}, and this is a {is}"), cure);
+        let hint = format!("Remove it, or set role = \"{others}\".");
+        notes.broken(&at("behaviour"), format!("is for a {others}, and this is a {is}"), hint);
     }
     if role == Role::Bootnode && behaviour != Behaviour::Honest {
         let rule = "the others find each other through this one".to_owned();
         notes.broken(&at("behaviour"), rule, "Remove it.".into());
     }
     if behaviour == Behaviour::Clone && draft.count.is_none() {
-        let cure = "Add `count = 3`: as many hotkeys for one model.".to_owned();
-        notes.broken(&at("behaviour"), "one alone is no clone".into(), cure);
+        let hint = "Add `count = 3`: as many hotkeys for one model.".to_owned();
+        notes.broken(&at("behaviour"), "one alone is no clone".into(), hint);
     }
     let no_meaning = || format!("has no meaning for one that is {name}");
     if let Some(from_epoch) = draft.from_epoch {
         match behaviour.starting(from_epoch) {
             Some(later) => behaviour = later,
             None => {
-                let cure =
+                let hint =
                     "Remove it; equivocator, damaged and offline have a beginning.".to_owned();
-                notes.broken(&at("from_epoch"), no_meaning(), cure);
+                notes.broken(&at("from_epoch"), no_meaning(), hint);
             }
         }
     }
@@ -211,8 +211,8 @@ fn settle_behaviour(
     match (&mut behaviour, draft.equivocates) {
         (Behaviour::Equivocator { twice, .. }, Some(wanted)) => *twice = wanted,
         (_, Some(_)) => {
-            let cure = "Remove it, or set behaviour = \"equivocator\".".to_owned();
-            notes.broken(&at("equivocates"), no_meaning(), cure);
+            let hint = "Remove it, or set behaviour = \"equivocator\".".to_owned();
+            notes.broken(&at("equivocates"), no_meaning(), hint);
         }
         (_, None) => {}
     }

@@ -1,6 +1,6 @@
 //! What a file says, and what it must not say.
 
-use ganglion_base::fault::Curable as _;
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
@@ -119,7 +119,8 @@ fn every_problem_of_a_file_is_named_with_its_line() {
         ("[manifest.task]\nalhpa = 5\n".into(), "manifest.task.alhpa: is no field"),
     ] {
         let error = Spec::parse("t.toml", &text, &Flags::default()).unwrap_err();
-        let sentences: Vec<String> = error.each().into_iter().map(|one| one.sentence).collect();
+        let sentences: Vec<String> =
+            error.diagnostics().into_iter().map(|one| one.sentence).collect();
         assert!(
             sentences.iter().any(|one| one.contains(sentence)),
             "{sentences:?} lack {sentence:?}"
@@ -160,7 +161,7 @@ fn a_run_that_is_too_short_for_an_assertion_does_not_begin() {
     assert!(spec.fits(30).is_ok());
     let error = spec.fits(29).unwrap_err();
     assert!(error.to_string().starts_with("t.toml:1: \"a\" is about epoch 30"), "{error}");
-    assert!(error.cure().starts_with("Give --epochs 30"), "{error:?}");
+    assert!(error.hint().starts_with("Give --epochs 30"), "{error:?}");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use ganglion_base::fault::{Code, Curable, Fault, Told};
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::{FileError, shell_word};
 use ganglion_base::units;
 use ganglion_worker::WorkerError;
@@ -90,7 +90,7 @@ impl From<FileError> for UpError {
     }
 }
 
-impl Curable for UpError {
+impl Diagnose for UpError {
     fn code(&self) -> Code {
         match self {
             Self::Setup(error) => error.code(),
@@ -116,10 +116,10 @@ impl Curable for UpError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::Setup(error) => error.cure(),
-            Self::Spec(error) => error.cure(),
+            Self::Setup(error) => error.hint(),
+            Self::Spec(error) => error.hint(),
             Self::Worker { reason, .. } => trial::start_hint(reason).into(),
             Self::Interrupted(_) => "Start it again.".into(),
             Self::Running { dir, .. } => {
@@ -129,7 +129,7 @@ impl Curable for UpError {
                      it runs or with `ganglion testnet down --dir {dir}`, or start another with --dir."
                 )
             }
-            Self::Foreign { .. } | Self::System { .. } => self.code().cure().into(),
+            Self::Foreign { .. } | Self::System { .. } => self.code().hint().into(),
             Self::Model { name, .. } => {
                 format!("Try it alone: `ganglion worker check -- {name}`.")
             }
@@ -139,10 +139,10 @@ impl Curable for UpError {
         }
     }
 
-    fn each(&self) -> Vec<Told> {
+    fn diagnostics(&self) -> Vec<Diagnostic> {
         match self {
-            Self::Setup(error) => error.each(),
-            _ => vec![self.told()],
+            Self::Setup(error) => error.diagnostics(),
+            _ => vec![self.diagnostic()],
         }
     }
 }

@@ -269,7 +269,7 @@ async fn asked_to_end(signals: &mut Signals) -> &'static str {
 mod tests {
     use std::path::PathBuf;
 
-    use ganglion_base::fault::Curable as _;
+    use ganglion_base::diagnostics::Diagnose as _;
 
     use super::*;
 
@@ -284,6 +284,6 @@ mod tests {
         let error = running(&layout).unwrap();
         let sentence = error.to_string();
         assert!(sentence.ends_with("with 3 nodes: v1, m1, observer"), "{sentence}");
-        assert!(error.cure().contains("ganglion testnet down --dir"), "{error:?}");
+        assert!(error.hint().contains("ganglion testnet down --dir"), "{error:?}");
     }
 }

@@ -26,7 +26,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use ganglion_consensus::chain::ChainError;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{SnapshotFiles, StoreError};
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
     Canonical as _, CutId, DecodeError, Epoch, Hotkey, Manifest, Snapshot, limits,
     proto::{self, request::Request, response::Response},
@@ -98,7 +98,7 @@ impl BadOffer {
     fn is_innocent(&self) -> bool {
         match self {
             Self::Silent(_) | Self::Slow | Self::NoCommittee(_) => true,
-            Self::Empty => !planted::is(Bug::PrunedBlamed),
+            Self::Empty => !injected::is(Bug::PrunedBlamed),
             _ => false,
         }
     }

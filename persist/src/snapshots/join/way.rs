@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::chain::{ChainError, CutChain};
 use ganglion_consensus::ledger::State;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Canonical as _, Certificate, Cut, CutId, Epoch, proto};
 
 use super::BadOffer;
@@ -76,7 +76,7 @@ impl Way {
         let committee = told.or_else(|| self.committee.clone());
         let is_checked = self.chain.is_some();
         match &mut self.chain {
-            Some(chain) if planted::is(Bug::CutsUnverified) => *chain = CutChain::new(&cut),
+            Some(chain) if injected::is(Bug::CutsUnverified) => *chain = CutChain::new(&cut),
             Some(chain) => {
                 let followed = chain.follow(&cut, &certificate, committee.clone());
                 followed.map_err(|error| match error {

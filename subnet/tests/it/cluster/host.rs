@@ -5,7 +5,7 @@ use std::convert::Infallible;
 
 use ganglion_consensus::agreement::{TimerKind, Watermark};
 use ganglion_consensus::ledger::EpochResult;
-use ganglion_subnet::hidden::{LOCAL_SEALED, SealedRows};
+use ganglion_subnet::commit_reveal::{LOCAL_SEALED, SealedRows};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Channel, Commit, Disagreement, GossipToken, Job, Now, Rejection, Report,

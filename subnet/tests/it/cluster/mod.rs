@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
+use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_subnet::divergence::last_decided;
-use ganglion_subnet::hidden::LOCAL_SEALED;
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::{

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::testnet::handout::{self, Handout};
+use crate::testnet::deployment::{self, Handout};
 use crate::testnet::spec::{self, Flags, Spec};
 use crate::units;
 
@@ -45,10 +45,10 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
     let handout = Handout {
         spec: Spec::load(args.file.as_deref(), &flags)?,
         dir: args.out,
-        genesis_ms: handout::genesis_in(args.genesis_in),
+        genesis_ms: deployment::genesis_in(args.genesis_in),
         uid: args.uid,
     };
-    let handed = handout::hand_out(&handout)?;
+    let handed = deployment::hand_out(&handout)?;
     let dir = handout.dir.display().to_string();
     if global.json {
         let nodes = handed.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));

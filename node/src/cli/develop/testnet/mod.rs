@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::testnet::control::{self, ControlError, Order};
 use crate::testnet::layout::{Layout, Lock};
 use crate::testnet::load::{Load, Plan};
@@ -352,9 +352,9 @@ async fn logs(args: &LogsArgs) -> Result<(), Failure> {
         None => all,
         Some(name) if all.contains(&name.as_str()) => vec![name.as_str()],
         Some(name) => {
-            let cure = spec::did_you_mean(name, all.iter().copied());
+            let hint = spec::did_you_mean(name, all.iter().copied());
             return Err(Failure::input(Code::TESTNET_NODE, format!("there is no node {name:?}"))
-                .cured(cure));
+                .with_hint(hint));
         }
     };
     let prefix = |name: &str| if args.name.is_some() { String::new() } else { format!("{name}: ") };
@@ -408,7 +408,7 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
         if layout.is_foreign()? {
             let sentence = format!("{} has files in it and no testnet", layout.dir().display());
             return Err(Failure::input(Code::TESTNET_FOREIGN, sentence)
-                .cured("Name the testnet's directory with --dir."));
+                .with_hint("Name the testnet's directory with --dir."));
         }
         layout.purge()?;
     }

@@ -15,7 +15,7 @@ use self::report::Started;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::models::{self, DEFAULT_PACK};
 use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
 use crate::workers::worker_spec;
@@ -88,7 +88,7 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
                 // Dropping the check ends its workers, which do not get the terminal's Ctrl-C.
                 tokio::select! {
                     checked = Box::pin(check(global, &args)) => checked,
-                    Ok(()) = tokio::signal::ctrl_c() => Err(Failure::check(Code::WORKER_FAILED, "the check was interrupted").cured("Run it again.")),
+                    Ok(()) = tokio::signal::ctrl_c() => Err(Failure::check(Code::WORKER_FAILED, "the check was interrupted").with_hint("Run it again.")),
                 }
             })
         }
@@ -121,7 +121,7 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     }
     if args.rounds != RoundArgs::default() {
         return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")
-            .cured("Add --validator 'COMMAND', the worker that makes and scores the tasks."));
+            .with_hint("Add --validator 'COMMAND', the worker that makes and scores the tasks."));
     }
     let role = if args.scorer { Role::Validator } else { Role::Miner };
     let command = command_of(&args.command)?;

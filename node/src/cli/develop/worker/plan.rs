@@ -7,7 +7,7 @@ use ganglion_types::{Manifest, Phases, Role, TaskSpec};
 
 use crate::cli::exit::Failure;
 use crate::cli::subnet::task::TaskFlags;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::testnet::{setup, spec};
 use crate::{config, manifest};
@@ -67,7 +67,7 @@ impl Plan {
         let words = config::split_words(validator).filter(|words| !words.is_empty());
         let words = words.ok_or_else(|| {
             Failure::input(Code::COMMAND_FORM, format!("invalid validator command {validator:?}"))
-                .cured("Give it as --validator 'python3 validator.py'.")
+                .with_hint("Give it as --validator 'python3 validator.py'.")
         })?;
         let mut task = crate::models::default_task(args.task.as_deref().unwrap_or_default());
         let mut plan = Self {

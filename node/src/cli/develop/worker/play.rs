@@ -10,7 +10,7 @@ use super::report::{Outcome, Started};
 use super::{command_of, explain, failed, first_start};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::keys::KeyPair;
 use crate::testnet::trial::start_hint;
 use crate::worker::protocol::ANY_TASK;
@@ -78,7 +78,7 @@ async fn start<const N: usize>(
 ) -> Result<Vec<Started>, Failure> {
     first_start(&workers, progress).await.map_err(|(name, reason)| {
         Failure::check(Code::WORKER_SILENT, format!("the {name} failed to start: {reason}"))
-            .cured(start_hint(&reason))
+            .with_hint(start_hint(&reason))
     })
 }
 
@@ -172,7 +172,7 @@ impl Players {
             }
             if bytes > ROUND_BYTES_MAX {
                 return Err(Failure::input(Code::USAGE, "the tasks of one round exceed 1 GiB")
-                    .cured(
+                    .with_hint(
                         "This check keeps a round in memory: lower --validators or --batch-size.",
                     ));
             }
@@ -292,6 +292,6 @@ fn common_task(
     made.iter().find(|task| served.contains(task)).cloned().map(Some).ok_or_else(|| {
         let sentence = format!("the validator serves {made:?}, but the miner serves {served:?}");
         Failure::check(Code::WORKER_TASK, sentence)
-            .cured("Name the same task in both hello replies.")
+            .with_hint("Name the same task in both hello replies.")
     })
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::plan::Plan;
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::units;
 use crate::worker::WorkerInfo;
 

@@ -13,7 +13,7 @@ use super::verify::Pace;
 use crate::cli::common::stopped::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::Code;
+use crate::diagnostics::Code;
 use crate::files::FileError;
 use crate::node::NodeError;
 use crate::snapshots::Checkpoint;

@@ -12,7 +12,7 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::fault::{Code, Told};
+use crate::diagnostics::{Code, Diagnostic};
 use crate::node::NodeError;
 
 #[derive(Debug, Args)]
@@ -65,7 +65,7 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let (store, found) = match Store::open(&config.data_dir, subnet) {
         Ok(opened) => opened,
         Err(error @ OpenError::Damaged { .. }) => {
-            let damaged = Told::new(Code::DAMAGED, error.to_string()).cured(recover);
+            let damaged = Diagnostic::new(Code::DAMAGED, error.to_string()).with_hint(recover);
             return end(global, &Verified::default(), &[damaged]);
         }
         Err(error) => return Err(NodeError::from(error).into()),
@@ -85,10 +85,10 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     })
     .map_err(NodeError::from)?;
     pace.end();
-    let damaged = |sentence| Told::new(Code::DAMAGED, sentence).cured(&recover);
+    let damaged = |sentence| Diagnostic::new(Code::DAMAGED, sentence).with_hint(&recover);
     let wrong = verified.wrong.iter();
     let wrong = wrong.map(|wrong| format!("{}, epoch {}: {}", wrong.part, wrong.epoch, wrong.what));
-    let mut faults: Vec<Told> = wrong.map(damaged).collect();
+    let mut faults: Vec<Diagnostic> = wrong.map(damaged).collect();
     faults.extend(signing(&found));
     let forks = store.forks().map_err(NodeError::from)?;
     faults.extend(forks.into_iter().filter(|(_, proof)| proof.is_none()).map(|(epoch, _)| {
@@ -98,8 +98,8 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
 }
 
 /// Agreement log and watermark.
-fn signing(found: &Recovered) -> Option<Told> {
-    let fault = |sentence: String| Some(Told::new(Code::VOTES_LOST, sentence));
+fn signing(found: &Recovered) -> Option<Diagnostic> {
+    let fault = |sentence: String| Some(Diagnostic::new(Code::VOTES_LOST, sentence));
     match (&found.standing, found.watermark) {
         (Standing::Whole { .. }, _) => None,
         // Silent on purpose.
@@ -114,7 +114,7 @@ fn signing(found: &Recovered) -> Option<Told> {
     }
 }
 
-fn end(global: &Global, verified: &Verified, faults: &[Told]) -> Result<(), Failure> {
+fn end(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<(), Failure> {
     if global.json {
         output::print_json(&json!({
             "schema": "ganglion/db-verify/1",
@@ -156,5 +156,5 @@ fn end(global: &Global, verified: &Verified, faults: &[Told]) -> Result<(), Fail
     for other in faults.iter().skip(1) {
         output::note(&format!("also: {}", other.sentence));
     }
-    Err(Failure::check(first.code, first.sentence.as_str()).cured(&first.cure))
+    Err(Failure::check(first.code, first.sentence.as_str()).with_hint(&first.cure))
 }

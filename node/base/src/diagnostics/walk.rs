@@ -13,8 +13,8 @@ const VERBS: &str = "Add Answer Ask Build Check Choose Commit Compare Copy Corre
     Sort Spread Stand Start Stop Take Try Use Wait Weigh Write";
 
 /// An imperative, maybe after a condition: `If it is this one, stop it.`
-fn is_imperative(cure: &str) -> bool {
-    let first = cure.split([' ', ',']).next().unwrap_or_default();
+fn is_imperative(hint: &str) -> bool {
+    let first = hint.split([' ', ',']).next().unwrap_or_default();
     first == "If" || VERBS.split(' ').any(|verb| verb == first)
 }
 
@@ -35,13 +35,13 @@ fn names_are_unique_and_well_formed() {
 #[test]
 fn every_code_says_what_it_means_and_what_to_do() {
     for code in Code::all() {
-        let (name, meaning, cure) = (code.name(), code.meaning(), code.cure());
+        let (name, meaning, hint) = (code.name(), code.meaning(), code.hint());
         let begins = meaning.starts_with(|first: char| first.is_ascii_uppercase());
         assert!(begins && meaning.ends_with('.') && meaning.len() > 15, "{name}: {meaning}");
         assert!(!meaning.contains(". "), "{name}: not one sentence: {meaning}");
-        assert!(cure.ends_with('.') || cure.starts_with("Run: "), "{name}: {cure}");
-        assert!(is_imperative(cure), "{name}: {cure}");
-        for text in [meaning, cure] {
+        assert!(hint.ends_with('.') || hint.starts_with("Run: "), "{name}: {hint}");
+        assert!(is_imperative(hint), "{name}: {hint}");
+        for text in [meaning, hint] {
             assert!(!text.contains('|') && !text.contains("  "), "{name}: {text}");
         }
     }
@@ -69,10 +69,10 @@ fn every_code_is_one_of_some_error() {
 fn read(dir: &Path, into: &mut String) {
     for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
-        if path.is_dir() && !path.ends_with("fault/table") {
+        if path.is_dir() && !path.ends_with("diagnostics/table") {
             read(&path, into);
         } else if path.extension().is_some_and(|end| end == "rs")
-            && !path.ends_with("fault/walk.rs")
+            && !path.ends_with("diagnostics/walk.rs")
         {
             into.push_str(&fs::read_to_string(&path).unwrap());
         }

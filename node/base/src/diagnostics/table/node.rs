@@ -1,6 +1,6 @@
 //! A node that does not start or stops, and what the doctor finds.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { NODE "A node that does not start, or stops"
     NOT_INITIALISED "not-initialised" "There is no data directory of a node."

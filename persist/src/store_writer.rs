@@ -14,6 +14,9 @@ use ganglion_types::{Body, Canonical as _, CutId, Epoch, Fork, Item, Round, limi
 use crate::retention::{self, Compaction};
 use crate::{snapshots, stored};
 
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion_persist::keeper";
+
 // What a peer may send is what can be kept: `docs/spec/ledger.md`, "Sizes".
 const _: () = assert!(BUNDLE_BYTES_MAX >= limits::RPC_BYTES);
 
@@ -157,7 +160,7 @@ impl Keeper {
         let Body::PeerRecord(record) = item.body() else { return };
         let hotkey = *record.signer.as_bytes();
         if let Err(error) = self.store.put_peer(hotkey, record.expires, &item.to_bytes()) {
-            tracing::warn!(%error, "a peer record was not kept");
+            tracing::warn!(target: LOG, %error, "a peer record was not kept");
         }
     }
 
@@ -171,7 +174,9 @@ impl Keeper {
         }
         match self.store.put_committee(root, &members_of(&committee).to_bytes()) {
             Ok(()) => self.committee_kept = Some(root),
-            Err(error) => tracing::warn!(%error, "the members of a committee were not kept"),
+            Err(error) => {
+                tracing::warn!(target: LOG, %error, "the members of a committee were not kept")
+            }
         }
     }
 }

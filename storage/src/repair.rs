@@ -26,6 +26,9 @@ use crate::{
     watermark::WatermarkFile,
 };
 
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion_storage::mend";
+
 const SAVED: &str = "certificates.new";
 /// The same once all of it is there and synced.
 const MENDED: &str = "certificates.mended";
@@ -357,7 +360,7 @@ fn set_aside(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
     fs::rename(&path, &aside)?;
     fs::File::open(parent)?.sync_all()?;
     fs::File::open(dir)?.sync_all()?;
-    tracing::warn!(to = %aside.display(), "put a damaged part aside");
+    tracing::warn!(target: LOG, to = %aside.display(), "put a damaged part aside");
     Ok(Some(aside))
 }
 

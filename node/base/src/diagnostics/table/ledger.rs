@@ -1,6 +1,6 @@
 //! Operations: what becomes of them, and every rule of the ledger that may refuse one.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { OPERATIONS "Operations"
     OPERATION_EXPIRED "operation-expired" "No cut took the operation before its last epoch."

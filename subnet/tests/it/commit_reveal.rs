@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_subnet::Channel;
-use ganglion_subnet::hidden::LOCAL_SEALED;
+use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, CutId, Digest, Epoch, Item, Kind, Manifest, Operation,
     RegistryOp, Role, Round, Uid, Vote, VoteType, WeightCommit, seed,

@@ -1,6 +1,6 @@
 //! The API of a node, asked or answering, with the statuses of HTTP.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { API "API"
     API_ADDRESS "api-address" "A text is no address of a node's API."

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::inclusion::List;
-use ganglion_types::planted::{self, Bug};
+use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Digest, InclusionList, Item, ItemId, ListBody};
 
 use super::Close;
@@ -50,7 +50,7 @@ impl Close {
 
     /// First lists, header and body, of every member that has both here.
     pub(super) fn complete(&self) -> Vec<List> {
-        if planted::is(Bug::MemberCitedTwice) {
+        if injected::is(Bug::MemberCitedTwice) {
             return self.whole.values().cloned().collect();
         }
         self.first.values().filter_map(|id| self.whole(id)).cloned().collect()

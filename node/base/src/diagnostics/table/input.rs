@@ -1,6 +1,6 @@
 //! What a user types or writes: the command line, files, keys, settings.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { USAGE "Command line"
     USAGE "usage" "The command line has an unknown command, flag or value."

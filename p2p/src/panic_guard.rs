@@ -15,6 +15,9 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId};
 
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion_p2p::caught";
+
 /// What `work` gives, unless it panics.
 fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
     // Whatever it left half done is not used again, or was not begun.
@@ -38,7 +41,7 @@ impl<H: ConnectionHandler> Handler<H> {
         let running = self.running.as_mut()?;
         let done = catch(|| work(running));
         if done.is_none() {
-            tracing::warn!("a protocol failed on one connection and ended there");
+            tracing::warn!(target: LOG, "a protocol failed on one connection and ended there");
             let failed = self.running.take();
             catch(|| drop(failed));
         }

@@ -1,6 +1,6 @@
 //! Known mistakes that can be made on purpose, so that the simulator can show that it finds them.
 //!
-//! Production code asks `planted::is(Bug::...)` where the mistake would be. Without the feature `planted-bugs` the answer
+//! Production code asks `injected::is(Bug::...)` where the mistake would be. Without the feature `planted-bugs` the answer
 //! is a constant no and nothing of it is compiled; no released binary has the feature (`node/tests/it/layers.rs`). With
 //! it, the answer is yes for the one bug that the running thread has chosen. `docs/PLANTED.md` says where each comes from.
 

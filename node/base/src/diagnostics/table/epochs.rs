@@ -1,6 +1,6 @@
 //! Epochs, proofs, snapshots, archives and anchors.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { EPOCHS "Epochs, proofs and snapshots"
     EPOCH_NOT_HERE "epoch-not-here" "The epoch is not decided here."

@@ -25,7 +25,7 @@ pub fn page() -> String {
     for area in Code::areas() {
         let _ = write!(page, "\n## {}\n\n| code | meaning | cure |\n|---|---|---|\n", area.title);
         for code in area.codes {
-            let _ = writeln!(page, "| `{}` | {} | {} |", code.name(), code.meaning(), code.cure());
+            let _ = writeln!(page, "| `{}` | {} | {} |", code.name(), code.meaning(), code.hint());
         }
     }
     page

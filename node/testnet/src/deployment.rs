@@ -12,7 +12,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use ganglion_base::fault::{Code, Curable, Fault, Told};
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::{Access, FileError};
 use ganglion_base::{files, units};
 use ganglion_config::home::Home;
@@ -97,7 +97,7 @@ impl From<FileError> for HandoutError {
     }
 }
 
-impl Curable for HandoutError {
+impl Diagnose for HandoutError {
     fn code(&self) -> Code {
         match self {
             Self::Setup(error) => error.code(),
@@ -115,17 +115,17 @@ impl Curable for HandoutError {
         }
     }
 
-    fn cure(&self) -> String {
+    fn hint(&self) -> String {
         match self {
-            Self::Setup(error) => error.cure(),
-            _ => self.code().cure().into(),
+            Self::Setup(error) => error.hint(),
+            _ => self.code().hint().into(),
         }
     }
 
-    fn each(&self) -> Vec<Told> {
+    fn diagnostics(&self) -> Vec<Diagnostic> {
         match self {
-            Self::Setup(error) => error.each(),
-            _ => vec![self.told()],
+            Self::Setup(error) => error.diagnostics(),
+            _ => vec![self.diagnostic()],
         }
     }
 }

@@ -1,6 +1,7 @@
 //! What every error a user may meet must be able to say: its code, whose fault it is, and what cures it.
 
 pub mod code;
+pub mod deprecated;
 pub mod page;
 mod table;
 #[cfg(test)]
@@ -23,7 +24,7 @@ pub enum Fault {
 
 /// One error as it is told.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
+pub struct Diagnostic {
     /// Its kind.
     pub code: Code,
     /// What is wrong.
@@ -32,22 +33,22 @@ pub struct Told {
     pub cure: String,
 }
 
-impl Told {
+impl Diagnostic {
     /// An error with the cure of its code.
     #[must_use]
     pub fn new(code: Code, sentence: impl Into<String>) -> Self {
-        Self { code, sentence: sentence.into(), cure: code.cure().into() }
+        Self { code, sentence: sentence.into(), cure: code.hint().into() }
     }
 
     /// The same with a cure for this very case.
     #[must_use]
-    pub fn cured(self, cure: impl Into<String>) -> Self {
-        Self { cure: cure.into(), ..self }
+    pub fn with_hint(self, hint: impl Into<String>) -> Self {
+        Self { cure: hint.into(), ..self }
     }
 }
 
 /// An error with a code, an addressee and a cure.
-pub trait Curable: std::error::Error {
+pub trait Diagnose: std::error::Error {
     /// Its kind.
     fn code(&self) -> Code;
 
@@ -55,17 +56,17 @@ pub trait Curable: std::error::Error {
     fn fault(&self) -> Fault;
 
     /// What to do about it: an imperative sentence, best with the exact command.
-    fn cure(&self) -> String {
-        self.code().cure().into()
+    fn hint(&self) -> String {
+        self.code().hint().into()
     }
 
     /// It as one error.
-    fn told(&self) -> Told {
-        Told::new(self.code(), self.to_string()).cured(self.cure())
+    fn diagnostic(&self) -> Diagnostic {
+        Diagnostic::new(self.code(), self.to_string()).with_hint(self.hint())
     }
 
     /// Every sentence with its code and cure; more than one only for errors that collect several.
-    fn each(&self) -> Vec<Told> {
-        vec![self.told()]
+    fn diagnostics(&self) -> Vec<Diagnostic> {
+        vec![self.diagnostic()]
     }
 }

@@ -8,10 +8,10 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use ganglion_types::planted;
+use ganglion_types::injected;
 
 pub use catalogue::{Origin, origin};
-pub use ganglion_types::planted::{Bug, choose};
+pub use ganglion_types::injected::{Bug, choose};
 pub use table::{json, show};
 
 use crate::checkers::Violation;
@@ -92,8 +92,8 @@ fn on_a_thread(bug: Bug, seed: u64) -> Option<Violation> {
 fn simulate(bug: Bug, seed: u64) -> Option<Violation> {
     remember();
     ganglion_types::memo::forget();
-    planted::choose(Some(bug));
+    injected::choose(Some(bug));
     let outcome = run(Plan::draw(seed, Mode::Bounded, EPOCHS), false);
-    planted::choose(None);
+    injected::choose(None);
     outcome.violations.into_iter().next()
 }

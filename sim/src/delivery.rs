@@ -10,7 +10,7 @@ use crate::checkers::rounds::Step;
 use crate::host::{Heard, Out};
 use crate::node::Node;
 use crate::plan::Trick;
-use crate::world::{BROKEN_MS, Event, World};
+use crate::simulation::{BROKEN_MS, Event, World};
 
 /// A request without an answer fails after this long, as in the binary.
 pub(crate) const EXPIRES_MS: u64 = 10_000;

@@ -7,7 +7,7 @@ use super::table::AREAS;
 pub struct Code {
     name: &'static str,
     meaning: &'static str,
-    cure: &'static str,
+    hint: &'static str,
 }
 
 /// Codes that belong together.
@@ -21,9 +21,9 @@ pub struct Area {
 
 /// Rows of one area: the constant, its printed name, what it means, and the cure.
 macro_rules! area {
-    ($area:ident $title:literal $($code:ident $name:literal $meaning:literal $cure:literal;)+) => {
+    ($area:ident $title:literal $($code:ident $name:literal $meaning:literal $hint:literal;)+) => {
         impl Code {
-            $(#[doc = $meaning] pub const $code: Self = Self::row($name, $meaning, $cure);)+
+            $(#[doc = $meaning] pub const $code: Self = Self::row($name, $meaning, $hint);)+
         }
 
         pub(super) const $area: Area = Area { title: $title, codes: &[$(Code::$code),+] };
@@ -32,8 +32,8 @@ macro_rules! area {
 pub(super) use area;
 
 impl Code {
-    pub(super) const fn row(name: &'static str, meaning: &'static str, cure: &'static str) -> Self {
-        Self { name, meaning, cure }
+    pub(super) const fn row(name: &'static str, meaning: &'static str, hint: &'static str) -> Self {
+        Self { name, meaning, hint }
     }
 
     /// Every code, area by area.
@@ -74,7 +74,7 @@ impl Code {
 
     /// What to do, where nothing more exact is known.
     #[must_use]
-    pub const fn cure(self) -> &'static str {
-        self.cure
+    pub const fn hint(self) -> &'static str {
+        self.hint
     }
 }

@@ -1,6 +1,6 @@
 //! Workers, vectors and testnets.
 
-use crate::fault::code::{Area, Code, area};
+use crate::diagnostics::code::{Area, Code, area};
 
 area! { WORKERS "Workers and tasks"
     WORKER_UNNAMED "worker-unnamed" "No worker is named."

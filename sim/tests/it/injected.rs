@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use ganglion_sim::injected::{Bug, Seeds, choose, hunt, json, named, origin, show};
 use ganglion_sim::plan::{EPOCHS, Mode, Plan};
-use ganglion_sim::planted::{Bug, Seeds, choose, hunt, json, named, origin, show};
 use ganglion_sim::{remember, run_twice};
 
 #[test]
