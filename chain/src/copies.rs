@@ -161,10 +161,16 @@ impl<M: Medium> Copy<M> {
     ///
     /// # Errors
     /// What the medium says.
-    pub fn begin_anew(&mut self) -> io::Result<()> {
+    pub fn restart(&mut self) -> io::Result<()> {
         self.medium.truncate(0)?;
         self.ends = None;
         Ok(())
+    }
+
+    /// Former name of [`Self::restart`].
+    #[deprecated(note = "renamed to `restart`")]
+    pub fn begin_anew(&mut self) -> io::Result<()> {
+        self.restart()
     }
 
     /// At most `max` entries from number `from` on, in order, at most [`limits::ENTRIES`].

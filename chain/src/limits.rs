@@ -32,10 +32,18 @@ pub const OUTBOX_BYTES: u64 = 1 << 20;
 pub const OUTBOX_BYTES_MAX: u64 = 8 << 20;
 
 /// Anchors with other cuts that are remembered, so that each is told once; the oldest go and are told again.
-pub const STRANGERS: usize = 64;
+pub const OTHER_CUTS: usize = 64;
+
+/// Former name of [`OTHER_CUTS`].
+#[deprecated(note = "renamed to `OTHER_CUTS`")]
+pub const STRANGERS: usize = OTHER_CUTS;
 
 /// Anchors that are done with, whose cost was not asked for yet; the oldest stay uncounted. As many as [`FLIGHTS`] can be final at once.
-pub const OWED: usize = 2 * FLIGHTS;
+pub const COSTS_PENDING: usize = 2 * FLIGHTS;
+
+/// Former name of [`COSTS_PENDING`].
+#[deprecated(note = "renamed to `COSTS_PENDING`")]
+pub const OWED: usize = COSTS_PENDING;
 
 /// Transactions in a row that the chain included without effect or dropped, after which it is asked no more.
 pub const DEATHS: u32 = 5;

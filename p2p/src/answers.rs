@@ -71,20 +71,20 @@ impl<Id: Copy + Eq + Hash> Answers<Id> {
 
     /// The same, and within what there is for all. Lazy sources have half of that between them, so that the same few do
     /// not keep it from others for longer than one answer takes to fail.
-    pub(crate) fn has_shared_room(&self, source: &Source, bytes: usize, now: Instant) -> bool {
+    pub(crate) fn has_shared_capacity(&self, source: &Source, bytes: usize, now: Instant) -> bool {
         let most = if self.is_lazy(source, now) { UNREAD_MAX / 2 } else { UNREAD_MAX };
         self.has_share(source, bytes) && bytes + self.bytes(|answer| answer.shared) <= most
     }
 
     /// Whether an answer of `bytes` may be sent.
-    pub(crate) fn has_room(
+    pub(crate) fn has_capacity(
         &self,
         peer: &PeerId,
         source: &Source,
         bytes: usize,
         now: Instant,
     ) -> bool {
-        self.is_own(peer, bytes) || self.has_shared_room(source, bytes, now)
+        self.is_own(peer, bytes) || self.has_shared_capacity(source, bytes, now)
     }
 
     pub(crate) fn insert(
@@ -148,7 +148,7 @@ mod tests {
         now: Instant,
     ) -> bool {
         let (peer, source) = from;
-        let sent = answers.has_room(&peer, &source, bytes, now);
+        let sent = answers.has_capacity(&peer, &source, bytes, now);
         if sent {
             answers.insert(id, peer, source, bytes, now);
         }

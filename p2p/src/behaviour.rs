@@ -13,8 +13,8 @@ use ganglion_types::{SubnetId, limits};
 use crate::config::{Checked, Nat};
 use crate::counts::Counts;
 use crate::gate::Gate;
-use crate::panic_guard::Caught;
-use crate::subnet_filter::Shield;
+use crate::panic_guard::PanicGuard;
+use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
 use crate::{gossip, nat, request};
 
@@ -38,11 +38,11 @@ pub(crate) struct Behaviour {
     pub(crate) kad: kad::Behaviour<MemoryStore>,
     identify: identify::Behaviour,
     ping: ping::Behaviour,
-    pub(crate) autonat: Shield<autonat::Behaviour>,
-    pub(crate) relay: Shield<relay::Behaviour>,
-    circuits: Caught<relay::client::Behaviour>,
+    pub(crate) autonat: SubnetFilter<autonat::Behaviour>,
+    pub(crate) relay: SubnetFilter<relay::Behaviour>,
+    circuits: PanicGuard<relay::client::Behaviour>,
     // After the limits and the gate: it never forgets a connection that a later one refuses.
-    pub(crate) dcutr: Shield<dcutr::Behaviour>,
+    pub(crate) dcutr: SubnetFilter<dcutr::Behaviour>,
 }
 
 impl Behaviour {
@@ -105,17 +105,17 @@ pub(crate) fn build(
                 .with_interval(Duration::from_secs(10))
                 .with_timeout(Duration::from_secs(10)),
         ),
-        autonat: Shield::new(
+        autonat: SubnetFilter::new(
             autonat::Behaviour::new(
                 peer,
                 nat::probe_config(checked.config.nat == Nat::Auto, checked.loopback),
             ),
             false,
         ),
-        relay: Shield::new(relay::Behaviour::new(peer, nat::relay_config()), false),
+        relay: SubnetFilter::new(relay::Behaviour::new(peer, nat::relay_config()), false),
         // What a relay answers can make it panic.
-        circuits: Caught(circuits),
-        dcutr: Shield::new(dcutr::Behaviour::new(peer), true),
+        circuits: PanicGuard(circuits),
+        dcutr: SubnetFilter::new(dcutr::Behaviour::new(peer), true),
     })
 }
 

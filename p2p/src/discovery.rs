@@ -176,7 +176,7 @@ impl Service {
 
     /// The addresses to tell: those configured, else those listened at, loopback only if there are no others.
     /// Behind NAT those of relays come first.
-    fn told_addresses(&self) -> Vec<Multiaddr> {
+    fn advertised_addresses(&self) -> Vec<Multiaddr> {
         if self.nat.reach() == Reach::Behind {
             return self.told_behind().into_iter().take(limits::PEER_ADDRESSES).collect();
         }
@@ -187,7 +187,7 @@ impl Service {
     }
 
     fn renew_own(&mut self, now: Instant) {
-        let told = self.told_addresses();
+        let told = self.advertised_addresses();
         let texts: Vec<String> = told.iter().map(ToString::to_string).collect();
         let due = now.saturating_duration_since(self.discovery.own_signed) >= RENEW;
         let signed = self.discovery.own.is_some() && texts == self.discovery.own_addresses;
@@ -275,7 +275,7 @@ impl Service {
     pub(crate) fn ask_records(&mut self, peer: PeerId) {
         let held = self.peers.get_mut(&peer);
         let within = held.is_some_and(|held| held.rates.asked.take(1.0, Instant::now()));
-        if !within || !self.outbound.has_room(&peer, "peers") {
+        if !within || !self.outbound.has_capacity(&peer, "peers") {
             return;
         }
         let mine = self.discovery.own.iter().map(Item::to_proto).collect();

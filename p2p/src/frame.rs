@@ -97,7 +97,9 @@ impl Shared {
         let free = || Arc::clone(&self.free);
         let permit = match free().try_acquire_many_owned(bytes) {
             Ok(permit) => permit,
-            Err(_) if self.make_room(id, bytes) => free().acquire_many_owned(bytes).await.ok()?,
+            Err(_) if self.free_capacity(id, bytes) => {
+                free().acquire_many_owned(bytes).await.ok()?
+            }
             Err(_) => return None,
         };
         if let Some(progress) = self.reading().get_mut(&id) {
@@ -106,7 +108,7 @@ impl Shared {
         Some(permit)
     }
 
-    fn make_room(&self, id: u64, bytes: u32) -> bool {
+    fn free_capacity(&self, id: u64, bytes: u32) -> bool {
         let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
         let mut reading = self.reading();
         let mut free = self.free.available_permits();
@@ -126,14 +128,14 @@ impl Shared {
 
 /// Room for the frames of one connection in one direction.
 #[derive(Clone, Debug)]
-pub(crate) struct Room {
+pub(crate) struct FrameBudget {
     own: Arc<Semaphore>,
     /// What it may take of `shared`.
     most: Arc<Semaphore>,
     shared: Arc<Shared>,
 }
 
-impl Room {
+impl FrameBudget {
     /// For frames of at most `largest` bytes: two of them at a time.
     pub(crate) fn new(shared: Arc<Shared>, largest: usize) -> Self {
         let room = |bytes| Arc::new(Semaphore::new(bytes));
@@ -150,7 +152,7 @@ impl Room {
 
 /// A frame that is being read.
 struct Reading<'a> {
-    room: &'a Room,
+    room: &'a FrameBudget,
     id: u64,
 }
 
@@ -198,8 +200,8 @@ impl Drop for Reading<'_> {
 /// Reads and writes frames while there is room.
 #[derive(Debug)]
 pub(crate) struct Codec {
-    requests: Room,
-    responses: Room,
+    requests: FrameBudget,
+    responses: FrameBudget,
     /// Whether it is that of a connection.
     connected: bool,
 }
@@ -208,8 +210,8 @@ impl Codec {
     pub(crate) fn new() -> Self {
         let shared = || Shared::new(SHARED);
         Self {
-            requests: Room::new(shared(), REQUEST_BYTES),
-            responses: Room::new(shared(), RESPONSE_BYTES),
+            requests: FrameBudget::new(shared(), REQUEST_BYTES),
+            responses: FrameBudget::new(shared(), RESPONSE_BYTES),
             connected: false,
         }
     }
@@ -222,7 +224,8 @@ impl Clone for Codec {
         let (requests, responses) = if self.connected {
             (self.requests.clone(), self.responses.clone())
         } else {
-            let anew = |room: &Room, largest| Room::new(Arc::clone(&room.shared), largest);
+            let anew =
+                |room: &FrameBudget, largest| FrameBudget::new(Arc::clone(&room.shared), largest);
             (anew(&self.requests, REQUEST_BYTES), anew(&self.responses, RESPONSE_BYTES))
         };
         Self { requests, responses, connected: true }
@@ -283,7 +286,11 @@ impl request_response::Codec for Codec {
 
 /// A frame that ends early is an error of the connection and nobody's fault: the other end may have given
 /// up waiting, as all do when the network between them is cut.
-pub(crate) async fn read<M, C, T>(io: &mut T, limit: usize, room: &Room) -> io::Result<Frame<M>>
+pub(crate) async fn read<M, C, T>(
+    io: &mut T,
+    limit: usize,
+    room: &FrameBudget,
+) -> io::Result<Frame<M>>
 where
     M: Message + Default,
     C: Counts,
@@ -341,19 +348,19 @@ mod tests {
 
     use super::*;
 
-    fn free(room: &Room) -> usize {
+    fn free(room: &FrameBudget) -> usize {
         room.own.available_permits() + room.shared.free.available_permits()
     }
 
-    fn room() -> Room {
+    fn room() -> FrameBudget {
         Codec::new().requests
     }
 
-    async fn try_decode(bytes: Vec<u8>, room: &Room) -> io::Result<Frame<proto::Request>> {
+    async fn try_decode(bytes: Vec<u8>, room: &FrameBudget) -> io::Result<Frame<proto::Request>> {
         read::<_, RequestShape, _>(&mut Cursor::new(bytes), REQUEST_BYTES, room).await
     }
 
-    async fn decode(bytes: Vec<u8>, room: &Room) -> Frame<proto::Request> {
+    async fn decode(bytes: Vec<u8>, room: &FrameBudget) -> Frame<proto::Request> {
         try_decode(bytes, room).await.unwrap()
     }
 

@@ -7,13 +7,13 @@ use libp2p::Multiaddr;
 
 use crate::circuit::{self, Form};
 use crate::config::is_spoken;
-use crate::frame::{self, Frame, Room, Shared};
+use crate::frame::{self, Frame, FrameBudget, Shared};
 use crate::record::{self, Terms};
 use crate::request;
 use crate::wire::{RequestShape, ResponseShape};
 
-fn room() -> Room {
-    Room::new(Shared::new(request::RESPONSE_BYTES), request::RESPONSE_BYTES)
+fn room() -> FrameBudget {
+    FrameBudget::new(Shared::new(request::RESPONSE_BYTES), request::RESPONSE_BYTES)
 }
 
 fn received<T>(frame: std::io::Result<Frame<T>>) -> Option<T> {

@@ -25,9 +25,9 @@ fn catch<T>(work: impl FnOnce() -> T) -> Option<T> {
 }
 
 /// A behaviour whose handlers end alone.
-pub(crate) struct Caught<B>(pub(crate) B);
+pub(crate) struct PanicGuard<B>(pub(crate) B);
 
-/// The part of [`Caught`] on one connection.
+/// The part of [`PanicGuard`] on one connection.
 pub(crate) struct Handler<H> {
     /// None once it panicked.
     running: Option<H>,
@@ -95,7 +95,7 @@ impl<H: ConnectionHandler> ConnectionHandler for Handler<H> {
     }
 }
 
-impl<B: NetworkBehaviour> NetworkBehaviour for Caught<B> {
+impl<B: NetworkBehaviour> NetworkBehaviour for PanicGuard<B> {
     type ConnectionHandler = Handler<B::ConnectionHandler>;
     type ToSwarm = B::ToSwarm;
 

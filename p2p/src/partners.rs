@@ -99,14 +99,14 @@ impl Service {
         self.peers.set_partner_wait((reach != Reach::Public).then_some(PARTNER_DIAL_WAIT));
         let dialing = self.peers.partners().filter(|(_, peer)| peer.is_dialing()).count();
         let connected = self.peers.partners().filter(|(_, peer)| peer.connected.is_some()).count();
-        let has_room = connected + dialing < PARTNER_PEERS_MAX;
+        let has_capacity = connected + dialing < PARTNER_PEERS_MAX;
         let gate = &self.swarm.behaviour().gate;
         let mut due: Vec<(u32, PeerId, Vec<Multiaddr>)> = self
             .peers
             .partners()
             .filter(|(_, peer)| peer.is_due(now) && needs_dial(peer, reach, now))
             .filter(|(id, peer)| {
-                has_room || peer.connected.is_some() || self.preferred.contains(id)
+                has_capacity || peer.connected.is_some() || self.preferred.contains(id)
             })
             .filter(|(id, _)| !gate.is_banned(id, now))
             .filter_map(|(id, peer)| {

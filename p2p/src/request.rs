@@ -191,7 +191,7 @@ pub(crate) struct Outbound {
 
 impl Outbound {
     /// Whether one more of `kind` to `peer` may be sent.
-    pub(crate) fn has_room(&self, peer: &PeerId, kind: &str) -> bool {
+    pub(crate) fn has_capacity(&self, peer: &PeerId, kind: &str) -> bool {
         let count = |which: &dyn Fn(&Asked) -> bool| {
             self.asked.values().filter(|asked| which(asked)).count()
         };
@@ -259,7 +259,7 @@ pub(crate) struct Inbound {
 }
 
 impl Inbound {
-    pub(crate) fn has_room(&self, peer: &PeerId) -> bool {
+    pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
         let its = self.waiting.values().filter(|waiting| waiting.asker.peer == *peer).count();
         Self::fits(INBOUND_MAX, self.waiting.len(), its)
     }
@@ -290,7 +290,7 @@ impl Inbound {
     }
 
     /// Whether one more of `source` may wait that the node answers from its store.
-    pub(crate) fn has_room_to_read(&self, source: &Source) -> bool {
+    pub(crate) fn has_capacity_to_read(&self, source: &Source) -> bool {
         let reads = || self.waiting.values().filter(|waiting| largest_read(waiting.kind) > 0);
         let its = reads().filter(|waiting| waiting.asker.source == *source).count();
         Self::fits(INBOUND_READS_MAX, reads().count(), its)
@@ -351,16 +351,18 @@ mod tests {
         let mut peers = Vec::new();
         for kind in ["task", "blob"].into_iter().cycle().take(OUTBOUND_WORK_MAX) {
             let peer = PeerId::random();
-            assert!(outbound.has_room(&peer, kind));
+            assert!(outbound.has_capacity(&peer, kind));
             let id = rpc.send_request(&peer, Frame::new(task(0)));
             outbound.insert(id, Asked { peer, kind, reply: Reply::Records, since: Instant::now() });
             peers.push(id);
         }
         let peer = PeerId::random();
-        assert!(!outbound.has_room(&peer, "task") && !outbound.has_room(&peer, "blob"));
-        assert!(outbound.has_room(&peer, "list_bodies") && outbound.has_room(&peer, "epochs"));
+        assert!(!outbound.has_capacity(&peer, "task") && !outbound.has_capacity(&peer, "blob"));
+        assert!(
+            outbound.has_capacity(&peer, "list_bodies") && outbound.has_capacity(&peer, "epochs")
+        );
         outbound.take(peers[0]).unwrap();
-        assert!(outbound.has_room(&peer, "task"));
+        assert!(outbound.has_capacity(&peer, "task"));
     }
 
     #[test]

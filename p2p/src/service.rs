@@ -63,7 +63,7 @@ pub(crate) struct Outbox {
 
 impl Outbox {
     /// Whether gossip and requests may go in.
-    pub(crate) fn has_room(&self) -> bool {
+    pub(crate) fn has_capacity(&self) -> bool {
         self.backlog.is_empty() && self.sender.capacity() > EVENTS_RESERVED
     }
 
@@ -615,9 +615,9 @@ mod tests {
             service.outbound.insert(id, Asked { peer, kind: "status", reply, since: now });
         }
         service.end_forgotten(now + FORGOTTEN / 2);
-        assert!(!service.outbound.has_room(&peer, "status") && events.try_recv().is_err());
+        assert!(!service.outbound.has_capacity(&peer, "status") && events.try_recv().is_err());
         service.end_forgotten(now + FORGOTTEN);
-        assert!(service.outbound.has_room(&peer, "status"));
+        assert!(service.outbound.has_capacity(&peer, "status"));
         assert_eq!(service.peers.connected_count(), 0);
         service.on_disconnected(peer, now + FORGOTTEN);
         let (mut ended, mut gone) = (0, 0);
@@ -660,7 +660,7 @@ mod tests {
         let (sender, mut receiver) = mpsc::channel(EVENTS_MAX);
         let mut outbox = Outbox { sender, backlog: VecDeque::new() };
         let mut passed = 0;
-        while outbox.has_room() {
+        while outbox.has_capacity() {
             outbox.deliver(event(1));
             passed += 1;
         }

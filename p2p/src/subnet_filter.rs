@@ -21,7 +21,7 @@ use crate::circuit::is_circuit;
 pub const HELD_MAX: usize = 4;
 
 /// A protocol that only members see.
-pub(crate) struct Shield<B: NetworkBehaviour> {
+pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
     inner: B,
     /// Whether it is told of addresses that others make up, and tells of some: where they say they see us, and circuits.
     candidates: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Shield<B: NetworkBehaviour> {
     held: HashMap<ConnectionId, (PeerId, Vec<THandlerOutEvent<B>>)>,
 }
 
-impl<B: NetworkBehaviour> Shield<B> {
+impl<B: NetworkBehaviour> SubnetFilter<B> {
     pub(crate) fn new(inner: B, candidates: bool) -> Self {
         Self { inner, candidates, members: HashSet::new(), held: HashMap::new() }
     }
@@ -52,7 +52,7 @@ impl<B: NetworkBehaviour> Shield<B> {
     }
 }
 
-impl<B: NetworkBehaviour> NetworkBehaviour for Shield<B> {
+impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
     type ConnectionHandler = B::ConnectionHandler;
     type ToSwarm = B::ToSwarm;
 
@@ -148,18 +148,18 @@ mod tests {
 
     use super::*;
 
-    fn events(shield: &mut Shield<ping::Behaviour>) -> usize {
+    fn events(shield: &mut SubnetFilter<ping::Behaviour>) -> usize {
         let waker = noop_waker();
         let mut cx = Context::from_waker(&waker);
         std::iter::from_fn(|| shield.poll(&mut cx).is_ready().then_some(())).count()
     }
 
-    fn ask(shield: &mut Shield<ping::Behaviour>, peer: PeerId, connection: usize) {
+    fn ask(shield: &mut SubnetFilter<ping::Behaviour>, peer: PeerId, connection: usize) {
         let connection = ConnectionId::new_unchecked(connection);
         shield.on_connection_handler_event(peer, connection, Ok(Duration::ZERO));
     }
 
-    fn close(shield: &mut Shield<ping::Behaviour>, peer_id: PeerId, connection: usize) {
+    fn close(shield: &mut SubnetFilter<ping::Behaviour>, peer_id: PeerId, connection: usize) {
         let here: Multiaddr = "/ip4/127.0.0.1/tcp/1".parse().unwrap();
         let endpoint = ConnectedPoint::Listener { local_addr: here.clone(), send_back_addr: here };
         shield.on_swarm_event(FromSwarm::ConnectionClosed(ConnectionClosed {
@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn what_a_stranger_asks_waits_until_it_is_a_member_and_no_longer_than_its_connection() {
-        let mut shield = Shield::new(ping::Behaviour::default(), false);
+        let mut shield = SubnetFilter::new(ping::Behaviour::default(), false);
         let (member, stranger) = (PeerId::random(), PeerId::random());
         for _ in 0..HELD_MAX + 3 {
             ask(&mut shield, member, 1);

@@ -157,7 +157,7 @@ impl Service {
             let verdict = self.judge_record(from, &message.data);
             return self.judge(&waiting, verdict, name(verdict));
         }
-        let room = self.outbox.has_room();
+        let room = self.outbox.has_capacity();
         let token = room.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
         let Some(token) = token else {
             return self.judge(&waiting, Verdict::Ignore, "overload");
@@ -206,7 +206,7 @@ impl Service {
         };
         let held = self.peers.get_mut(&peer);
         let within = held.is_none_or(|held| held.rates.ask(kind, now));
-        if !within || !self.outbound.has_room(&peer, kind) {
+        if !within || !self.outbound.has_capacity(&peer, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
         let addresses =
@@ -311,7 +311,7 @@ impl Service {
     fn queue_upload(&mut self, upload: Upload, now: Instant) {
         let Asker { peer, id, .. } = upload.asker;
         self.on_transfer(&peer, now);
-        if !self.uploads.has_room(&peer) {
+        if !self.uploads.has_capacity(&peer) {
             return self.refuse(upload.asker.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
         }
         self.uploads.push(Queued { id, peer, since: now, upload });
@@ -320,8 +320,8 @@ impl Service {
 
     /// Passes queued bundle requests to the node while there are free slots.
     fn start_uploads(&mut self, now: Instant) {
-        while self.outbox.has_room() {
-            let next = self.uploads.start_next(|peer| self.inbound.has_room(peer), now);
+        while self.outbox.has_capacity() {
+            let next = self.uploads.start_next(|peer| self.inbound.has_capacity(peer), now);
             let Some(Queued { peer, since, upload, .. }) = next else { return };
             let token = self.inbound.insert(upload.asker, BUNDLE, upload.permits, since);
             self.ask_node(token, &peer, upload.request);
@@ -345,13 +345,13 @@ impl Service {
         now: Instant,
     ) {
         let largest = request::largest_read(kind);
-        let room = self.outbox.has_room() && self.inbound.has_room(&asker.peer);
-        if !room || (largest > 0 && !self.inbound.has_room_to_read(&asker.source)) {
+        let room = self.outbox.has_capacity() && self.inbound.has_capacity(&asker.peer);
+        if !room || (largest > 0 && !self.inbound.has_capacity_to_read(&asker.source)) {
             return self.refuse(asker.channel, kind, refused::BUSY, "too many requests wait");
         }
         let source = asker.source;
         let lazy = largest > 0 && self.answers.is_lazy(&source, now);
-        if lazy && !self.answers.has_shared_room(&source, largest, now) {
+        if lazy && !self.answers.has_shared_capacity(&source, largest, now) {
             return self.refuse(asker.channel, kind, refused::BUSY, UNREAD);
         }
         let peer = asker.peer;
@@ -374,7 +374,7 @@ impl Service {
     /// Has the node read from its store for `source` only what its share of unread answers has room for: many large answers
     /// are cheap to ask for, and were built in vain.
     fn read_on(&mut self, source: &Source) {
-        while self.outbox.has_room() {
+        while self.outbox.has_capacity() {
             let fits = |bytes| self.answers.has_share(source, bytes);
             let Some((token, peer, request)) = self.inbound.next_read(source, fits) else { return };
             self.ask_node(token, &peer, request);
@@ -443,7 +443,7 @@ impl Service {
             self.send_response(channel, kind, "oversize", refusal);
         } else if self.uploads.has_slot(id) {
             self.send_response(channel, kind, "answered", response);
-        } else if !self.answers.has_room(&peer, &source, size, now) {
+        } else if !self.answers.has_capacity(&peer, &source, size, now) {
             self.refuse(channel, kind, refused::BUSY, UNREAD);
         } else if self.send_response(channel, kind, "answered", response) {
             self.answers.insert(id, peer, source, size, now);

@@ -74,7 +74,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
     }
 
     /// Whether another request of `peer` may be queued.
-    pub(crate) fn has_room(&self, peer: &PeerId) -> bool {
+    pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
         let queued = self.queue.iter().filter(|queued| queued.peer == *peer).count();
         self.queue.len() < UPLOAD_QUEUE_MAX && queued + self.slots_of(peer) < 2 * UPLOADS_PEER_MAX
     }
@@ -129,7 +129,7 @@ mod tests {
     type Numbered = Uploads<usize, usize>;
 
     fn push(uploads: &mut Numbered, id: usize, peer: PeerId, since: Instant) {
-        assert!(uploads.has_room(&peer));
+        assert!(uploads.has_capacity(&peer));
         uploads.push(Queued { id, peer, since, upload: id });
     }
 
@@ -141,7 +141,7 @@ mod tests {
     fn slots_are_given_in_order_and_one_peer_gets_two() {
         let (now, mut uploads, greedy) = (Instant::now(), Numbered::new(), PeerId::random());
         (0..4).for_each(|id| push(&mut uploads, id, greedy, now));
-        assert!(!uploads.has_room(&greedy));
+        assert!(!uploads.has_capacity(&greedy));
         (4..40).for_each(|id| push(&mut uploads, id, PeerId::random(), now));
         assert_eq!(start_all(&mut uploads, now), (0..2).chain(4..34).collect::<Vec<_>>());
         uploads.end(0);
@@ -176,6 +176,6 @@ mod tests {
     fn the_queue_is_bounded() {
         let (now, mut uploads) = (Instant::now(), Numbered::new());
         (0..UPLOAD_QUEUE_MAX).for_each(|id| push(&mut uploads, id, PeerId::random(), now));
-        assert!(!uploads.has_room(&PeerId::random()));
+        assert!(!uploads.has_capacity(&PeerId::random()));
     }
 }

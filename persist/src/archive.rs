@@ -182,7 +182,7 @@ pub fn export(
     progress: Progress<'_>,
 ) -> Result<Moved, ArchiveError> {
     let (_, last) = reader.certified().ok_or(ArchiveError::Empty)?;
-    let from = reader.whole_from().unwrap_or(1);
+    let from = reader.complete_from().unwrap_or(1);
     let base = if from <= 1 { None } else { Some(base(reader, manifest, from)?) };
     let first = base.as_ref().map_or(1, |(epoch, _)| epoch.saturating_add(1));
     let mut out = Out { to, chain: [0; 32], bytes: 0 };

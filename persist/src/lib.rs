@@ -30,5 +30,7 @@ pub use store_writer as keeper;
 pub use answer::stored_answer;
 pub use restart::{KnownFork, RestartError};
 pub use retention::{Compaction, Removed};
-pub use store_writer::{Keeper, committee_of, epoch_commit};
+#[allow(deprecated, reason = "released name")]
+pub use store_writer::Keeper;
+pub use store_writer::{StoreWriter, committee_of, epoch_commit};
 pub use stored::StoredResult;

@@ -13,7 +13,8 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, StateError, Table, execute};
 use ganglion_consensus::proof;
 use ganglion_storage::{
-    FORK_BYTES_MAX, Logged, Reader, Recovered as Found, Standing, StateChange, Store, StoreError,
+    FORK_BYTES_MAX, Logged, Reader, Recovered as Found, SigningStatus, StateChange, Store,
+    StoreError,
 };
 use ganglion_subnet::divergence::Decided;
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
@@ -79,7 +80,7 @@ pub fn recover(
     })?;
     let mut state = match found.applied {
         // Items of the first epochs are not here: this node began with a snapshot, or has removed them.
-        None if store.reader().whole_from().is_some_and(|from| from > 1) => {
+        None if store.reader().complete_from().is_some_and(|from| from > 1) => {
             rebuild(store, &genesis)?
         }
         None => {
@@ -108,7 +109,7 @@ pub fn recover(
 fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
     let reader = store.reader().clone();
     let (first, _) = reader.certified().ok_or(RestartError::NoSnapshot)?;
-    let from = reader.whole_from().ok_or(RestartError::NoSnapshot)?;
+    let from = reader.complete_from().ok_or(RestartError::NoSnapshot)?;
     for epoch in reader.snapshots().epochs()? {
         if epoch.saturating_add(1) < from {
             continue;
@@ -219,13 +220,15 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
 pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, RestartError> {
     // As far as the store takes no votes: the watermark may be an older copy.
     let signed = match found.standing {
-        Standing::Whole { .. } => found.watermark.map(|watermark| watermark.epoch),
-        Standing::MuteThrough { epoch } => Some(epoch),
-        Standing::MuteUnknown => silent_unknown(store),
+        SigningStatus::Whole { .. } => found.watermark.map(|watermark| watermark.epoch),
+        SigningStatus::MuteThrough { epoch } => Some(epoch),
+        SigningStatus::MuteUnknown => silent_unknown(store),
     };
     let log = match found.standing {
-        Standing::Whole { entries } => Some(entries.into_iter().map(|entry| entry.bytes).collect()),
-        Standing::MuteThrough { .. } | Standing::MuteUnknown => None,
+        SigningStatus::Whole { entries } => {
+            Some(entries.into_iter().map(|entry| entry.bytes).collect())
+        }
+        SigningStatus::MuteThrough { .. } | SigningStatus::MuteUnknown => None,
     };
     let sealed = store.reader().local(ganglion_subnet::hidden::LOCAL_SEALED)?;
     Ok(Recovered {

@@ -38,7 +38,7 @@ pub struct Removed {
 
 /// Whether the oldest segment with items may be old enough. Cheap: it looks at no file.
 pub(crate) fn is_due(reader: &Reader, before: u64) -> bool {
-    let Some(from) = reader.whole_from() else { return false };
+    let Some(from) = reader.complete_from() else { return false };
     from.max(1).next_multiple_of(reader.segment_epochs()) < before
 }
 
@@ -62,7 +62,7 @@ impl Compaction {
 
     /// The newest epoch before the retained ones of which a snapshot is here and holds.
     fn covered(&self) -> Result<Option<u64>, StoreError> {
-        let Some(from) = self.reader.whole_from() else { return Ok(None) };
+        let Some(from) = self.reader.complete_from() else { return Ok(None) };
         for epoch in self.reader.snapshots().epochs()?.into_iter().rev() {
             if epoch >= self.before {
                 continue;

@@ -29,7 +29,7 @@ const PRUNE_CALLS: usize = 20;
 
 /// An open store, written as a [`ganglion_subnet::runner::Host`] is told to.
 #[derive(Debug)]
-pub struct Keeper {
+pub struct StoreWriter {
     store: Store,
     archive: bool,
     /// Epochs whose items are kept at least.
@@ -38,7 +38,11 @@ pub struct Keeper {
     committee_kept: Option<[u8; 32]>,
 }
 
-impl Keeper {
+/// Former name of [`StoreWriter`].
+#[deprecated(note = "renamed to `StoreWriter`")]
+pub type Keeper = StoreWriter;
+
+impl StoreWriter {
     /// Takes a store; an archive keeps the items of every epoch.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {

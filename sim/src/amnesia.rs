@@ -13,10 +13,10 @@ use ganglion_types::{
     AgreementMessage, Canonical as _, CutId, Epoch, Round, Vote, VoteType, limits,
 };
 
-use crate::byzantine::{ALL, Brain, Liar, Send};
+use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
 use crate::plan::Trick;
 
-impl Liar {
+impl ByzantineNode {
     /// What its process says, as far as it contradicts nothing that was said: proposals to one half only,
     /// certificates to nobody, for they would show the other half why it is wrong.
     pub(crate) fn once(&mut self, brain: &Brain, bytes: Vec<u8>) -> Vec<Send> {

@@ -7,7 +7,7 @@ use ganglion_types::{Digest, Hotkey, Payload};
 
 use crate::checkers::rounds::{Process, Step};
 use crate::plan::{Fault, Serving};
-use crate::simulation::{Event, World};
+use crate::simulation::{Event, Simulation};
 
 /// Milliseconds between two attempts.
 const RETRY_MS: u64 = 250;
@@ -51,7 +51,7 @@ pub(crate) struct Transfer {
     until: u64,
 }
 
-impl World {
+impl Simulation {
     /// Payloads of one byte each: inline in format 1, and mostly as a bundle in format 2.
     pub(crate) fn pack(&mut self, at: usize, payloads: &[u8]) -> Vec<Payload> {
         if self.plan.bundles.is_none() || self.random.permille(200) {

@@ -6,9 +6,9 @@ use ganglion_types::{AgreementMessage, Canonical as _, limits};
 use crate::checkers::justice;
 use crate::node::Node;
 use crate::plan::EPOCH_MS;
-use crate::simulation::World;
+use crate::simulation::Simulation;
 
-impl World {
+impl Simulation {
     /// Takes the power from an honest validator that has committed to a row, before the cut that holds the commit. It
     /// must open it all the same: gives the last epoch in which it may.
     pub(crate) fn interrupt(&mut self) -> Option<u64> {

@@ -13,7 +13,7 @@ use crate::clock::Clock;
 use crate::genesis::{self, hotkey};
 use crate::node::{NoStart, Node};
 use crate::plan::{EPOCH_MS, Fault, Mode, Trick};
-use crate::simulation::{Event, World};
+use crate::simulation::{Event, Simulation};
 
 /// Trouble may come this often.
 const TICK: u64 = EPOCH_MS / 4;
@@ -42,7 +42,7 @@ pub(crate) struct Ambush {
     after: u64,
 }
 
-impl World {
+impl Simulation {
     /// An epoch begins at a node: if it is to list early, it does.
     pub(crate) fn list_early(&mut self, at: usize, epoch: u64) {
         let Some(node) = self.nodes.get_mut(at).filter(|node| node.does(Trick::Early)) else {

@@ -12,7 +12,7 @@ use crate::byzantine::ALL;
 use crate::genesis::{coldkey, hotkey, owner, tail};
 use crate::node::Node;
 use crate::plan::Trick;
-use crate::simulation::{Event, World};
+use crate::simulation::{Event, Simulation};
 
 /// What the owners remember.
 #[derive(Debug)]
@@ -49,7 +49,7 @@ const MAX_VALIDATORS: u32 = 12;
 /// From here on keys belong to nobody's machine.
 const NOBODY: usize = 40;
 
-impl World {
+impl Simulation {
     /// One operation, or one of each who agrees to a revision, through an honest node.
     pub(crate) fn operate(&mut self) {
         self.submit(Self::draw_operations);
@@ -256,7 +256,7 @@ impl World {
             let tail = seed_tail.as_ref();
             let work = PowChallenge::new(&self.subnet, &prev, &hotkey, &coldkey, role, tail);
             let difficulty = state.chain().difficulty;
-            let pow_nonce = (0..).find(|nonce| work.holds(*nonce, difficulty))?;
+            let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty))?;
             let register = Operation::Register { coldkey, role, seed_tail, prev, pow_nonce };
             return Some((position, register));
         }

@@ -10,12 +10,12 @@ use crate::checkers::rounds::Step;
 use crate::host::{Heard, Out};
 use crate::node::Node;
 use crate::plan::Trick;
-use crate::simulation::{BROKEN_MS, Event, World};
+use crate::simulation::{BROKEN_MS, Event, Simulation};
 
 /// A request without an answer fails after this long, as in the binary.
 pub(crate) const EXPIRES_MS: u64 = 10_000;
 
-impl World {
+impl Simulation {
     /// A message arrives by gossip.
     pub(crate) fn gossip(
         &mut self,

@@ -8,7 +8,7 @@ use ganglion_types::{
     TaskParams, TaskSpec, seed, sign,
 };
 
-use crate::byzantine::Liar;
+use crate::byzantine::ByzantineNode;
 use crate::node::Node;
 use crate::plan::{Begin, EPOCH_MS, Mode, Plan, Trick, Validator};
 use crate::random::Random;
@@ -125,7 +125,8 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
             || plan.validators.iter().position(Validator::is_honest) == Some(at);
         if !one.is_honest() {
             let (tricks, friends) = ((one.tricks.clone(), one.begins), random.next());
-            node.liar = Some(Liar::new(hotkey(at), *subnet, tricks, honest.clone(), friends));
+            node.liar =
+                Some(ByzantineNode::new(hotkey(at), *subnet, tricks, honest.clone(), friends));
         }
         nodes.push(node);
     }
@@ -138,7 +139,7 @@ pub(crate) fn nodes(plan: &Plan, subnet: &SubnetId, random: &mut Random) -> Vec<
     for at in twins {
         let mut twin = Node::new(hotkey(at), Vec::new());
         let tricks = (vec![Trick::Twin], Begin::After(0));
-        twin.liar = Some(Liar::new(hotkey(at), *subnet, tricks, Vec::new(), u64::MAX));
+        twin.liar = Some(ByzantineNode::new(hotkey(at), *subnet, tricks, Vec::new(), u64::MAX));
         twin.twin_of = Some(at);
         nodes.push(twin);
     }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::Watermark;
-use ganglion_persist::{Compaction, Keeper, snapshots, stored_answer};
+use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::participant::LOCAL_SCORES;
@@ -81,7 +81,7 @@ pub(crate) struct Committed {
 /// See the module's head.
 #[derive(Debug)]
 pub(crate) struct SimHost {
-    keeper: Keeper,
+    keeper: StoreWriter,
     medium: Medium,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
@@ -104,7 +104,7 @@ pub(crate) struct Heard {
 
 impl SimHost {
     pub(crate) fn new(
-        keeper: Keeper,
+        keeper: StoreWriter,
         disk: FaultyDisk,
         me: Option<Hotkey>,
         snapshot_every: u64,

@@ -22,7 +22,7 @@ use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Epoch, Hotkey, Manifest};
 
 use crate::host::{Note, Out};
-use crate::simulation::World;
+use crate::simulation::Simulation;
 
 type Answer = Result<proto::Response, String>;
 
@@ -169,7 +169,7 @@ impl Joining {
     }
 }
 
-impl World {
+impl Simulation {
     pub(crate) fn after_joining(&mut self, at: usize, result: Poll<Result<Fetched, JoinError>>) {
         let now = self.now;
         let Some(node) = self.nodes.get_mut(at) else { return };

@@ -49,7 +49,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use crate::checkers::Violation;
 use crate::plan::{EPOCH_MS, Mode, Plan};
 use crate::report::Counts;
-use crate::simulation::World;
+use crate::simulation::Simulation;
 
 /// What came of a world.
 #[derive(Clone, Debug, Default)]
@@ -115,12 +115,12 @@ pub fn run(plan: Plan, with_lines: bool) -> Outcome {
 }
 
 fn run_to_end(plan: Plan, with_lines: bool) -> Outcome {
-    let mut world = World::new(plan, with_lines);
+    let mut world = Simulation::new(plan, with_lines);
     let goal = world.plan.epochs;
     let began = world.now;
     let troubled = if world.plan.mode == Mode::Bounded { TROUBLED } else { ATTACKED };
     let limit = world.now + troubled * EPOCH_MS;
-    let enough = |world: &World| {
+    let enough = |world: &Simulation| {
         let forked = world.checkers.forked().is_some();
         world.checkers.last() + CALM >= goal || forked || world.is_beyond()
     };
@@ -134,7 +134,7 @@ fn run_to_end(plan: Plan, with_lines: bool) -> Outcome {
 
 /// A fork: once the halves hear of each other, somebody must keep both certificates, and the wire must
 /// name signers of more than 1/3 of stake.
-fn account(world: &mut World, epoch: u64) -> Fork {
+fn account(world: &mut Simulation, epoch: u64) -> Fork {
     world.calm();
     let until = world.now + 3 * EPOCH_MS;
     // Of that epoch, or of a later one if each side went on.
@@ -155,7 +155,7 @@ fn account(world: &mut World, epoch: u64) -> Fork {
 
 /// Ends the faults and demands progress, again and again until there are epochs enough; whether it came. `None` if
 /// operations that were on their way made a third of stake dishonest meanwhile: then nothing is claimed.
-fn progress(world: &mut World, mut goal: u64) -> Option<bool> {
+fn progress(world: &mut Simulation, mut goal: u64) -> Option<bool> {
     world.calm();
     // The slowest clock runs a twentieth too slow.
     let within = WITHIN * EPOCH_MS * 21 / 20;
@@ -164,7 +164,7 @@ fn progress(world: &mut World, mut goal: u64) -> Option<bool> {
     let mut is_fair = false;
     loop {
         let since = world.now;
-        let settled = |world: &World| world.all_beyond(base, since) || world.is_beyond();
+        let settled = |world: &Simulation| world.all_beyond(base, since) || world.is_beyond();
         let came = world.run_until(since + within, settled);
         if !world.violations().is_empty() {
             return Some(false);
@@ -197,7 +197,7 @@ fn progress(world: &mut World, mut goal: u64) -> Option<bool> {
     }
 }
 
-fn finish(mut world: World, began: u64, progressed: Option<bool>) -> Outcome {
+fn finish(mut world: Simulation, began: u64, progressed: Option<bool>) -> Outcome {
     if world.checkers.safety {
         (0..world.nodes.len()).for_each(|at| world.look_at_store(at));
     }

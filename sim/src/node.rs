@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_persist::Keeper;
+use ganglion_persist::StoreWriter;
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::{Checkpoint, join::Fetched};
 use ganglion_storage::disk::Disk as _;
@@ -15,7 +15,7 @@ use ganglion_subnet::{AnswerToken, AskId, Behaviour, JobId, Now};
 use ganglion_types::{CutId, Digest, Epoch, Hotkey, Manifest, SubnetId, sign};
 
 use crate::bundles::Bundle;
-use crate::byzantine::Liar;
+use crate::byzantine::ByzantineNode;
 use crate::clock::Clock;
 use crate::host::{SimHost, home};
 use crate::joining::Joining;
@@ -47,7 +47,7 @@ pub(crate) struct Node {
     /// Stands still until then.
     pub(crate) paused: u64,
     /// None for an honest node.
-    pub(crate) liar: Option<Liar>,
+    pub(crate) liar: Option<ByzantineNode>,
     /// True time of the next timer.
     pub(crate) due: Option<u64>,
     /// Never runs again.
@@ -214,7 +214,7 @@ impl Node {
             restart::participant(manifest, &reader, (state, past), &forks, who)
         };
         let participant = begin(&mut store, found)?;
-        let mut keeper = Keeper::new(store, self.archive).retaining(keeping.retained);
+        let mut keeper = StoreWriter::new(store, self.archive).retaining(keeping.retained);
         keeper.keep_committee(participant.state());
         let every = keeping.snapshot_every;
         let host =

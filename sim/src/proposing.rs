@@ -10,7 +10,7 @@ use ganglion_types::{
     agreement, sign,
 };
 
-use crate::byzantine::{ALL, Brain, Liar, Send};
+use crate::byzantine::{ALL, Brain, ByzantineNode, Send};
 use crate::plan::Trick;
 
 /// A list that a cut cites: its clock, and the stake behind it.
@@ -29,7 +29,7 @@ fn median(state: &State, lists: &[Cited]) -> Option<u64> {
     Some(median?.0.max(state.chain().time + 1))
 }
 
-impl Liar {
+impl ByzantineNode {
     /// Whether a round of the open epoch is its own to propose in.
     pub(crate) fn proposes(&self, state: &State, round: Round) -> bool {
         let Some(committee) = committee_of(state) else { return false };

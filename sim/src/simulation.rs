@@ -21,7 +21,7 @@ use ganglion_types::{Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::agenda::Agenda;
 use crate::bundles::Transfer;
-use crate::byzantine::{Brain, Liar};
+use crate::byzantine::{Brain, ByzantineNode};
 use crate::chaos::Ambush;
 use crate::checkers::rounds::Step;
 use crate::checkers::{Checkers, Violation};
@@ -107,7 +107,7 @@ pub(crate) enum Event {
 
 /// See the module's head.
 #[derive(Debug)]
-pub struct World {
+pub struct Simulation {
     pub(crate) plan: Plan,
     pub(crate) manifest: Arc<Manifest>,
     pub(crate) subnet: SubnetId,
@@ -137,7 +137,11 @@ pub struct World {
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
 }
 
-impl World {
+/// Former name of [`Simulation`].
+#[deprecated(note = "renamed to `Simulation`")]
+pub type World = Simulation;
+
+impl Simulation {
     /// The world of a plan, before its genesis.
     #[must_use]
     pub fn new(plan: Plan, with_lines: bool) -> Self {
@@ -487,7 +491,10 @@ impl World {
         self.run_until(until, |_| false);
         self.net.mend();
         self.brain.careless = true;
-        self.nodes.iter_mut().filter_map(|node| node.liar.as_mut()).for_each(Liar::is_calm);
+        self.nodes
+            .iter_mut()
+            .filter_map(|node| node.liar.as_mut())
+            .for_each(ByzantineNode::is_calm);
         debug_assert_eq!(Weather::FAIR.loss, 0);
         self.line(99, || "the network is mended".into());
     }

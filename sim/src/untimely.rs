@@ -11,11 +11,11 @@ use ganglion_types::{
     RoundCertificate, Vote, VoteType, limits,
 };
 
-use crate::byzantine::{ALL, Liar, Send};
+use crate::byzantine::{ALL, ByzantineNode, Send};
 use crate::checkers::wire;
 use crate::plan::{EPOCH_MS, Trick};
 use crate::random::Random;
-use crate::simulation::{Event, World};
+use crate::simulation::{Event, Simulation};
 
 /// The tricks of this kind.
 const TRICKS: [Trick; 3] = [Trick::Ahead, Trick::FalsePolka, Trick::OldPolka];
@@ -44,7 +44,7 @@ pub(crate) struct Height {
     sent: Option<AgreementMessage>,
 }
 
-impl Liar {
+impl ByzantineNode {
     /// Keeps what such messages are made of.
     pub(crate) fn follow(&mut self, channel: Channel, bytes: &[u8]) {
         if channel != Channel::Agreement || !TRICKS.iter().any(|trick| self.is_meant(*trick)) {
@@ -155,7 +155,7 @@ impl Liar {
     }
 }
 
-impl World {
+impl Simulation {
     /// An epoch begins at a node: if it is to send such messages, their moments are drawn.
     pub(crate) fn scheme(&mut self, at: usize) {
         let Some(node) = self.nodes.get_mut(at) else { return };

@@ -5,12 +5,12 @@ use ganglion_types::Payload;
 
 use crate::bundles::Purpose;
 use crate::checkers::rounds::Step;
-use crate::simulation::{Event, World};
+use crate::simulation::{Event, Simulation};
 
 /// A wrong answer to any task.
 const WRONG: u8 = 99;
 
-impl World {
+impl Simulation {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
         match job {
             // Nobody would answer.

@@ -14,7 +14,7 @@ use ganglion::config::MANIFEST_NAME;
 use ganglion::keys::{KeyKind, KeyPair, Password};
 use ganglion::node::{NodeError, Resumed, resume};
 use ganglion_storage::watermark::RoundCut;
-use ganglion_storage::{Entry, Position, Standing, StoreError, Watermark};
+use ganglion_storage::{Entry, Position, SigningStatus, StoreError, Watermark};
 use ganglion_types::Manifest;
 
 use crate::cluster::Cluster;
@@ -74,7 +74,7 @@ impl Held {
         }
         held.signed = resumed.found.watermark;
         let last = held.signed.map_or(0, |mark| mark.last_record);
-        if let Standing::Whole { entries } = &resumed.found.standing {
+        if let SigningStatus::Whole { entries } = &resumed.found.standing {
             held.said = entries.iter().filter(|one| one.sequence <= last).cloned().collect();
         }
         Ok(held)
@@ -163,8 +163,8 @@ impl Able {
     fn of(resumed: &mut Resumed) -> Self {
         let found = &resumed.found;
         let known = match &found.standing {
-            Standing::Whole { entries } => entries.clone(),
-            Standing::MuteThrough { .. } | Standing::MuteUnknown => Vec::new(),
+            SigningStatus::Whole { entries } => entries.clone(),
+            SigningStatus::MuteThrough { .. } | SigningStatus::MuteUnknown => Vec::new(),
         };
         let of = found.watermark.map(|mark| mark.epoch);
         let item_seq_reserved = found.item_seq_reserved;

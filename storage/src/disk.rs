@@ -79,7 +79,7 @@ pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> io::Result<()> {
 
 /// Writes a file under another name, syncs it, and gives it its own: it is there whole or not at all. The name is durable
 /// with the next sync of the directory.
-pub(crate) fn write_whole(
+pub(crate) fn write_atomic(
     disk: &dyn Disk,
     path: &Path,
     bytes: &[u8],

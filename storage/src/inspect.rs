@@ -15,7 +15,7 @@ use crate::{
     open::judge,
     signer,
     snapshots::SnapshotFiles,
-    store::{Paths, Standing},
+    store::{Paths, SigningStatus},
     watermark::{Watermark, WatermarkFile},
 };
 
@@ -71,7 +71,7 @@ pub struct Contents {
     /// How far the node signed; `None` if that is lost.
     pub watermark: Result<Option<Watermark>, OpenError>,
     /// What the node can vouch for, with no entries. Unknown for a log of a newer release.
-    pub standing: Option<Standing>,
+    pub standing: Option<SigningStatus>,
     /// Epochs with a snapshot.
     pub snapshots: Vec<u64>,
     /// Epochs with two certified cuts, and whether the proof holds.
@@ -187,7 +187,9 @@ pub fn inspect(
     };
     let standing = match &watermark {
         Ok(found) => match judge(history, found.as_ref()) {
-            Ok((Standing::Whole { .. }, ..)) => Some(Standing::Whole { entries: Vec::new() }),
+            Ok((SigningStatus::Whole { .. }, ..)) => {
+                Some(SigningStatus::Whole { entries: Vec::new() })
+            }
             Ok((standing, ..)) => Some(standing),
             Err(error @ OpenError::Io { .. }) => return Err(error),
             Err(_) => None,
@@ -306,7 +308,7 @@ mod tests {
         let sizes = sizes(dir.path()).unwrap();
         assert_eq!((&sizes.groups, sizes.set_aside), (&seen.groups, 1));
         assert!(sizes.groups.iter().all(|group| PARTS.contains(&group.name)), "{sizes:?}");
-        assert!(matches!(seen.standing, Some(Standing::Whole { .. })));
+        assert!(matches!(seen.standing, Some(SigningStatus::Whole { .. })));
         let log = seen.groups.iter().find(|group| group.name == "certificate log").unwrap();
         assert_eq!((log.files, log.bytes), (1, fs::metadata(before_log(&before)).unwrap().len()));
     }
@@ -344,7 +346,7 @@ mod tests {
         let seen = inspect(dir.path(), SUBNET, None).unwrap();
         assert!(matches!(seen.certificates, Err(OpenError::Damaged { .. })));
         assert_eq!(seen.watermark.unwrap(), None);
-        assert_eq!(seen.standing, Some(Standing::MuteUnknown));
+        assert_eq!(seen.standing, Some(SigningStatus::MuteUnknown));
         assert_eq!(seen.forks, [(2, false)]);
     }
 }

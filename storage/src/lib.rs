@@ -82,6 +82,12 @@ mod store;
 mod table;
 pub mod watermark;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::repair::Mended;
+#[allow(deprecated, reason = "released name")]
+pub use crate::repair::Workshop;
+#[allow(deprecated, reason = "released name")]
+pub use crate::store::Standing;
 pub use crate::{
     aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX},
     agreement_log::Entry,
@@ -93,13 +99,14 @@ pub use crate::{
     look::look,
     partial::{Partial, Piece},
     reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow},
-    repair::{BALLAST_BYTES, Keep, LogState, Mended, Workshop, quarantine},
+    repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine},
     schema::SCHEMA,
     signing::{AdoptError, SigningHistory},
     sled_backend::SledBackend,
     snapshots::SnapshotFiles,
     store::{
-        EpochCommit, PEER_BYTES_MAX, PEERS_MAX, Position, Recovered, Standing, StateChange, Store,
+        EpochCommit, PEER_BYTES_MAX, PEERS_MAX, Position, Recovered, SigningStatus, StateChange,
+        Store,
     },
     table::{KEY_BYTES_MAX, VALUE_BYTES_MAX},
     watermark::{RoundCut, Watermark},

@@ -192,7 +192,7 @@ mod single_log {
     }
 
     /// Under the first free name for what was put aside.
-    fn put_aside(paths: &Paths) -> io::Result<()> {
+    fn move_to_quarantine(paths: &Paths) -> io::Result<()> {
         let names = paths.disk.list(&paths.dir)?;
         let aside = (1_u32..).map(|n| paths.dir.join(format!("certificates.log.corrupt-{n}")));
         if let Some(aside) = aside.into_iter().find(|aside| !names.contains(aside)) {
@@ -209,7 +209,7 @@ mod single_log {
         // No interrupted run wrote later epochs than it read: somebody put an old copy back.
         let present = certificate_log::latest(disk.as_ref(), dir, &paths.subnet)?;
         if present.is_some() && present > Old::open(paths)?.last_epoch().map_err(io)? {
-            return put_aside(paths).map_err(io);
+            return move_to_quarantine(paths).map_err(io);
         }
         // What an interrupted run wrote; as long as the old file is there it is the one that counts.
         for path in disk.list(dir).map_err(io)? {
@@ -256,7 +256,7 @@ mod tests {
     use crate::{
         disk::Disk,
         faulty::{Crash, FaultyDisk},
-        store::{Standing, Store},
+        store::{SigningStatus, Store},
     };
 
     const SUBNET: [u8; 32] = [0x51; 32];
@@ -292,7 +292,7 @@ mod tests {
     fn is_migrated(disk: &FaultyDisk) {
         let (store, found) = open(disk).unwrap();
         assert_eq!(found.certified, Some(70));
-        assert!(matches!(&found.standing, Standing::Whole { entries } if entries.len() == 1));
+        assert!(matches!(&found.standing, SigningStatus::Whole { entries } if entries.len() == 1));
         for epoch in 1..=70 {
             assert_eq!(store.reader().bundle(epoch).unwrap(), Some(bundle(epoch)), "{epoch}");
         }

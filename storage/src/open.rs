@@ -14,9 +14,9 @@ use crate::{
     reader::Reader,
     schema::{META, MetaKey, SCHEMA},
     signer,
-    sled_backend::{SledBackend, says_failing},
+    sled_backend::{SledBackend, means_failing},
     snapshots::SnapshotFiles,
-    store::{OpenBackend, Paths, Recovered, Standing, Store, aged_tables, agreement_epochs},
+    store::{OpenBackend, Paths, Recovered, SigningStatus, Store, aged_tables, agreement_epochs},
     table::{Step, Tables},
     watermark::{Watermark, WatermarkFile},
 };
@@ -182,7 +182,7 @@ fn open(
 ) -> Result<(Store, Recovered), OpenError> {
     migrate::bring_up(&paths)?;
     let (mut store, recovered) = find(paths, lock, open_backend)?;
-    if let (Standing::Whole { .. }, Some((file, watermark))) =
+    if let (SigningStatus::Whole { .. }, Some((file, watermark))) =
         (&recovered.standing, &mut store.watermark)
         && file.is_doubtful()
     {
@@ -239,7 +239,7 @@ pub(crate) fn find(
     let certificates = log.reader();
     let reader = Reader { paths: paths.clone(), tables, certificates, snapshots, _lock: lock };
     let peers = reader.peers().map_err(in_state)?;
-    tell_of_lost_epochs(log.last(), applied);
+    log_lost_epochs(log.last(), applied);
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
     let in_tables = reader.item_seq().map_err(in_state)?.unwrap_or(0);
     let recovered = Recovered {
@@ -269,7 +269,7 @@ pub(crate) fn find(
 }
 
 /// A crash costs one epoch at most; more means that the database opened at an earlier state than it once had.
-fn tell_of_lost_epochs(certified: Option<u64>, applied: Option<u64>) {
+fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>) {
     if let (Some(certified), Some(applied)) = (certified, applied)
         && certified > applied.saturating_add(1)
     {
@@ -318,7 +318,7 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<Option<u64>,
     applied.map(|bytes| bytes.try_into().map(u64::from_be_bytes).map_err(|_| damaged())).transpose()
 }
 
-pub(crate) type Judgement = (Standing, Option<AgreementLog>, Option<u64>);
+pub(crate) type Judgement = (SigningStatus, Option<AgreementLog>, Option<u64>);
 
 /// What the agreement logs are worth beside this watermark.
 pub(crate) fn judge(
@@ -329,14 +329,14 @@ pub(crate) fn judge(
     let names = paths.disk.list(&paths.dir).map_err(OpenError::io(&paths.dir))?;
     if found.is_some_and(|(_, watermark)| watermark.retired) || names.contains(&paths.retired()) {
         tracing::warn!("the signing history of this node was given away; it signs nothing");
-        return Ok((Standing::RETIRED, None, Some(u64::MAX)));
+        return Ok((SigningStatus::RETIRED, None, Some(u64::MAX)));
     }
     let epochs = agreement_epochs(paths).map_err(OpenError::io(&paths.dir))?;
     let Some((file, watermark)) = found else {
         tracing::warn!(
             "the watermark is gone; this node signs nothing until one whole epoch has passed"
         );
-        return Ok((Standing::MuteUnknown, None, epochs.last().copied()));
+        return Ok((SigningStatus::MuteUnknown, None, epochs.last().copied()));
     };
     let disk = paths.disk.as_ref();
     // A log of a later epoch is a leftover of an interrupted start, unless it holds anything: then the watermark is an old one.
@@ -350,7 +350,7 @@ pub(crate) fn judge(
         return Ok(mute_through(watermark.epoch));
     }
     if watermark.epoch == 0 {
-        return Ok((Standing::Whole { entries: Vec::new() }, None, None));
+        return Ok((SigningStatus::Whole { entries: Vec::new() }, None, None));
     }
     let (epoch, last) = (watermark.epoch, watermark.last_record);
     // A slot torn by a loss of power comes with a whole log, for that is synced first. With both hurt, the slot may have named what
@@ -359,14 +359,14 @@ pub(crate) fn judge(
         return Ok(mute_through(epoch));
     }
     match AgreementLog::open(disk, &paths.dir, &paths.subnet, epoch, last)? {
-        Opened::Whole(log, entries) => Ok((Standing::Whole { entries }, Some(log), None)),
+        Opened::Whole(log, entries) => Ok((SigningStatus::Whole { entries }, Some(log), None)),
         Opened::NotWhole => Ok(mute_through(epoch)),
     }
 }
 
 fn mute_through(epoch: u64) -> Judgement {
     tracing::warn!(epoch, "the agreement log is not whole; this node signs nothing at this epoch");
-    (Standing::MuteThrough { epoch }, None, Some(epoch))
+    (SigningStatus::MuteThrough { epoch }, None, Some(epoch))
 }
 
 /// An error on the way in, seen from outside.
@@ -379,7 +379,7 @@ pub(crate) fn from_store(dir: &Path, error: StoreError) -> OpenError {
             source: io::Error::new(io::ErrorKind::StorageFull, reason),
         },
         // A device that fails says nothing of what it holds: nothing is put aside for it.
-        StoreError::Database { reason, .. } if says_failing(&reason) => {
+        StoreError::Database { reason, .. } if means_failing(&reason) => {
             OpenError::Io { path: dir.join(STATE_DIR), source: io::Error::from_raw_os_error(EIO) }
         }
         other => OpenError::damaged(dir, Part::State, Damage::Database(other.to_string())),

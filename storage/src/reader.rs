@@ -110,8 +110,15 @@ impl Reader {
 
     /// The first epoch from which on the log has all items; one after the last if it has none. `None` for an empty log.
     #[must_use]
-    pub fn whole_from(&self) -> Option<u64> {
+    pub fn complete_from(&self) -> Option<u64> {
         self.certificates.whole_from()
+    }
+
+    /// Former name of [`Self::complete_from`].
+    #[deprecated(note = "renamed to `complete_from`")]
+    #[must_use]
+    pub fn whole_from(&self) -> Option<u64> {
+        self.complete_from()
     }
 
     /// The result row of one uid in one epoch; `None` too if it was pruned.

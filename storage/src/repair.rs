@@ -16,7 +16,7 @@ use std::{
 use crate::{
     agreement_log,
     certificate_log::{behind_damage, rewrite, salvage},
-    disk::{Disk, ReadOnlyDisk, RealDisk, write_whole},
+    disk::{Disk, ReadOnlyDisk, RealDisk, write_atomic},
     error::{Damage, OpenError},
     lock::DirectoryLock,
     open::{STATE_DIR, from_store, open_tables},
@@ -31,7 +31,7 @@ const LOG: &str = "ganglion_storage::mend";
 
 const SAVED: &str = "certificates.new";
 /// The same once all of it is there and synced.
-const MENDED: &str = "certificates.mended";
+const REPAIRED: &str = "certificates.mended";
 /// The log of releases before it had segments.
 const OLD_LOG: &str = "certificates.log";
 const BALLAST: &str = "ballast";
@@ -40,12 +40,16 @@ pub const BALLAST_BYTES: u64 = 16 << 20;
 
 /// A locked data directory whose parts can be put aside.
 #[derive(Debug)]
-pub struct Workshop {
+pub struct Repair {
     dir: PathBuf,
     subnet: [u8; 32],
     /// None for whoever only looks.
     lock: Option<DirectoryLock>,
 }
+
+/// Former name of [`Repair`].
+#[deprecated(note = "renamed to `Repair`")]
+pub type Workshop = Repair;
 
 /// What a certificate log is worth.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,14 +73,18 @@ pub enum Keep {
 
 /// What [`Workshop::mend_log`] did.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mended {
+pub struct RepairedLog {
     /// First and last epoch kept.
     pub kept: Option<(u64, u64)>,
     /// Where the old files are; `None` if there were none.
     pub aside: Option<PathBuf>,
 }
 
-impl Workshop {
+/// Former name of [`RepairedLog`].
+#[deprecated(note = "renamed to `RepairedLog`")]
+pub type Mended = RepairedLog;
+
+impl Repair {
     /// Locks a data directory.
     ///
     /// # Errors
@@ -141,15 +149,21 @@ impl Workshop {
     ///
     /// # Errors
     /// What the system says.
-    pub fn set_aside(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
+    pub fn quarantine(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
         set_aside(&self.dir, name).map_err(OpenError::io(&self.dir.join(name)))
+    }
+
+    /// Former name of [`Self::quarantine`].
+    #[deprecated(note = "renamed to `quarantine`")]
+    pub fn set_aside(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
+        self.quarantine(name)
     }
 
     /// Replaces the certificate log by what is to be kept of it. The old files stay in a directory of their own.
     ///
     /// # Errors
     /// What the system says.
-    pub fn mend_log(&self, keep: Keep) -> Result<Mended, OpenError> {
+    pub fn repair_log(&self, keep: Keep) -> Result<RepairedLog, OpenError> {
         self.end_repair()?;
         let in_log = |error| from_store(&self.dir, error);
         let (saved, disk) = (self.dir.join(SAVED), Arc::new(RealDisk) as Arc<dyn Disk>);
@@ -164,17 +178,23 @@ impl Workshop {
             Keep::Nothing => (saved.as_path(), 0),
         };
         rewrite(&disk, from, &saved, &self.subnet).map_err(in_log)?;
-        fs::rename(&saved, self.dir.join(MENDED))
+        fs::rename(&saved, self.dir.join(REPAIRED))
             .and_then(|()| disk.sync_dir(&self.dir))
             .map_err(OpenError::io(&saved))?;
         let aside = self.end_repair()?;
-        Ok(Mended { kept: self.log_state()?.whole, aside })
+        Ok(RepairedLog { kept: self.log_state()?.whole, aside })
+    }
+
+    /// Former name of [`Self::repair_log`].
+    #[deprecated(note = "renamed to `repair_log`")]
+    pub fn mend_log(&self, keep: Keep) -> Result<RepairedLog, OpenError> {
+        self.repair_log(keep)
     }
 
     /// Whether a repair of the log was interrupted while it moved files. Needs no lock.
     #[must_use]
     pub fn has_repair(dir: &Path) -> bool {
-        dir.join(MENDED).is_dir()
+        dir.join(REPAIRED).is_dir()
     }
 
     /// Ends a repair of the log that was interrupted like this, and gives the place of the old files that were still there.
@@ -182,11 +202,11 @@ impl Workshop {
     /// # Errors
     /// What the system says.
     pub fn end_repair(&self) -> Result<Option<PathBuf>, OpenError> {
-        let mended = self.dir.join(MENDED);
+        let mended = self.dir.join(REPAIRED);
         let end = || {
             // The first of the new files is moved first: as long as it is here, whatever is in place is old.
             let is_old = Self::log_files(&mended)?.first().is_some_and(|path| is_first(path));
-            let aside = if is_old { self.put_log_aside()? } else { None };
+            let aside = if is_old { self.quarantine_log()? } else { None };
             self.put_log_in_place(&mended)?;
             Ok(aside)
         };
@@ -201,7 +221,7 @@ impl Workshop {
         Ok(RealDisk.list(dir)?.into_iter().filter(is_log).collect())
     }
 
-    fn put_log_aside(&self) -> io::Result<Option<PathBuf>> {
+    fn quarantine_log(&self) -> io::Result<Option<PathBuf>> {
         let mut files = Self::log_files(&self.dir)?;
         let old = self.dir.join(OLD_LOG);
         files.extend(old.try_exists()?.then_some(old));
@@ -237,7 +257,7 @@ impl Workshop {
     pub fn renew(&self) -> Result<(), OpenError> {
         for path in self.renewed().map_err(OpenError::io(&self.dir))? {
             let renewed =
-                fs::read(&path).and_then(|b| write_whole(&RealDisk, &path, &b, |_| Ok(())));
+                fs::read(&path).and_then(|b| write_atomic(&RealDisk, &path, &b, |_| Ok(())));
             renewed.map_err(OpenError::io(&path))?;
         }
         RealDisk.sync_dir(&self.dir).map_err(OpenError::io(&self.dir))
@@ -377,7 +397,7 @@ pub fn quarantine(dir: &Path) -> io::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::{EpochCommit, Position, Standing, Store};
+    use crate::store::{EpochCommit, Position, SigningStatus, Store};
 
     const SUBNET: [u8; 32] = [7; 32];
 
@@ -405,9 +425,9 @@ mod tests {
 
     /// As the command does it.
     fn mend(dir: &Path) -> Option<(u64, u64)> {
-        let workshop = Workshop::open(dir, SUBNET).unwrap();
-        let kept = workshop.mend_log(Keep::Before).unwrap().kept;
-        workshop.set_aside("state").unwrap();
+        let workshop = Repair::open(dir, SUBNET).unwrap();
+        let kept = workshop.repair_log(Keep::Before).unwrap().kept;
+        workshop.quarantine("state").unwrap();
         workshop.mark_ahead().unwrap();
         kept
     }
@@ -415,7 +435,7 @@ mod tests {
     fn opens_after(dir: &Path, kept: Option<(u64, u64)>, mute: u64) {
         let (mut store, found) = Store::open(dir, SUBNET).unwrap();
         assert_eq!((found.certified, found.applied), (kept.map(|(_, last)| last), None));
-        assert_eq!(found.standing, Standing::MuteThrough { epoch: mute });
+        assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: mute });
         assert_eq!(found.watermark.unwrap().epoch, mute, "never lowered");
         store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
         for epoch in 1..=kept.map_or(0, |(_, last)| last) {
@@ -463,7 +483,7 @@ mod tests {
         let whole = mend_copy(made.path(), |_| ());
         assert!(whole.is_some_and(|(first, last)| first == 1 && last >= 128), "{whole:?}");
         let saved = |dir: &Path| {
-            let mended = dir.join(MENDED);
+            let mended = dir.join(REPAIRED);
             fs::create_dir(&mended).unwrap();
             let disk: Arc<dyn Disk> = Arc::new(RealDisk);
             rewrite(&disk, (dir, 0), &mended, &SUBNET).unwrap();
@@ -474,15 +494,15 @@ mod tests {
                 saved(dir);
                 let aside = dir.join("certificates.corrupt-1");
                 fs::create_dir(&aside).unwrap();
-                for path in Workshop::log_files(dir).unwrap().iter().rev().take(moved) {
+                for path in Repair::log_files(dir).unwrap().iter().rev().take(moved) {
                     fs::rename(path, aside.join(path.file_name().unwrap())).unwrap();
                 }
             });
             assert_eq!(again, whole, "{moved} old files were aside");
             let again = mend_copy(made.path(), |dir| {
                 let mended = saved(dir);
-                Workshop::open(dir, SUBNET).unwrap().put_log_aside().unwrap();
-                for path in Workshop::log_files(&mended).unwrap().iter().take(moved) {
+                Repair::open(dir, SUBNET).unwrap().quarantine_log().unwrap();
+                for path in Repair::log_files(&mended).unwrap().iter().take(moved) {
                     fs::rename(path, dir.join(path.file_name().unwrap())).unwrap();
                 }
             });
@@ -496,20 +516,20 @@ mod tests {
         lived(dir.path(), 200);
         damage(dir.path(), "certificates-00000000.log");
         assert!(Store::open(dir.path(), SUBNET).is_err());
-        let workshop = Workshop::open(dir.path(), SUBNET).unwrap();
+        let workshop = Repair::open(dir.path(), SUBNET).unwrap();
         assert_eq!(workshop.behind_damage().unwrap(), Some((65, 200)));
-        let mended = workshop.mend_log(Keep::Behind).unwrap();
+        let mended = workshop.repair_log(Keep::Behind).unwrap();
         assert_eq!(mended.kept, Some((65, 200)));
         drop(workshop);
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
         assert_eq!((found.certified, found.applied), (Some(200), Some(200)));
-        assert!(matches!(found.standing, Standing::Whole { .. }), "it is not even silent");
+        assert!(matches!(found.standing, SigningStatus::Whole { .. }), "it is not even silent");
         assert_eq!(store.reader().bundle(65).unwrap(), Some(b"bundle 65".to_vec()));
         store.begin_epoch(201).unwrap();
         drop(store);
         // Damage near the end, or tables that are gone, leave nothing to go on from.
-        let workshop = || Workshop::open(dir.path(), SUBNET).unwrap();
-        workshop().set_aside("state").unwrap();
+        let workshop = || Repair::open(dir.path(), SUBNET).unwrap();
+        workshop().quarantine("state").unwrap();
         damage(dir.path(), "certificates-00000000.log");
         assert_eq!(workshop().behind_damage().unwrap(), None);
     }
@@ -525,14 +545,14 @@ mod tests {
             fs::write(dir.path().join(OLD_LOG), &bytes).unwrap();
             fs::write(dir.path().join("watermark"), "").unwrap();
             assert!(Store::open(dir.path(), subnet).is_err());
-            let workshop = Workshop::open(dir.path(), subnet).unwrap();
-            let mended = workshop.mend_log(Keep::Before).unwrap();
+            let workshop = Repair::open(dir.path(), subnet).unwrap();
+            let mended = workshop.repair_log(Keep::Before).unwrap();
             assert_eq!(mended.kept.is_some(), at > 80, "{mended:?}");
             assert_eq!(fs::read(mended.aside.unwrap().join(OLD_LOG)).unwrap(), bytes);
             drop(workshop);
             Store::open(dir.path(), subnet).unwrap();
             fs::remove_dir_all(dir.path().join("state")).unwrap();
-            for path in Workshop::log_files(dir.path()).unwrap() {
+            for path in Repair::log_files(dir.path()).unwrap() {
                 fs::remove_file(path).unwrap();
             }
         }
@@ -549,24 +569,24 @@ mod tests {
             (fs::metadata(&path).unwrap().ino(), fs::read(path).unwrap())
         };
         let before = names.map(seen);
-        Workshop::probe(dir.path()).unwrap();
-        Workshop::open(dir.path(), SUBNET).unwrap().renew().unwrap();
+        Repair::probe(dir.path()).unwrap();
+        Repair::open(dir.path(), SUBNET).unwrap().renew().unwrap();
         for (name, (inode, bytes)) in names.into_iter().zip(before) {
             let after = seen(name);
             assert!(after.0 != inode && after.1 == bytes, "{name}");
         }
         let (_, found) = Store::open(dir.path(), SUBNET).unwrap();
-        assert!(matches!(found.standing, Standing::Whole { entries } if entries.len() == 1));
+        assert!(matches!(found.standing, SigningStatus::Whole { entries } if entries.len() == 1));
         assert!(!dir.path().join("probe.new").exists());
-        Workshop::probe(&dir.path().join("none")).unwrap_err();
+        Repair::probe(&dir.path().join("none")).unwrap_err();
         for there in [true, false] {
-            Workshop::take_ballast(dir.path()).unwrap();
+            Repair::take_ballast(dir.path()).unwrap();
             assert_eq!(fs::metadata(dir.path().join(BALLAST)).unwrap().len(), BALLAST_BYTES);
             if there {
-                Workshop::take_ballast(dir.path()).unwrap();
+                Repair::take_ballast(dir.path()).unwrap();
             }
-            assert!(Workshop::drop_ballast(dir.path()).unwrap());
-            assert!(!Workshop::drop_ballast(dir.path()).unwrap());
+            assert!(Repair::drop_ballast(dir.path()).unwrap());
+            assert!(!Repair::drop_ballast(dir.path()).unwrap());
         }
     }
 

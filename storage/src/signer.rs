@@ -184,7 +184,7 @@ mod tests {
     use crate::{
         disk::Disk as _,
         faulty::{Crash, FaultyDisk},
-        store::{EpochCommit, Position, Standing, Store},
+        store::{EpochCommit, Position, SigningStatus, Store},
     };
 
     const SUBNET: [u8; 32] = [7; 32];
@@ -200,7 +200,7 @@ mod tests {
         let (store, found) =
             Store::open_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
         let entries = match found.standing {
-            Standing::Whole { entries } => entries.len(),
+            SigningStatus::Whole { entries } => entries.len(),
             _ => 0,
         };
         (store, found.watermark.map(|watermark| watermark.epoch), entries)

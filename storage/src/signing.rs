@@ -16,7 +16,7 @@ use crate::{
     lock::DirectoryLock,
     open::{from_store, judge},
     signer,
-    store::{Paths, Standing, agreement_epochs},
+    store::{Paths, SigningStatus, agreement_epochs},
     watermark::{Watermark, WatermarkFile},
 };
 
@@ -27,7 +27,7 @@ pub struct SigningHistory {
     open: Option<(WatermarkFile, Watermark)>,
     /// What was given away before.
     given: Option<Watermark>,
-    standing: Standing,
+    standing: SigningStatus,
     _lock: DirectoryLock,
 }
 
@@ -92,7 +92,9 @@ impl SigningHistory {
     #[must_use]
     pub fn to_give_away(&self) -> Option<Watermark> {
         let here = self.watermark().map(|watermark| match self.standing {
-            Standing::MuteThrough { epoch } if epoch > watermark.epoch && !self.is_retired() => {
+            SigningStatus::MuteThrough { epoch }
+                if epoch > watermark.epoch && !self.is_retired() =>
+            {
                 let (locked, valid) = (None, None);
                 Watermark { epoch, round: u32::MAX, step: u8::MAX, locked, valid, ..watermark }
             }
@@ -111,7 +113,7 @@ impl SigningHistory {
         let path = self.paths.retired();
         WatermarkFile::create(self.paths.disk.as_ref(), &path, &given)
             .map_err(OpenError::io(&path))?;
-        (self.given, self.standing) = (Some(given), Standing::RETIRED);
+        (self.given, self.standing) = (Some(given), SigningStatus::RETIRED);
         self.change(|watermark| watermark.retired = true)
     }
 
@@ -132,8 +134,9 @@ impl SigningHistory {
         }
         self.change(|watermark| *watermark = back.unwrap_or(*watermark))?;
         self.remove_mark()?;
-        self.standing =
-            back.map_or(Standing::MuteUnknown, |at| Standing::MuteThrough { epoch: at.epoch });
+        self.standing = back.map_or(SigningStatus::MuteUnknown, |at| SigningStatus::MuteThrough {
+            epoch: at.epoch,
+        });
         Ok(())
     }
 
@@ -195,7 +198,7 @@ impl SigningHistory {
         self.change(|watermark| *watermark = next)?;
         if comes_back {
             self.remove_mark()?;
-            self.standing = Standing::MuteThrough { epoch: next.epoch };
+            self.standing = SigningStatus::MuteThrough { epoch: next.epoch };
         }
         Ok(())
     }
@@ -268,7 +271,7 @@ mod tests {
         history(dir).to_give_away().unwrap()
     }
 
-    fn standing(dir: &Path) -> Standing {
+    fn standing(dir: &Path) -> SigningStatus {
         Store::open(dir, SUBNET).unwrap().1.standing
     }
 
@@ -282,7 +285,7 @@ mod tests {
         for _ in 0..2 {
             // An empty certificate log behind it is no damage, however often the node starts.
             let (mut store, found) = Store::open(target.path(), SUBNET).unwrap();
-            assert_eq!(found.standing, Standing::MuteThrough { epoch: 1 });
+            assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 1 });
             assert_eq!(found.item_seq_reserved, 64);
             if found.applied.is_none() {
                 store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
@@ -298,7 +301,7 @@ mod tests {
     fn a_retired_directory_signs_nothing_and_a_reinstated_one_not_at_that_epoch() {
         let dir = signed();
         history(dir.path()).retire().unwrap();
-        assert_eq!(standing(dir.path()), Standing::MuteThrough { epoch: u64::MAX });
+        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: u64::MAX });
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
         assert!(found.watermark.unwrap().retired);
         store.begin_epoch(1).unwrap_err();
@@ -306,7 +309,7 @@ mod tests {
         drop(store);
         assert_eq!(given(dir.path()).position(), (1, 3, 2), "what it gives away stays the same");
         history(dir.path()).reinstate().unwrap();
-        assert_eq!(standing(dir.path()), Standing::MuteThrough { epoch: 1 });
+        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
     }
 
     #[test]
@@ -334,7 +337,7 @@ mod tests {
             drop(store);
             assert_eq!(open().to_give_away(), first, "it says the same again");
             open().reinstate().unwrap();
-            assert_eq!(standing(dir.path()), Standing::MuteThrough { epoch: 1 });
+            assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
         }
     }
 
@@ -376,7 +379,7 @@ mod tests {
         let numbers = Watermark { epoch: 0, item_seq_reserved: 128, ..here };
         open().adopt(&numbers, &NONE).unwrap();
         assert_eq!(open().watermark(), Some(Watermark { item_seq_reserved: 128, ..here }));
-        assert!(matches!(standing(dir.path()), Standing::Whole { .. }));
+        assert!(matches!(standing(dir.path()), SigningStatus::Whole { .. }));
         std::fs::remove_file(dir.path().join("watermark")).unwrap();
         assert!(matches!(open().adopt(&here, &NONE), Err(AdoptError::Unknown)));
         assert_eq!(open().to_give_away(), None);
@@ -399,7 +402,7 @@ mod tests {
         history(dir.path()).retire().unwrap();
         assert_eq!(given(dir.path()), first, "a second export says no less");
         history(dir.path()).reinstate().unwrap();
-        assert_eq!(standing(dir.path()), Standing::MuteThrough { epoch: 2 });
+        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 2 });
     }
 
     /// The log here has nothing of what was signed there, in whatever round it was.
@@ -409,7 +412,7 @@ mod tests {
         let here = history(dir.path()).watermark().unwrap();
         let earlier = Watermark { round: 0, step: 1, item_seq_reserved: 0, ..here };
         history(dir.path()).adopt(&earlier, &NONE).unwrap();
-        assert_eq!(standing(dir.path()), Standing::MuteThrough { epoch: 1 });
+        assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
         let now = history(dir.path()).watermark().unwrap();
         assert_eq!((now.position(), now.item_seq_reserved), (here.position(), 64));
         let again = history(dir.path()).adopt(&earlier, &NONE);
@@ -454,7 +457,7 @@ mod tests {
         for _ in 0..2 {
             history(old.path()).adopt(&back, &NONE).unwrap();
             assert!(!retired(old.path()));
-            assert_eq!(standing(old.path()), Standing::MuteThrough { epoch: 2 });
+            assert_eq!(standing(old.path()), SigningStatus::MuteThrough { epoch: 2 });
             std::fs::write(old.path().join("retired"), &mark).unwrap();
             assert!(retired(old.path()));
         }

@@ -65,7 +65,7 @@ impl SledBackend {
             Ok(Err(Failure::Sled(sled::Error::Io(source)))) if is_systems_fault(&source) => {
                 return Err(OpenError::Io { path: dir.to_owned(), source });
             }
-            Ok(Err(failure)) if says_failing(failure.text()) => {
+            Ok(Err(failure)) if means_failing(failure.text()) => {
                 return Err(OpenError::Io {
                     path: dir.to_owned(),
                     source: io::Error::from_raw_os_error(EIO),
@@ -207,10 +207,10 @@ impl From<Failure> for BackendError {
     fn from(failure: Failure) -> Self {
         let full = match &failure {
             Failure::Sled(sled::Error::Io(error)) => {
-                takes_no_writes(error) || says_full(failure.text())
+                takes_no_writes(error) || means_full(failure.text())
             }
             // sled passes an error on as the text of a panic.
-            Failure::Panic(text) => says_full(text.clone()),
+            Failure::Panic(text) => means_full(text.clone()),
             Failure::Sled(_) => false,
         };
         Self { reason: failure.text(), full }
@@ -218,13 +218,13 @@ impl From<Failure> for BackendError {
 }
 
 /// Whether a text is that of a medium that takes no writes, by the numbers of the system: ENOSPC, EROFS, EDQUOT.
-fn says_full(text: impl AsRef<str>) -> bool {
+fn means_full(text: impl AsRef<str>) -> bool {
     let numbers = ["(os error 28)", "code: 28,", "(os error 30)", "code: 30,", "(os error 122)"];
     numbers.iter().any(|number| text.as_ref().contains(number))
 }
 
 /// Whether a text is that of a device that fails. What it holds may be whole: that is no reason to put tables aside.
-pub(crate) fn says_failing(text: impl AsRef<str>) -> bool {
+pub(crate) fn means_failing(text: impl AsRef<str>) -> bool {
     ["(os error 5)", "code: 5,"].iter().any(|number| text.as_ref().contains(number))
 }
 
@@ -322,10 +322,10 @@ mod tests {
             Failure::Sled(sled::Error::Io(io::Error::from_raw_os_error(EIO))),
             Failure::Panic(format!("called `Result::unwrap()` on an `Err` value: {error:?}")),
         ] {
-            assert!(says_failing(failure.text()), "{}", failure.text());
+            assert!(means_failing(failure.text()), "{}", failure.text());
             assert!(!BackendError::from(failure).full);
         }
-        assert!(!says_failing(io::Error::from_raw_os_error(28).to_string()));
+        assert!(!means_failing(io::Error::from_raw_os_error(28).to_string()));
     }
 
     #[test]

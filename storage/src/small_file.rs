@@ -10,7 +10,7 @@ use std::{io, path::Path};
 
 use crate::{
     codec::{Context, Fields, hash},
-    disk::{Disk, parent, write_whole},
+    disk::{Disk, parent, write_atomic},
 };
 
 const HASH_BYTES: usize = 32;
@@ -24,7 +24,7 @@ pub(crate) fn write(
     payload: &[u8],
 ) -> io::Result<()> {
     let digest = hash(context, &[head, payload]);
-    write_whole(disk, path, &[head, &digest, payload].concat(), |_| Ok(()))?;
+    write_atomic(disk, path, &[head, &digest, payload].concat(), |_| Ok(()))?;
     disk.sync_dir(parent(path))
 }
 

@@ -50,7 +50,7 @@ pub const PEER_BYTES_MAX: usize = 8 << 10;
 
 /// What an open store can still vouch for about its own past statements.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum SigningStatus {
     /// Everything said at the watermark's epoch is here: replay it, then go on.
     Whole {
         /// All records of that epoch, in order; some may lie behind the watermark, which is harmless.
@@ -65,7 +65,11 @@ pub enum Standing {
     MuteUnknown,
 }
 
-impl Standing {
+/// Former name of [`SigningStatus`].
+#[deprecated(note = "renamed to `SigningStatus`")]
+pub use SigningStatus as Standing;
+
+impl SigningStatus {
     /// Of a node whose signing history was given away: mute at every epoch.
     pub(crate) const RETIRED: Self = Self::MuteThrough { epoch: u64::MAX };
 
@@ -82,7 +86,7 @@ pub struct Recovered {
     /// How far this node had signed; `None` if the watermark is gone.
     pub watermark: Option<Watermark>,
     /// What that is worth.
-    pub standing: Standing,
+    pub standing: SigningStatus,
     /// Item sequence numbers below this may have been used.
     pub item_seq_reserved: u64,
     /// Last epoch in the certificate log; `None` if it is empty.

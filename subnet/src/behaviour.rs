@@ -177,9 +177,9 @@ fn mean_row<'r>(rows: impl Iterator<Item = (u64, &'r [(u16, u16)])>) -> Vec<(u16
 impl Participant {
     /// What the state after the last cut shows of the others' rows.
     pub(crate) fn copied_row(&self) -> Vec<(u16, u16)> {
-        let others = self.state.participants().filter(|(_, seat)| Some(seat.hotkey) != self.me);
+        let others = self.state.participants().filter(|(_, member)| Some(member.hotkey) != self.me);
         let mut row =
-            mean_row(others.map(|(uid, seat)| (seat.stake.get(), self.state.weights(uid))));
+            mean_row(others.map(|(uid, member)| (member.stake.get(), self.state.weights(uid))));
         let miners = self.miners();
         row.retain(|(uid, _)| miners.iter().any(|(miner, _)| miner == uid));
         row
@@ -229,7 +229,7 @@ impl Participant {
     }
 
     /// What an equivocator says twice in this epoch; `None` for everybody else.
-    fn says_twice(&self, epoch: Epoch) -> Option<Twice> {
+    fn signs_twice(&self, epoch: Epoch) -> Option<Twice> {
         match self.config.behaviour {
             Behaviour::Equivocator { from, twice } if epoch >= from => Some(twice),
             _ => None,
@@ -239,7 +239,7 @@ impl Participant {
     /// Equivocator: says the contrary of an own vote or proposal as well. The engine never learns of
     /// it.
     pub(crate) fn contradict(&mut self, said: &AgreementMessage) {
-        let (Some(twice), Some(key)) = (self.says_twice(said.epoch()), &self.config.key) else {
+        let (Some(twice), Some(key)) = (self.signs_twice(said.epoch()), &self.config.key) else {
             return;
         };
         let subnet = &self.subnet;
@@ -260,13 +260,13 @@ impl Participant {
             _ => return,
         };
         // Should it come back to us, it is not a twin's.
-        self.close.voices.note_echo(crate::close::message_digest(&second));
+        self.close.messages_seen.note_echo(crate::close::message_digest(&second));
         self.send(Effect::Publish(Channel::Agreement, second.to_bytes()));
     }
 
     /// Equivocator: signs another row, or another commit, under the number of an own one.
     pub(crate) fn contradict_weights(&mut self, said: &Item) {
-        if !self.says_twice(self.closing()).is_some_and(|twice| twice.weights) {
+        if !self.signs_twice(self.closing()).is_some_and(|twice| twice.weights) {
             return;
         }
         let second = match said.body().clone() {

@@ -199,7 +199,7 @@ pub enum Report {
         reason: &'static str,
     },
     /// Catching up, or having caught up.
-    Following(Following),
+    Following(SyncProgress),
     /// Peers are further, and none of them has the items of the next epoch; `None` once one has.
     Stranded(Option<Stranded>),
     /// Two certified cuts of one epoch: the node goes on answering and does nothing else. Empty if the
@@ -294,7 +294,7 @@ impl Disagreement {
 
 /// How far catching up has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Following {
+pub struct SyncProgress {
     /// Own last epoch.
     pub epoch: Epoch,
     /// Best epoch that a peer claims; ours once nobody is further.
@@ -305,7 +305,11 @@ pub struct Following {
     pub per_kilosecond: Option<u64>,
 }
 
-impl Following {
+/// Former name of [`SyncProgress`].
+#[deprecated(note = "renamed to `SyncProgress`")]
+pub type Following = SyncProgress;
+
+impl SyncProgress {
     /// Epochs still to be fetched, as far as peers claim.
     #[must_use]
     pub const fn left(&self) -> u64 {

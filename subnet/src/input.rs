@@ -211,12 +211,12 @@ pub struct Feedback {
     /// Own uid.
     pub uid: Uid,
     /// Every participant, by uid.
-    pub field: Vec<Standing>,
+    pub field: Vec<EpochPerformance>,
 }
 
 /// One participant's part in an epoch's result. Fractions are of 65535.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct EpochPerformance {
     /// Its uid.
     pub uid: Uid,
     /// Its hotkey.
@@ -230,3 +230,7 @@ pub struct Standing {
     /// Place by incentive, from 1.
     pub rank: u16,
 }
+
+/// Former name of [`EpochPerformance`].
+#[deprecated(note = "renamed to `EpochPerformance`")]
+pub type Standing = EpochPerformance;

@@ -38,13 +38,17 @@ pub use commit_reveal as hidden;
 pub use reconciliation as differences;
 
 pub use behaviour::{Behaviour, Twice};
+#[allow(deprecated, reason = "released name")]
+pub use effect::Following;
 pub use effect::{
-    Certified, Commit, Disagreement, Effect, Following, Halt, MinerScore, Phase, Report, Spoken,
-    Stranded, Timer, Verdict,
+    Certified, Commit, Disagreement, Effect, Halt, MinerScore, Phase, Report, Spoken, Stranded,
+    SyncProgress, Timer, Verdict,
 };
+#[allow(deprecated, reason = "released name")]
+pub use input::Standing;
 pub use input::{
-    AnswerToken, AskId, Caller, Channel, Feedback, GossipToken, Input, Job, JobId, Response,
-    Standing, Ticket,
+    AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input, Job,
+    JobId, Response, Ticket,
 };
 pub use intake::Rejection;
 pub use participant::{Config, Participant};

@@ -233,7 +233,7 @@ impl Participant {
     }
 
     /// Own uid and seat, if registered.
-    pub(crate) fn seat(&self) -> Option<(Uid, &Seat)> {
+    pub(crate) fn own_entry(&self) -> Option<(Uid, &Seat)> {
         let uid = self.state.uid_of(self.me.as_ref()?)?;
         Some((uid, self.state.participant(uid)?))
     }
@@ -241,8 +241,8 @@ impl Participant {
     /// Registered miners, by uid.
     pub(crate) fn miners(&self) -> Vec<(u16, Hotkey)> {
         let all = self.state.participants();
-        all.filter(|(_, seat)| seat.role == Role::Miner)
-            .map(|(uid, seat)| (uid.get(), seat.hotkey))
+        all.filter(|(_, member)| member.role == Role::Miner)
+            .map(|(uid, member)| (uid.get(), member.hotkey))
             .collect()
     }
 
@@ -394,7 +394,7 @@ impl Participant {
         let latency_ms = (!fetched).then(|| self.now.mono.saturating_sub(self.deadline));
         let stake_seen = (self.close.stake_seen(&self.committee), self.committee.total_stake());
         let settled = cut.items.clone();
-        let lists_held = self.close.third_held_at();
+        let lists_held = self.close.third_received_at();
         self.last_time = cut.time;
         self.saw_last = !fetched || lists_held.is_some();
         let feedback = self.feedback(&result);

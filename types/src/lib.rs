@@ -76,8 +76,10 @@ pub use op::{Operation, RegistryOp};
 pub use parameters::{Change, Parameter, ParameterClass, Parameters};
 pub use peer::PeerRecord;
 pub use proof::{CommitteeMembers, EpochLink, EpochProof, Fork};
+#[allow(deprecated, reason = "released name")]
+pub use registry::Standing;
 pub use registry::{
-    ExternalMember, ExternalPoint, ExternalRegistry, ListedMember, RegistrySource, Standing,
+    ExternalMember, ExternalPoint, ExternalRegistry, ListedMember, PermitStatus, RegistrySource,
 };
 pub use snapshot::Snapshot;
 pub use task::{BatchOutputs, OutputBatch, OutputCommit, Payload, Receipt, TaskBatch};

@@ -91,7 +91,11 @@ pub const SECTIONS: usize = 3;
 /// Ids of one section in one answer about differences: 34 KiB.
 pub const SECTION_IDS: usize = 1_024;
 /// Bytes of items and messages in one trade, each way: eight of the largest items.
-pub const TRADE_BYTES: usize = 1024 * 1024;
+pub const RECONCILIATION_BYTES: usize = 1024 * 1024;
+
+/// Former name of [`RECONCILIATION_BYTES`].
+#[deprecated(note = "renamed to `RECONCILIATION_BYTES`")]
+pub const TRADE_BYTES: usize = RECONCILIATION_BYTES;
 
 /// Bytes of one chunk of a snapshot.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;

@@ -248,11 +248,18 @@ impl PowChallenge {
     /// Whether a nonce is enough work: the digest's first 16 bytes, big-endian, are at most
     /// `(2^128 - 1) / difficulty`, so that about `difficulty` tries are needed.
     #[must_use]
-    pub fn holds(&self, nonce: u64, difficulty: u64) -> bool {
+    pub fn is_solved_by(&self, nonce: u64, difficulty: u64) -> bool {
         let digest = self.digest(nonce);
         let Some(head) = digest.as_bytes().first_chunk::<16>() else { return false };
         let limit = u128::MAX.checked_div(difficulty.into()).unwrap_or(u128::MAX);
         u128::from_be_bytes(*head) <= limit
+    }
+
+    /// Former name of [`Self::is_solved_by`].
+    #[deprecated(note = "renamed to `is_solved_by`")]
+    #[must_use]
+    pub fn holds(&self, nonce: u64, difficulty: u64) -> bool {
+        self.is_solved_by(nonce, difficulty)
     }
 }
 
@@ -479,15 +486,18 @@ mod tests {
         let mut tries = Vec::new();
         let mut nonce = 0;
         while tries.len() < 64 {
-            if challenge(Role::Miner).holds(nonce, 100) {
+            if challenge(Role::Miner).is_solved_by(nonce, 100) {
                 tries.push(nonce);
             }
             nonce += 1;
         }
         assert!((3_000..13_000).contains(&nonce), "64 solutions took {nonce} tries");
-        let elsewhere = tries.iter().filter(|n| challenge(Role::Validator).holds(**n, 100)).count();
+        let elsewhere =
+            tries.iter().filter(|n| challenge(Role::Validator).is_solved_by(**n, 100)).count();
         assert!(elsewhere < 8);
-        assert!(challenge(Role::Miner).holds(0, 0) && challenge(Role::Miner).holds(0, 1));
+        assert!(
+            challenge(Role::Miner).is_solved_by(0, 0) && challenge(Role::Miner).is_solved_by(0, 1)
+        );
     }
 
     fn op(operation: Operation) -> RegistryOp {

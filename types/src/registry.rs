@@ -88,7 +88,7 @@ pub struct ExternalRegistry {
 
 /// Whether a member takes part in agreement, and if not, why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Standing {
+pub enum PermitStatus {
     /// It does, with its stake.
     Permitted,
     /// The chain gives it no permit, or it has no stake.
@@ -98,20 +98,24 @@ pub enum Standing {
     KeyUnproven,
 }
 
+/// Former name of [`PermitStatus`].
+#[deprecated(note = "renamed to `PermitStatus`")]
+pub use PermitStatus as Standing;
+
 /// A member as the subnet lists it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedMember {
     /// What the chain says.
     pub member: ExternalMember,
     /// What follows from it here.
-    pub standing: Standing,
+    pub standing: PermitStatus,
 }
 
 impl ListedMember {
     /// Whether it may set weights and sits in the committee.
     #[must_use]
     pub fn permit(&self) -> bool {
-        self.standing == Standing::Permitted
+        self.standing == PermitStatus::Permitted
     }
 }
 
@@ -194,11 +198,11 @@ impl ExternalRegistry {
     pub fn listed(&self, proven: &BTreeSet<Hotkey>) -> Vec<ListedMember> {
         let standing = |member: &ExternalMember| {
             if !member.permit || member.stake.is_zero() {
-                Standing::NotPermitted
+                PermitStatus::NotPermitted
             } else if proven.contains(&member.hotkey) {
-                Standing::Permitted
+                PermitStatus::Permitted
             } else {
-                Standing::KeyUnproven
+                PermitStatus::KeyUnproven
             }
         };
         let list =
@@ -279,12 +283,12 @@ mod tests {
         let members = vec![member(0, 10, 50), member(1, 11, 50), idle, member(3, 13, 0)];
         let proven: BTreeSet<Hotkey> = [10, 12, 13, 99].map(|key| Hotkey::new([key; 32])).into();
         let listed = registry(members.clone()).unwrap().listed(&proven);
-        let standings: Vec<Standing> = listed.iter().map(|one| one.standing).collect();
+        let standings: Vec<PermitStatus> = listed.iter().map(|one| one.standing).collect();
         let expected = [
-            Standing::Permitted,
-            Standing::KeyUnproven,
-            Standing::NotPermitted,
-            Standing::NotPermitted,
+            PermitStatus::Permitted,
+            PermitStatus::KeyUnproven,
+            PermitStatus::NotPermitted,
+            PermitStatus::NotPermitted,
         ];
         assert_eq!(standings, expected);
         // Nobody is left out, and what the chain says is shown as it is.

@@ -84,7 +84,7 @@ fn a_log_that_was_written_anew_is_found_at_the_place_where_it_was() {
     let restarted = log(7, 2, 60, 999);
     assert_eq!(kept.take(&restarted[39..]).unwrap(), Taken::Differs);
     assert_eq!(kept.compare(&restarted).unwrap(), Compared::Strange);
-    kept.begin_anew().unwrap();
+    kept.restart().unwrap();
     assert_eq!(kept.take(&restarted).unwrap(), Taken::Added(60));
 }
 

@@ -2,7 +2,7 @@
 
 use ganglion_types::Epoch;
 
-use super::{Flight, Judged, Notice, Outbox, OutboxError, Record, Reply, Request, Standing, Truth};
+use super::{Flight, Judged, Notice, Outbox, OutboxError, Record, Reply, Request, Truth, TxStatus};
 use crate::{AnchorError, AnchorPayload, Medium, Prepared, Reason, Status, limits};
 
 impl<M: Medium> Outbox<M> {
@@ -51,7 +51,7 @@ impl<M: Medium> Outbox<M> {
             let payload = judged.found.payload;
             if !self.strangers.contains(&payload) {
                 self.strangers.push_back(payload);
-                if self.strangers.len() > limits::STRANGERS {
+                if self.strangers.len() > limits::OTHER_CUTS {
                     self.strangers.pop_front();
                 }
                 notices.push(Notice::Stranger(Box::new(judged.found.clone())));
@@ -121,7 +121,7 @@ impl<M: Medium> Outbox<M> {
         match self.flight_mut(payload.last()).filter(|_| replaces) {
             Some(flight) => {
                 flight.attempts.push(prepared);
-                flight.standing = Standing::Absent;
+                flight.standing = TxStatus::Absent;
                 (flight.replace, flight.pending_since) = (false, None);
             }
             None => self.flights.push(Flight::own(*payload, prepared)),
@@ -146,7 +146,7 @@ impl<M: Medium> Outbox<M> {
                 self.released(notices);
                 self.write(&Record::Submitted { transaction: prepared.id })?;
                 if let Some(flight) = self.flights.get_mut(at) {
-                    flight.standing = Standing::Pending;
+                    flight.standing = TxStatus::Pending;
                     flight.pending_since.get_or_insert(now);
                     flight.check_at = now.saturating_add(self.pace.poll);
                 }
@@ -186,16 +186,16 @@ impl<M: Medium> Outbox<M> {
         }
         match status {
             Status::Absent => {
-                flight.standing = Standing::Absent;
+                flight.standing = TxStatus::Absent;
             }
             Status::Pending => {
-                flight.standing = Standing::Pending;
+                flight.standing = TxStatus::Pending;
                 let since = *flight.pending_since.get_or_insert(now);
                 let more = flight.attempts.len() < limits::ATTEMPTS;
                 flight.replace |= more && now.saturating_sub(since) >= pace.replace;
             }
             Status::Included(point) => {
-                (flight.standing, flight.replace) = (Standing::Included(point), false);
+                (flight.standing, flight.replace) = (TxStatus::Included(point), false);
                 flight.pending_since = None;
                 if before != flight.standing {
                     notices.push(Notice::Included(flight.clone()));
@@ -204,7 +204,7 @@ impl<M: Medium> Outbox<M> {
             }
             // Recorded as it is passed.
             Status::Final(point) => {
-                (flight.standing, flight.replace) = (Standing::Final(point), false)
+                (flight.standing, flight.replace) = (TxStatus::Final(point), false)
             }
             Status::Dead => {
                 if records.is_empty() {
@@ -244,7 +244,7 @@ impl<M: Medium> Outbox<M> {
         let mut fresh: Vec<Flight> = fresh.cloned().collect();
         fresh.reverse();
         for flight in fresh {
-            let Standing::Final(point) = flight.standing else { continue };
+            let TxStatus::Final(point) = flight.standing else { continue };
             self.deaths = 0;
             self.write(&Record::Settled { payload: flight.payload, point, by: flight.by.clone() })?;
             notices.push(Notice::Settled(flight));
@@ -292,8 +292,8 @@ impl<M: Medium> Outbox<M> {
         // The chain is asked before anything is sent a second time: it may have arrived although the line broke.
         if let Some(flight) = last.and_then(|last| self.flight_mut(last)) {
             flight.check_at = until;
-            if flight.standing == Standing::Absent {
-                flight.standing = Standing::Unknown;
+            if flight.standing == TxStatus::Absent {
+                flight.standing = TxStatus::Unknown;
             }
         } else if transient {
             for flight in &mut self.flights {

@@ -7,7 +7,7 @@ use crate::{AnchorPayload, ChainPoint, Finality, Found, Prepared, Publisher};
 
 /// Where an anchor stands, as far as the chain was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Standing {
+pub enum TxStatus {
     /// Not asked since the start of this process.
     Unknown,
     /// Signed, and to be given to the chain's node.
@@ -20,6 +20,10 @@ pub enum Standing {
     Final(ChainPoint),
 }
 
+/// Former name of [`TxStatus`].
+#[deprecated(note = "renamed to `TxStatus`")]
+pub use TxStatus as Standing;
+
 /// An anchor between its first signature and finality: ours, or somebody else's that says the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flight {
@@ -30,7 +34,7 @@ pub struct Flight {
     /// Whose it is; `None` is ours.
     pub by: Option<Publisher>,
     /// Where it stands.
-    pub standing: Standing,
+    pub standing: TxStatus,
     /// When the chain is asked next, milliseconds.
     pub(super) check_at: u64,
     /// When the newest transaction was first seen to wait.
@@ -47,7 +51,7 @@ impl Flight {
             payload,
             attempts: vec![prepared],
             by: None,
-            standing: Standing::Absent,
+            standing: TxStatus::Absent,
             check_at: 0,
             pending_since: None,
             replace: false,
@@ -57,8 +61,8 @@ impl Flight {
 
     pub(super) fn foreign(found: &Found, now: u64) -> Self {
         let standing = match found.finality {
-            Finality::Final => Standing::Final(found.point),
-            Finality::Confirmations(_) => Standing::Included(found.point),
+            Finality::Final => TxStatus::Final(found.point),
+            Finality::Confirmations(_) => TxStatus::Included(found.point),
         };
         Self {
             payload: found.payload,
@@ -75,11 +79,11 @@ impl Flight {
     /// Whether it is in a block.
     #[must_use]
     pub const fn is_included(&self) -> bool {
-        matches!(self.standing, Standing::Included(_) | Standing::Final(_))
+        matches!(self.standing, TxStatus::Included(_) | TxStatus::Final(_))
     }
 
     pub(super) const fn is_final(&self) -> bool {
-        matches!(self.standing, Standing::Final(_))
+        matches!(self.standing, TxStatus::Final(_))
     }
 
     pub(super) const fn last(&self) -> Epoch {
@@ -95,9 +99,9 @@ impl Flight {
         };
         let mut records: Vec<Record> = self.attempts.iter().map(prepared).collect();
         match self.standing {
-            Standing::Included(point) => records.push(Record::Included { payload, point, by }),
-            Standing::Final(point) => records.push(Record::Settled { payload, point, by }),
-            Standing::Unknown | Standing::Absent | Standing::Pending => {}
+            TxStatus::Included(point) => records.push(Record::Included { payload, point, by }),
+            TxStatus::Final(point) => records.push(Record::Settled { payload, point, by }),
+            TxStatus::Unknown | TxStatus::Absent | TxStatus::Pending => {}
         }
         records
     }

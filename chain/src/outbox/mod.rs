@@ -34,9 +34,11 @@ mod pending_costs;
 mod record;
 
 pub use carry::{Cuts, carry_out, judge, payload};
-pub use flight::{Flight, Standing};
+#[allow(deprecated, reason = "released name")]
+pub use flight::Standing;
+pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
-use pending_costs::Owed;
+use pending_costs::PendingCosts;
 pub use record::Record;
 
 /// How the outbox goes about its work. Times in milliseconds.
@@ -223,7 +225,7 @@ pub struct Outbox<M> {
     deaths: u32,
     history: VecDeque<Flight>,
     /// What is done with and not counted yet, oldest first.
-    owed: VecDeque<Owed>,
+    owed: VecDeque<PendingCosts>,
     /// What has been counted, in the chain's smallest unit.
     spent: u128,
     /// Costs are not asked for before.
@@ -271,7 +273,7 @@ impl<M: Medium> Outbox<M> {
         let Some(request) = first else {
             // Nothing else waits for what something has cost.
             let owed = self.owed.front().filter(|_| now >= self.cost_at);
-            if let Some(Owed { transactions, .. }) = owed {
+            if let Some(PendingCosts { transactions, .. }) = owed {
                 return Next::Ask(Request::Cost { transactions: transactions.clone() });
             }
             let counted = self.owed.front().map(|_| self.cost_at);
@@ -291,7 +293,7 @@ impl<M: Medium> Outbox<M> {
             !flight.is_final() && (!flight.is_included() || flight.suspect || end)
         };
         let wants_hand = |flight: &&Flight| {
-            flight.by.is_none() && (flight.replace || flight.standing == Standing::Absent)
+            flight.by.is_none() && (flight.replace || flight.standing == TxStatus::Absent)
         };
         let hand = self.flights.iter().find(wants_hand).filter(|_| self.parked.is_none());
         if let Some(flight) = hand.filter(|_| now >= self.not_before) {
@@ -427,8 +429,15 @@ impl<M: Medium> Outbox<M> {
 
     /// Whether it waits for money.
     #[must_use]
-    pub const fn is_held(&self) -> bool {
+    pub const fn needs_funds(&self) -> bool {
         self.held
+    }
+
+    /// Former name of [`Self::needs_funds`].
+    #[deprecated(note = "renamed to `needs_funds`")]
+    #[must_use]
+    pub const fn is_held(&self) -> bool {
+        self.needs_funds()
     }
 }
 

@@ -6,7 +6,7 @@ use std::io;
 use ganglion_types::Epoch;
 
 use super::record::read_all;
-use super::{Flight, Outbox, Owed, Pace, Record, Standing};
+use super::{Flight, Outbox, Pace, PendingCosts, Record, TxStatus};
 use crate::{ChainName, Medium, limits};
 
 /// Why the outbox cannot go on.
@@ -119,28 +119,30 @@ impl<M: Medium> Outbox<M> {
                 Some(flight) => flight.attempts.push(prepared),
                 None => {
                     let flight = Flight::own(payload, prepared);
-                    self.flights.push(Flight { standing: Standing::Unknown, ..flight });
+                    self.flights.push(Flight { standing: TxStatus::Unknown, ..flight });
                 }
             },
             // Only the chain says where a transaction stands now.
             Record::Submitted { .. } => {}
             Record::Included { payload, point, by } => {
-                self.stands(payload, by, Standing::Included(point));
+                self.stands(payload, by, TxStatus::Included(point));
             }
             Record::Undone { last, dropped } => match self.flight_mut(last) {
                 Some(flight) if !dropped && flight.by.is_none() => {
-                    flight.standing = Standing::Unknown;
+                    flight.standing = TxStatus::Unknown;
                 }
                 _ => self.drop_flight(last),
             },
             Record::Settled { payload, point, by } => {
-                self.stands(payload, by, Standing::Final(point));
+                self.stands(payload, by, TxStatus::Final(point));
                 self.pass();
             }
             Record::Parked { kind, reason } => self.parked = Some((kind, reason)),
             Record::Resumed => self.parked = None,
             Record::Paid { spent } => self.paid(spent),
-            Record::Owed { transactions, most } => self.owed.push_back(Owed { transactions, most }),
+            Record::PendingCosts { transactions, most } => {
+                self.owed.push_back(PendingCosts { transactions, most })
+            }
         }
         Ok(())
     }
@@ -149,7 +151,7 @@ impl<M: Medium> Outbox<M> {
         &mut self,
         payload: crate::AnchorPayload,
         by: Option<crate::Publisher>,
-        standing: Standing,
+        standing: TxStatus,
     ) {
         if let Some(flight) = self.flight_mut(payload.last()) {
             flight.standing = standing;
@@ -218,12 +220,10 @@ impl<M: Medium> Outbox<M> {
         records.extend(self.history.iter().flat_map(Flight::records));
         records.push(Record::Opened { chain: self.chain.clone(), done: self.done });
         records.push(Record::Paid { spent: self.spent });
-        records.extend(
-            self.owed.iter().map(|owed| Record::Owed {
-                transactions: owed.transactions.clone(),
-                most: owed.most,
-            }),
-        );
+        records.extend(self.owed.iter().map(|owed| Record::PendingCosts {
+            transactions: owed.transactions.clone(),
+            most: owed.most,
+        }));
         records.extend(self.flights.iter().flat_map(Flight::records));
         if let Some((kind, reason)) = &self.parked {
             records.push(Record::Parked { kind: kind.clone(), reason: reason.clone() });

@@ -8,14 +8,14 @@ use crate::{AnchorError, Medium, limits};
 
 /// The transactions of one anchor that is done with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Owed {
+pub(super) struct PendingCosts {
     /// Their hashes, at most [`limits::ATTEMPTS`].
     pub(super) transactions: Vec<[u8; 32]>,
     /// Most that they may have cost: one of them is included at most.
     pub(super) most: u128,
 }
 
-impl Owed {
+impl PendingCosts {
     fn of(flight: &Flight) -> Option<Self> {
         // Somebody else's has no attempts here, and what may cost nothing does.
         let most = flight.attempts.iter().map(|attempt| attempt.fee_max).max().unwrap_or(0);
@@ -28,8 +28,8 @@ impl Owed {
 
 impl<M: Medium> Outbox<M> {
     pub(super) fn owe(&mut self, flight: &Flight) {
-        self.owed.extend(Owed::of(flight));
-        while self.owed.len() > limits::OWED {
+        self.owed.extend(PendingCosts::of(flight));
+        while self.owed.len() > limits::COSTS_PENDING {
             self.owed.pop_front();
         }
     }

@@ -176,7 +176,7 @@ impl Substrate {
         (finalized, best): (Head, &At),
         hotkey: Hotkey,
         (replaces, used): (&[Prepared], Option<u64>),
-    ) -> Result<Seat, AnchorError> {
+    ) -> Result<NonceSlot, AnchorError> {
         let settled = state::nonce(&chain.at(finalized).await?, hotkey).await?;
         let newest = state::nonce(best, hotkey).await?;
         let account = AccountId32(*hotkey.as_bytes());
@@ -335,7 +335,7 @@ impl Substrate {
 
 /// A place among the transactions of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Seat {
+struct NonceSlot {
     nonce: u64,
     /// Transactions with this nonce that may be in the pool of a node.
     displaces: u128,
@@ -353,12 +353,12 @@ fn seat(
     (finalized, settled): (u64, u64),
     newest: u64,
     next: u64,
-) -> Result<Seat, AnchorError> {
+) -> Result<NonceSlot, AnchorError> {
     let alive: Vec<&Prepared> =
         replaces.iter().filter(|one| is_alive(one, finalized, settled)).collect();
     let Some(lowest) = alive.iter().map(|one| one.nonce).min() else {
         let above = used.map_or(0, |used| used.saturating_add(1));
-        return Ok(Seat { nonce: next.max(newest).max(above), displaces: 0 });
+        return Ok(NonceSlot { nonce: next.max(newest).max(above), displaces: 0 });
     };
     if newest > lowest {
         let text = format!("nonce {lowest} was used in a block that is not final yet");
@@ -374,7 +374,7 @@ fn seat(
         let text = "transactions with several nonces are alive for one anchor";
         return Err(AnchorError::Stale(Reason::new(text)));
     }
-    Ok(Seat { nonce: lowest, displaces: u128::try_from(displaces).unwrap_or(u128::MAX) })
+    Ok(NonceSlot { nonce: lowest, displaces: u128::try_from(displaces).unwrap_or(u128::MAX) })
 }
 
 /// Whether a transaction may still be included above the final block: its nonce is not used there and its era not over.
@@ -497,14 +497,14 @@ mod tests {
             seat((replaces, None), finalized, newest, next).map_err(|error| error.kind())
         };
         let one = std::slice::from_ref(&low);
-        let free = |nonce| Ok(Seat { nonce, displaces: 0 });
+        let free = |nonce| Ok(NonceSlot { nonce, displaces: 0 });
         assert_eq!(seated(&[], (100, 5), 5, 5), free(5));
         // Two of ours wait in the pool already.
         assert_eq!(seated(&[], (100, 5), 5, 7), free(7));
         assert_eq!(seated(one, (163, 5), 5, 5), free(5));
         assert_eq!(seated(one, (100, 6), 6, 6), free(6));
         let both = [low.clone(), low.clone()];
-        assert_eq!(seated(&both, (100, 5), 5, 6), Ok(Seat { nonce: 5, displaces: 2 }));
+        assert_eq!(seated(&both, (100, 5), 5, 6), Ok(NonceSlot { nonce: 5, displaces: 2 }));
         // Used, but not in a final block: it may be the anchor itself.
         assert_eq!(seated(one, (100, 5), 6, 6), Err("stale"));
         assert_eq!(seated(&[low.clone(), high.clone()], (100, 5), 5, 7), Err("stale"));
@@ -512,10 +512,10 @@ mod tests {
         let alone = std::slice::from_ref(&high);
         assert_eq!(seated(alone, (100, 5), 5, 5), Err("stale"));
         let seated = |replaces, used| seat((replaces, Some(used)), (100, 5), 5, 5);
-        assert_eq!(seated(alone, 5), Ok(Seat { nonce: 6, displaces: 1 }));
+        assert_eq!(seated(alone, 5), Ok(NonceSlot { nonce: 6, displaces: 1 }));
         // Thrown out of the chain with its payload, and on its way back: the next is above it.
-        assert_eq!(seated(&[], 7), Ok(Seat { nonce: 8, displaces: 0 }));
-        assert_eq!(seated(&[], 4), Ok(Seat { nonce: 5, displaces: 0 }));
+        assert_eq!(seated(&[], 7), Ok(NonceSlot { nonce: 8, displaces: 0 }));
+        assert_eq!(seated(&[], 4), Ok(NonceSlot { nonce: 5, displaces: 0 }));
     }
 
     #[test]

@@ -8,7 +8,7 @@ use crate::PAYLOAD_BYTES;
 
 /// What the runtime says of its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Room {
+pub(super) struct RateLimit {
     /// Bytes that a hotkey may commit per tempo; `None` where the runtime has no such limit.
     pub(super) space: Option<u64>,
     /// Blocks of a tempo.
@@ -17,7 +17,7 @@ pub(super) struct Room {
     pub(super) pause: u64,
 }
 
-impl Room {
+impl RateLimit {
     /// Blocks from one commitment of an anchor to the next; `None` if not even one fits a tempo.
     pub(super) fn spacing(self) -> Option<u64> {
         let counted = u64::try_from(PAYLOAD_BYTES.max(100)).unwrap_or(u64::MAX);
@@ -48,7 +48,7 @@ impl Room {
 mod tests {
     use super::*;
 
-    const TODAY: Room = Room { space: Some(3_100), tempo: 360, pause: 0 };
+    const TODAY: RateLimit = RateLimit { space: Some(3_100), tempo: 360, pause: 0 };
 
     #[test]
     fn sixteen_anchors_fit_a_tempo_of_the_main_network() {
@@ -73,9 +73,9 @@ mod tests {
 
     #[test]
     fn the_older_rule_and_no_room_at_all() {
-        let older = Room { space: None, tempo: 99, pause: 100 };
+        let older = RateLimit { space: None, tempo: 99, pause: 100 };
         assert_eq!(older.wait(Some(10), 10), Some(99));
-        assert_eq!(Room { space: Some(183), ..TODAY }.wait(None, 5), None);
-        assert_eq!(Room { space: Some(184), ..TODAY }.spacing(), Some(361));
+        assert_eq!(RateLimit { space: Some(183), ..TODAY }.wait(None, 5), None);
+        assert_eq!(RateLimit { space: Some(184), ..TODAY }.spacing(), Some(361));
     }
 }

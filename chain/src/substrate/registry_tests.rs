@@ -12,7 +12,7 @@ use subxt::ext::scale_value::{Composite, scale};
 use subxt::metadata::Metadata;
 use subxt::rpcs::client::RpcClient;
 
-use ganglion_types::{Canonical as _, Hotkey, Standing};
+use ganglion_types::{Canonical as _, Hotkey, PermitStatus};
 
 use super::golden;
 use super::link::Link;
@@ -124,9 +124,12 @@ fn what_the_runtime_encodes_is_what_we_decode() {
     }
     // Two hotkeys signed for themselves; the third is sr25519 for all that anybody can tell.
     let proven = [10, 11].map(|key| Hotkey::new([key; 32])).into();
-    let standings: Vec<Standing> =
+    let standings: Vec<PermitStatus> =
         registry.listed(&proven).iter().map(|listed| listed.standing).collect();
-    assert_eq!(standings, [Standing::Permitted, Standing::NotPermitted, Standing::KeyUnproven]);
+    assert_eq!(
+        standings,
+        [PermitStatus::Permitted, PermitStatus::NotPermitted, PermitStatus::KeyUnproven]
+    );
     // Whoever reads the same block has the same digest, also by way of the wire.
     let bytes = registry.to_bytes();
     let again = ganglion_types::ExternalRegistry::from_bytes(&bytes, bytes.len()).unwrap();

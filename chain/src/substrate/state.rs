@@ -12,7 +12,7 @@ use ganglion_types::Hotkey;
 use super::call::{Commitment, Place};
 use super::history::{self, Outcome, Sighting};
 use super::link::{At, Chain, Head};
-use super::rate_limit::Room;
+use super::rate_limit::RateLimit;
 use super::refusal::unreachable;
 use crate::{AnchorError, Reason, limits};
 
@@ -102,7 +102,7 @@ pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), An
         Some(last) => Some(last.decode().map_err(|error| unreachable(&error))?),
         None => None,
     };
-    let room = Room { space, tempo, pause };
+    let room = RateLimit { space, tempo, pause };
     match room.wait(last, at.block_number()) {
         Some(0) => Ok(()),
         Some(blocks) => {

@@ -145,12 +145,12 @@ impl bft::SigningScheme for Scheme {
 
 /// A committee member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Seat {
+pub(super) struct CommitteeSlot {
     address: Address,
     stake: u64,
 }
 
-impl bft::Validator<Ctx> for Seat {
+impl bft::Validator<Ctx> for CommitteeSlot {
     fn address(&self) -> &Address {
         &self.address
     }
@@ -167,32 +167,32 @@ impl bft::Validator<Ctx> for Seat {
 /// The committee of one epoch and the order in which it proposes: the core asks for a proposer
 /// with nothing but set, height and round in hand.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Seats(Arc<Table>);
+pub(super) struct CommitteeSlots(Arc<Table>);
 
 #[derive(Debug, PartialEq, Eq)]
 struct Table {
-    sorted: Vec<Seat>,
+    sorted: Vec<CommitteeSlot>,
     total: u64,
-    first: Seat,
-    order: Vec<Seat>,
+    first: CommitteeSlot,
+    order: Vec<CommitteeSlot>,
 }
 
-impl Seats {
+impl CommitteeSlots {
     pub(super) fn new(
         subnet: &SubnetId,
         epoch: Epoch,
         previous: &CutId,
         committee: &Committee,
     ) -> Self {
-        let seat = |hotkey: &Hotkey| Seat {
+        let registered = |hotkey: &Hotkey| CommitteeSlot {
             address: Address(*hotkey),
             stake: committee.stake_of(hotkey).unwrap_or(0),
         };
-        let order: Vec<Seat> =
-            proposer_order(subnet, epoch, previous, committee).iter().map(seat).collect();
-        let sorted = committee.members().iter().map(|member| seat(&member.hotkey)).collect();
+        let order: Vec<CommitteeSlot> =
+            proposer_order(subnet, epoch, previous, committee).iter().map(registered).collect();
+        let sorted = committee.members().iter().map(|member| registered(&member.hotkey)).collect();
         // A committee is never empty, so the zero key never proposes.
-        let first = order.first().copied().unwrap_or_else(|| seat(&Hotkey::default()));
+        let first = order.first().copied().unwrap_or_else(|| registered(&Hotkey::default()));
         Self(Arc::new(Table { sorted, total: committee.total_stake(), first, order }))
     }
 
@@ -200,7 +200,7 @@ impl Seats {
         self.seat(round).address.0
     }
 
-    fn seat(&self, round: u32) -> &Seat {
+    fn seat(&self, round: u32) -> &CommitteeSlot {
         let table = &self.0;
         let members = u32::try_from(table.order.len()).unwrap_or(u32::MAX);
         let place = round.checked_rem(members).unwrap_or(0);
@@ -208,7 +208,7 @@ impl Seats {
     }
 }
 
-impl bft::ValidatorSet<Ctx> for Seats {
+impl bft::ValidatorSet<Ctx> for CommitteeSlots {
     fn count(&self) -> usize {
         self.0.sorted.len()
     }
@@ -223,12 +223,13 @@ impl bft::ValidatorSet<Ctx> for Seats {
         self.0.total
     }
 
-    fn get_by_address(&self, address: &Address) -> Option<&Seat> {
-        let at = self.0.sorted.binary_search_by(|seat| seat.address.cmp(address)).ok()?;
+    fn get_by_address(&self, address: &Address) -> Option<&CommitteeSlot> {
+        let at =
+            self.0.sorted.binary_search_by(|registered| registered.address.cmp(address)).ok()?;
         self.0.sorted.get(at)
     }
 
-    fn get_by_index(&self, index: usize) -> Option<&Seat> {
+    fn get_by_index(&self, index: usize) -> Option<&CommitteeSlot> {
         self.0.sorted.get(index)
     }
 }
@@ -341,15 +342,20 @@ impl bft::Context for Ctx {
     type Height = Height;
     type ProposalPart = NoPart;
     type Proposal = Motion;
-    type Validator = Seat;
-    type ValidatorSet = Seats;
+    type Validator = CommitteeSlot;
+    type ValidatorSet = CommitteeSlots;
     type Timeouts = bft::LinearTimeouts;
     type Value = SharedCut;
     type Vote = Ballot;
     type Extension = ();
     type SigningScheme = Scheme;
 
-    fn select_proposer<'a>(&self, seats: &'a Seats, _: Height, round: bft::Round) -> &'a Seat {
+    fn select_proposer<'a>(
+        &self,
+        seats: &'a CommitteeSlots,
+        _: Height,
+        round: bft::Round,
+    ) -> &'a CommitteeSlot {
         seats.seat(round.as_u32().unwrap_or(0))
     }
 

@@ -195,10 +195,17 @@ impl Engine {
 
     /// Stake in rao of the members whose votes were seen in this epoch, own included.
     #[must_use]
-    pub fn stake_heard(&self) -> u64 {
+    pub fn stake_seen(&self) -> u64 {
         self.running
             .as_ref()
             .map_or(0, |running| running.handler.committee.stake_of_all(&running.handler.heard))
+    }
+
+    /// Former name of [`Self::stake_seen`].
+    #[deprecated(note = "renamed to `stake_seen`")]
+    #[must_use]
+    pub fn stake_heard(&self) -> u64 {
+        self.stake_seen()
     }
 
     /// Who may propose in a round of this epoch.

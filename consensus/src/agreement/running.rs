@@ -10,7 +10,7 @@ use arc_malachitebft_core_types as bft;
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{AgreementMessage, Certificate, Cut, CutId, Epoch, Hotkey, Proposal, Round};
 
-use super::context::{Address, Ctx, Height, Seats, SharedCut};
+use super::context::{Address, CommitteeSlots, Ctx, Height, SharedCut};
 use super::convert::{self, SignedProposal};
 use super::effects::{Handler, equivocations};
 use super::engine::{EngineConfig, EpochStart};
@@ -26,7 +26,7 @@ const QUEUED_HEIGHTS: usize = 1;
 /// The core's state beside what answers it.
 pub(super) struct Running {
     pub(super) state: State<Ctx>,
-    pub(super) seats: Seats,
+    pub(super) seats: CommitteeSlots,
     pub(super) handler: Handler,
     pub(super) decided: bool,
     /// Records were appended since the last sync.
@@ -37,7 +37,7 @@ pub(super) struct Running {
 impl Running {
     pub(super) fn new(config: &EngineConfig, hotkey: Option<Hotkey>, start: EpochStart) -> Self {
         let EpochStart { epoch, previous, committee, mute } = start;
-        let seats = Seats::new(&config.subnet, epoch, &previous, &committee);
+        let seats = CommitteeSlots::new(&config.subnet, epoch, &previous, &committee);
         let seated = hotkey.is_some_and(|hotkey| committee.stake_of(&hotkey).is_some());
         let key = config.key.clone().filter(|_| seated && !mute);
         let params = Params {

@@ -25,8 +25,15 @@ impl State {
 
     /// The uid that a hotkey holds, or that the one holds which took its place.
     #[must_use]
-    pub fn seat_behind(&self, hotkey: &Hotkey) -> Option<Uid> {
+    pub fn uid_behind(&self, hotkey: &Hotkey) -> Option<Uid> {
         self.successors(hotkey).find_map(|name| self.uid_of(&name))
+    }
+
+    /// Former name of [`Self::uid_behind`].
+    #[deprecated(note = "renamed to `uid_behind`")]
+    #[must_use]
+    pub fn seat_behind(&self, hotkey: &Hotkey) -> Option<Uid> {
+        self.uid_behind(hotkey)
     }
 
     /// Whether a hotkey, or the one that took its place, was slashed.

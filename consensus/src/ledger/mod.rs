@@ -64,5 +64,7 @@ pub use rows::{RowDifference, RowKey, StateError, Table};
 pub use select::{propose_items, select};
 pub use sizes::{CutSize, KindCounts, required};
 pub use split::split;
-pub use stake::{Standing, Supply};
+#[allow(deprecated, reason = "released name")]
+pub use stake::Standing;
+pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};

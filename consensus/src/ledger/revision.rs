@@ -79,7 +79,7 @@ impl State {
     }
 
     /// The coldkeys that may approve revisions.
-    pub(super) fn voices(&self) -> BTreeSet<Coldkey> {
+    pub(super) fn eligible_voters(&self) -> BTreeSet<Coldkey> {
         let members = self.participants().filter(|(_, one)| one.is_member());
         members.map(|(_, one)| one.coldkey).collect()
     }

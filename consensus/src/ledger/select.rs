@@ -10,7 +10,7 @@ use ganglion_types::{
 
 use super::admission::{Registration, admissible};
 use super::external::stake_of;
-use super::sizes::{KindCounts, Saying, given_room, required};
+use super::sizes::{KindCounts, Saying, required, within_capacity};
 use super::state::State;
 
 /// Registrations that one list may name, and other operations of hotkeys: a quarter of its operations each.
@@ -37,7 +37,7 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let mut operations = pool.registrations();
     operations.extend(pool.registry(state));
     let room = limits::LIST_OPERATIONS.saturating_sub(operations.len());
-    let standings = state.standings(&at_stake);
+    let standings = state.priorities(&at_stake);
     operations.extend(in_turns(&pool.hotkeys, &standings, room.min(LIST_TENANCIES)));
     let room = limits::LIST_OPERATIONS.saturating_sub(operations.len());
     operations.extend(in_turns(&pool.accounts, &state.holdings(), room));
@@ -54,11 +54,11 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
 pub fn propose_items(state: &State, demanded: &[Item], pool: &[Item]) -> Vec<ItemId> {
     let mut counts = KindCounts::default();
     let mut ids: BTreeSet<ItemId> =
-        given_room(demanded, &mut counts).into_iter().map(Item::id).collect();
+        within_capacity(demanded, &mut counts).into_iter().map(Item::id).collect();
     let known: BTreeMap<ItemId, &Item> = pool.iter().map(|item| (item.id(), item)).collect();
     for id in select(state, pool) {
         let Some(item) = known.get(&id) else { continue };
-        if !ids.contains(&id) && counts.has_room_for(item) {
+        if !ids.contains(&id) && counts.has_capacity_for(item) {
             ids.insert(id);
             counts.add(item);
         }
@@ -400,11 +400,11 @@ mod tests {
         assert!([7, 8].iter().all(|n| chosen[..2].contains(&all[*n].id())));
         let mut counts = KindCounts::default();
         for _ in 0..limits::LIST_EVIDENCE * limits::CUT_FACTOR {
-            assert!(counts.has_room_for(&votes[0]));
+            assert!(counts.has_capacity_for(&votes[0]));
             counts.add(&votes[0]);
         }
         assert_eq!(counts.check(), Ok(()));
-        assert!(!counts.has_room_for(&votes[0]));
+        assert!(!counts.has_capacity_for(&votes[0]));
         counts.add(&votes[0]);
         assert_eq!(counts.check(), Err(CutSize::Evidence { count: 257, limit: 256 }));
     }

@@ -26,7 +26,7 @@ const ROWS_EVIDENCE_BYTES: usize = 50 * 1024;
 
 /// What an item takes of [`limits::CUT_BYTES`]. Two proofs of one offence are one item, whatever they hold, and nodes that
 /// hold different ones must agree on what has room: so evidence takes the most that any of its kind has.
-fn room_of(item: &Item) -> usize {
+fn size_in_cut(item: &Item) -> usize {
     match item.body() {
         Body::Evidence(evidence) if evidence.kind() == Kind::Weights => ROWS_EVIDENCE_BYTES,
         Body::Evidence(_) => EVIDENCE_BYTES,
@@ -133,13 +133,13 @@ impl KindCounts {
             (None, _) => &mut self.others,
         };
         *count = count.saturating_add(1);
-        self.bytes = self.bytes.saturating_add(room_of(item));
+        self.bytes = self.bytes.saturating_add(size_in_cut(item));
     }
 
     /// Whether a cut that holds these may hold one more such item.
     #[must_use]
-    pub fn has_room_for(&self, item: &Item) -> bool {
-        if self.bytes.saturating_add(room_of(item)) > limits::CUT_BYTES {
+    pub fn has_capacity_for(&self, item: &Item) -> bool {
+        if self.bytes.saturating_add(size_in_cut(item)) > limits::CUT_BYTES {
             return false;
         }
         match (Saying::of(item), item.kind()) {
@@ -150,6 +150,13 @@ impl KindCounts {
             (None, Kind::Evidence) => self.evidence < EVIDENCE_MAX,
             (None, _) => false,
         }
+    }
+
+    /// Former name of [`Self::has_capacity_for`].
+    #[deprecated(note = "renamed to `has_capacity_for`")]
+    #[must_use]
+    pub fn has_room_for(&self, item: &Item) -> bool {
+        self.has_capacity_for(item)
     }
 
     /// Whether a cut may hold as many: [`limits::CUT_FACTOR`] times what one list may, of each kind,
@@ -186,17 +193,17 @@ impl KindCounts {
 /// one saying after all others. `demanded` holds admissible items.
 #[must_use]
 pub fn required<'a>(demanded: impl IntoIterator<Item = &'a Item>) -> BTreeSet<ItemId> {
-    given_room(demanded, &mut KindCounts::default()).into_iter().map(Item::id).collect()
+    within_capacity(demanded, &mut KindCounts::default()).into_iter().map(Item::id).collect()
 }
 
 /// The items that find room beside what `counts` holds, which then holds them too.
-pub(super) fn given_room<'a>(
+pub(super) fn within_capacity<'a>(
     items: impl IntoIterator<Item = &'a Item>,
     counts: &mut KindCounts,
 ) -> Vec<&'a Item> {
     let mut items = in_turn(items);
     items.retain(|item| {
-        let fits = counts.has_room_for(item);
+        let fits = counts.has_capacity_for(item);
         if fits {
             counts.add(item);
         }
@@ -252,12 +259,12 @@ mod tests {
         let subnet = Subnet::new(&[30], 2);
         let rows: Vec<Item> = (1..=5).map(|seq| subnet.weights(0, 1, seq, &[(2, MAX)])).collect();
         assert_eq!(KindCounts::of(&rows[..4]).check(), Ok(()));
-        assert!(!KindCounts::of(&rows[..4]).has_room_for(&rows[4]));
+        assert!(!KindCounts::of(&rows[..4]).has_capacity_for(&rows[4]));
         let reveals: Vec<Item> = (1..=5).map(|seq| subnet.reveal(0, 1, seq, &[(2, MAX)])).collect();
-        assert!(!KindCounts::of(&reveals[..4]).has_room_for(&reveals[4]));
+        assert!(!KindCounts::of(&reveals[..4]).has_capacity_for(&reveals[4]));
         assert!(KindCounts::of(&reveals).check().is_err());
         let other = subnet.reveal(0, 2, 1, &[(2, MAX)]);
-        assert!(KindCounts::of(&reveals[..4]).has_room_for(&other), "of another commit");
+        assert!(KindCounts::of(&reveals[..4]).has_capacity_for(&other), "of another commit");
         assert!(matches!(
             KindCounts::of(&rows).check(),
             Err(CutSize::Weights { count: 5, limit: 4, .. })
@@ -265,11 +272,11 @@ mod tests {
         let operation = subnet.transfer(1, 0, 0, 1);
         let mut counts = KindCounts::default();
         for _ in 0..1_024 {
-            assert!(counts.has_room_for(&operation));
+            assert!(counts.has_capacity_for(&operation));
             counts.add(&operation);
         }
         assert_eq!(counts.check(), Ok(()));
-        assert!(!counts.has_room_for(&operation));
+        assert!(!counts.has_capacity_for(&operation));
         counts.add(&operation);
         assert_eq!(counts.check(), Err(CutSize::Operations { count: 1_025, limit: 1_024 }));
     }
@@ -332,7 +339,7 @@ mod tests {
             subnet.double_vote(0, late),
             subnet.double_proposal(0, late, u32::MAX),
         ] {
-            let (bytes, room) = (item.encoded_len(), room_of(&item));
+            let (bytes, room) = (item.encoded_len(), size_in_cut(&item));
             assert!(bytes <= room && bytes > room / 2, "{bytes} of {room}");
         }
     }

@@ -24,7 +24,11 @@ const TRIFLE_DIVISOR: u64 = 1_024;
 
 /// What counts of the stake on a hotkey, and its place among equals, lowest first: each cut draws it anew. Else whoever put a
 /// trifle on as many hotkeys as a list names would keep out for good who has none.
-pub type Standing = (Rao, Reverse<Digest>);
+pub type Priority = (Rao, Reverse<Digest>);
+
+/// Former name of [`Priority`].
+#[deprecated(note = "renamed to `Priority`")]
+pub type Standing = Priority;
 
 /// Everything there is, by the form it is in.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -169,7 +173,7 @@ impl State {
 
     /// How participants are heard that speak for themselves, the greatest first, given what is [at stake](Self::at_stake).
     #[must_use]
-    pub fn standings(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Standing> {
+    pub fn priorities(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
         let committee = self.committee_stake().get();
         let trifle = Rao::new(committee.checked_div(TRIFLE_DIVISOR).unwrap_or(0));
         let standing = |(_, one): (Uid, &Participant)| {
@@ -181,11 +185,19 @@ impl State {
         self.participants().map(standing).collect()
     }
 
+    /// Former name of [`Self::priorities`].
+    #[deprecated(note = "renamed to `priorities`")]
+    #[must_use]
+    pub fn standings(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
+        self.priorities(at_stake)
+    }
+
     /// Whether evidence of agreement of `epoch` would reach anything of a hotkey, or of the one that took its place: stake, whatever
     /// its role is now, or amounts that unbond. Who never had any, never signed for the subnet.
     pub(super) fn has_at_stake(&self, hotkey: &Hotkey, epoch: Epoch) -> bool {
-        let seat = self.seat_behind(hotkey).and_then(|uid| self.participant(uid));
-        let answers = seat.and_then(|one| self.answers_from(one)).is_some_and(|from| from <= epoch);
+        let member = self.uid_behind(hotkey).and_then(|uid| self.participant(uid));
+        let answers =
+            member.and_then(|one| self.answers_from(one)).is_some_and(|from| from <= epoch);
         let unbonds = |name: Hotkey| self.unbonding.keys().any(|(_, behind, _)| *behind == name);
         answers || self.successors(hotkey).any(unbonds)
     }

@@ -10,7 +10,7 @@ use ganglion::api::types::{ErrorBody, TaskAnswers};
 use ganglion::http::{
     AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError, WorkerHealth,
 };
-use ganglion::shared_reader::Library;
+use ganglion::shared_reader::SharedReader;
 use ganglion::view::View;
 use ganglion_storage::Store;
 use ganglion_subnet::{Channel, intake};
@@ -77,7 +77,7 @@ static SERVER: LazyLock<Server> = LazyLock::new(|| {
     let last = CHAIN.last().expect("it has epochs");
     let context = Context {
         view: View::new(hotkey(0), last.state.clone()),
-        library: Library::new(store.reader().clone()),
+        library: SharedReader::new(store.reader().clone()),
         submit: Arc::new(Alone),
         tasks: Arc::new(Alone),
         network: Arc::new(Alone),

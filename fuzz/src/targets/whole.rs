@@ -2,7 +2,7 @@
 
 use ganglion_persist::archive::{ArchiveError, import};
 use ganglion_persist::{restart, verify};
-use ganglion_storage::Standing;
+use ganglion_storage::SigningStatus;
 use ganglion_storage::disk::Disk as _;
 use ganglion_types::{CutId, Epoch};
 
@@ -87,7 +87,7 @@ pub(super) fn directory_edited(bytes: &[u8]) {
     let change = edited(&whole, script);
     disk.plant(path, &change);
     let Ok((mut store, found)) = open(&disk) else { return };
-    if let Standing::Whole { entries } = &found.standing {
+    if let SigningStatus::Whole { entries } = &found.standing {
         let signed = found.watermark.map_or(0, |watermark| watermark.epoch);
         if signed > CHAIN.len() as u64 {
             let read: Vec<&[u8]> = entries.iter().map(|entry| &entry.bytes[..]).collect();

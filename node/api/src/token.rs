@@ -66,7 +66,7 @@ impl ApiToken {
         getrandom::fill(&mut bytes).map_err(|error| TokenError::Random(error.to_string()))?;
         let text = hex::encode(bytes);
         // The directory is this node's alone: it holds the lock.
-        files::write_whole(&path, format!("{text}\n").as_bytes(), Access::Private, true)?;
+        files::write_atomic(&path, format!("{text}\n").as_bytes(), Access::Private, true)?;
         Ok(Self(text.into()))
     }
 

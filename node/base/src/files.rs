@@ -185,7 +185,7 @@ pub enum Access {
 ///
 /// # Errors
 /// [`FileError::Exists`], or when the operating system refuses.
-pub fn write_whole(
+pub fn write_atomic(
     path: &Path,
     bytes: &[u8],
     access: Access,
@@ -214,6 +214,17 @@ pub fn write_whole(
     })?;
     // The new name must survive a power loss too.
     fs::File::open(parent).and_then(|dir| dir.sync_all()).map_err(io)
+}
+
+/// Former name of [`write_atomic`].
+#[deprecated(note = "renamed to `write_atomic`")]
+pub fn write_whole(
+    path: &Path,
+    bytes: &[u8],
+    access: Access,
+    replace: bool,
+) -> Result<(), FileError> {
+    write_atomic(path, bytes, access, replace)
 }
 
 fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
@@ -267,11 +278,11 @@ mod tests {
     fn a_taken_name_is_kept_unless_told_otherwise() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
-        write_whole(&path, b"one", Access::Shared, false).unwrap();
-        let refused = write_whole(&path, b"two", Access::Shared, false);
+        write_atomic(&path, b"one", Access::Shared, false).unwrap();
+        let refused = write_atomic(&path, b"two", Access::Shared, false);
         assert!(matches!(refused, Err(FileError::Exists { .. })), "{refused:?}");
         assert_eq!(fs::read(&path).unwrap(), b"one");
-        write_whole(&path, b"two", Access::Shared, true).unwrap();
+        write_atomic(&path, b"two", Access::Shared, true).unwrap();
         assert_eq!(fs::read(&path).unwrap(), b"two");
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1, "no temporary is left");
     }
@@ -282,7 +293,7 @@ mod tests {
         use std::os::unix::fs::PermissionsExt as _;
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("secret");
-        write_whole(&path, b"x", Access::Private, false).unwrap();
+        write_atomic(&path, b"x", Access::Private, false).unwrap();
         require_private(&path).unwrap();
         for mode in [0o640, 0o604, 0o660, 0o601] {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).unwrap();

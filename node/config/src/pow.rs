@@ -63,7 +63,7 @@ pub fn search<R>(
                 let mut nonce = start.wrapping_add(lane);
                 while !stop.load(Ordering::Relaxed) {
                     for _ in 0..BATCH {
-                        if challenge.holds(nonce, difficulty) {
+                        if challenge.is_solved_by(nonce, difficulty) {
                             // As many places as threads, each of which sends once.
                             let _ = found_in.try_send(nonce);
                             return;
@@ -113,7 +113,7 @@ mod tests {
                 ControlFlow::<()>::Continue(())
             });
             let Search::Found(nonce) = found else { panic!("not stopped") };
-            assert!(challenge().holds(nonce, 20_000));
+            assert!(challenge().is_solved_by(nonce, 20_000));
         }
     }
 

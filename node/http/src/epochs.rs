@@ -27,7 +27,7 @@ pub(super) struct Decided {
 
 /// A row of weights as Yuma took it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct StandingRow {
+pub(crate) struct CountedRow {
     /// `(uid, weight)`, rising by uid.
     pub(crate) entries: Vec<(u16, u16)>,
     /// Epoch whose cut holds it.
@@ -87,12 +87,12 @@ pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle
 /// The rows of weights that counted in an epoch, by uid: those of its cut, and of validators without
 /// one there the last before it, as long as they were active. A hidden row counts from the cut that
 /// shows it on, and falls with a later commit that was never shown.
-pub(super) fn standing_rows(
+pub(super) fn counted_rows(
     reader: &Reader,
     state: &State,
     result: &EpochResult,
     newest: &EpochBundle,
-) -> Result<BTreeMap<Uid, StandingRow>, ApiError> {
+) -> Result<BTreeMap<Uid, CountedRow>, ApiError> {
     let epoch = newest.cut.epoch;
     let rules = state.hyperparameters();
     let counting = result.rows.iter().filter(|row| row.active && row.stake_weight > 0);
@@ -123,7 +123,7 @@ struct Search {
     /// Commits that a later cut shows, by uid and epoch.
     shown: BTreeSet<(Uid, u64)>,
     /// With the epoch that each row is of.
-    rows: BTreeMap<Uid, (u64, StandingRow)>,
+    rows: BTreeMap<Uid, (u64, CountedRow)>,
 }
 
 impl Search {
@@ -133,8 +133,8 @@ impl Search {
         let mut plain: BTreeMap<Uid, Vec<&Weights>> = BTreeMap::new();
         let mut unshown = Vec::new();
         for item in &bundle.items {
-            let seat = self.wanted.get(&Hotkey::new(*item.body().signer())).copied();
-            match (seat, item.body()) {
+            let member = self.wanted.get(&Hotkey::new(*item.body().signer())).copied();
+            match (member, item.body()) {
                 (Some(uid), Body::Weights(row)) => plain.entry(uid).or_default().push(row),
                 (Some(uid), Body::WeightReveal(row)) => {
                     self.shown.insert((uid, row.epoch.get()));
@@ -172,7 +172,7 @@ impl Search {
         equivocated: bool,
     ) {
         if self.rows.get(&uid).is_none_or(|(standing, _)| *standing < of) {
-            self.rows.insert(uid, (of, StandingRow { entries, epoch, equivocated }));
+            self.rows.insert(uid, (of, CountedRow { entries, epoch, equivocated }));
         }
     }
 }

@@ -34,7 +34,7 @@ pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
 pub use ganglion_services::network::{Network, PeerSeen};
-use ganglion_services::shared_reader::Library;
+use ganglion_services::shared_reader::SharedReader;
 pub use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::Reader;
@@ -90,7 +90,7 @@ pub struct Context {
     /// What the driver shows.
     pub view: View,
     /// History.
-    pub library: Library,
+    pub library: SharedReader,
     /// Takes operations.
     pub submit: Arc<dyn Submit>,
     /// Asks miners.

@@ -29,7 +29,7 @@ const LEAVING_MAX: usize = 16;
 #[derive(Debug)]
 pub(super) struct Bounded {
     listener: TcpListener,
-    seats: Arc<Seats>,
+    slots: Arc<ConnectionSlots>,
     /// Bounds what is open even if those who shall leave are slow to go.
     permits: Arc<Semaphore>,
     silence_max: Duration,
@@ -38,7 +38,7 @@ pub(super) struct Bounded {
 impl Bounded {
     pub(super) fn new(listener: TcpListener, connections: usize, silence_max: Duration) -> Self {
         let permits = Arc::new(Semaphore::new(connections + LEAVING_MAX));
-        Self { listener, seats: Arc::new(Seats::new(connections)), permits, silence_max }
+        Self { listener, slots: Arc::new(ConnectionSlots::new(connections)), permits, silence_max }
     }
 }
 
@@ -54,8 +54,8 @@ impl Listener for Bounded {
         // Small answers, one at a time: waiting for more to send only costs.
         let _ = stream.set_nodelay(true);
         let (silence_max, timer) = (self.silence_max, Box::pin(sleep(self.silence_max)));
-        let seat = Seats::take(&self.seats);
-        (Quiet { stream, timer, silence_max, seat, _permit: permit }, address)
+        let slot = ConnectionSlots::take(&self.slots);
+        (Quiet { stream, timer, silence_max, slot, _permit: permit }, address)
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -65,7 +65,7 @@ impl Listener for Bounded {
 
 /// Who is connected.
 #[derive(Debug)]
-struct Seats {
+struct ConnectionSlots {
     most: usize,
     taken: Mutex<Taken>,
 }
@@ -85,16 +85,16 @@ struct Leave {
     waker: AtomicWaker,
 }
 
-impl Seats {
+impl ConnectionSlots {
     fn new(most: usize) -> Self {
         Self { most, taken: Mutex::default() }
     }
 
     /// A seat for a new connection.
-    fn take(seats: &Arc<Self>) -> Seat {
+    fn take(slots: &Arc<Self>) -> ConnectionSlot {
         let leave = Arc::new(Leave::default());
-        let moment = seats.change(|taken| {
-            if taken.by_moment.len() >= seats.most
+        let moment = slots.change(|taken| {
+            if taken.by_moment.len() >= slots.most
                 && let Some((_, stalest)) = taken.by_moment.pop_first()
             {
                 stalest.told.store(true, Ordering::Release);
@@ -102,7 +102,7 @@ impl Seats {
             }
             taken.sit(Arc::clone(&leave))
         });
-        Seat { seats: Arc::clone(seats), leave, moment }
+        ConnectionSlot { slots: Arc::clone(slots), leave, moment }
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut Taken) -> T) -> T {
@@ -121,16 +121,16 @@ impl Taken {
 
 /// A connection's place among the others.
 #[derive(Debug)]
-struct Seat {
-    seats: Arc<Seats>,
+struct ConnectionSlot {
+    slots: Arc<ConnectionSlots>,
     leave: Arc<Leave>,
     moment: u64,
 }
 
-impl Seat {
+impl ConnectionSlot {
     /// The connection was answered just now.
     fn answered(&mut self) {
-        self.moment = self.seats.change(|taken| match taken.by_moment.remove(&self.moment) {
+        self.moment = self.slots.change(|taken| match taken.by_moment.remove(&self.moment) {
             Some(leave) => taken.sit(leave),
             None => self.moment,
         });
@@ -143,9 +143,9 @@ impl Seat {
     }
 }
 
-impl Drop for Seat {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        self.seats.change(|taken| taken.by_moment.remove(&self.moment));
+        self.slots.change(|taken| taken.by_moment.remove(&self.moment));
     }
 }
 
@@ -155,7 +155,7 @@ pub(super) struct Quiet {
     stream: TcpStream,
     timer: Pin<Box<Sleep>>,
     silence_max: Duration,
-    seat: Seat,
+    slot: ConnectionSlot,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -171,7 +171,7 @@ impl Quiet {
             self.timer.as_mut().reset(until);
             return polled;
         }
-        if self.seat.must_leave(context) {
+        if self.slot.must_leave(context) {
             return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
         match self.timer.as_mut().poll(context) {
@@ -200,7 +200,7 @@ impl AsyncWrite for Quiet {
     ) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
         if matches!(polled, Poll::Ready(Ok(1..))) {
-            self.seat.answered();
+            self.slot.answered();
         }
         self.watch(polled, context)
     }

@@ -14,7 +14,7 @@ use ganglion_types::{Hotkey, Item, proto};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
-use crate::driver::{Driver, Mail};
+use crate::driver::{Driver, DriverMessage};
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
 
@@ -26,7 +26,7 @@ const OFFER: Duration = Duration::from_millis(100);
 
 /// What the driver must hear sooner or later: it waits for the end of each of its requests, and asks who is connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum News {
+enum PeerEvent {
     /// A request ended, and whether by a fault of its peer. An answer is not kept: that may be megabytes, and can be asked
     /// for again.
     Ended {
@@ -38,14 +38,14 @@ enum News {
     Disconnected(Hotkey),
 }
 
-impl News {
-    fn mail(self) -> Mail {
+impl PeerEvent {
+    fn mail(self) -> DriverMessage {
         match self {
             Self::Ended { id, from, blamed } => {
-                Mail::Response { id, from, response: (!blamed).then(not_the_peers) }
+                DriverMessage::Response { id, from, response: (!blamed).then(not_the_peers) }
             }
-            Self::Connected(peer) => Mail::Input(Input::Connected(peer)),
-            Self::Disconnected(peer) => Mail::Input(Input::Disconnected(peer)),
+            Self::Connected(peer) => DriverMessage::Input(Input::Connected(peer)),
+            Self::Disconnected(peer) => DriverMessage::Input(Input::Disconnected(peer)),
         }
     }
 }
@@ -53,29 +53,31 @@ impl News {
 /// News for which the mailbox was full, in their order. Bounded by the driver's own requests and the peers connected
 /// before and now.
 #[derive(Debug, Default)]
-struct Owed(VecDeque<News>);
+struct Backlog(VecDeque<PeerEvent>);
 
-impl Owed {
-    /// Tells the driver `mail`, or later the `news` in it.
-    fn tell(&mut self, driver: &Driver, news: News, mail: Mail) {
+impl Backlog {
+    /// Tells the driver `mail`, or later the `peer_event` in it.
+    fn forward(&mut self, driver: &Driver, peer_event: PeerEvent, mail: DriverMessage) {
         self.offer(driver);
         if self.0.is_empty() && driver.offer(mail) {
             return;
         }
         // Who came and went meanwhile was never there.
-        let came = match news {
-            News::Disconnected(peer) => self.0.iter().position(|n| *n == News::Connected(peer)),
-            News::Ended { .. } | News::Connected(_) => None,
+        let came = match peer_event {
+            PeerEvent::Disconnected(peer) => {
+                self.0.iter().position(|n| *n == PeerEvent::Connected(peer))
+            }
+            PeerEvent::Ended { .. } | PeerEvent::Connected(_) => None,
         };
         if let Some(at) = came {
             self.0.remove(at);
         } else {
-            self.0.push_back(news);
+            self.0.push_back(peer_event);
         }
     }
 
     fn offer(&mut self, driver: &Driver) {
-        while self.0.front().is_some_and(|news| driver.offer(news.mail())) {
+        while self.0.front().is_some_and(|peer_event| driver.offer(peer_event.mail())) {
             self.0.pop_front();
         }
     }
@@ -90,14 +92,14 @@ pub async fn run(
     server: Server,
 ) -> String {
     let calls = Calls::default();
-    let mut owed = Owed::default();
+    let mut backlog = Backlog::default();
     let mut offers = tokio::time::interval(OFFER);
     offers.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let event = tokio::select! {
             event = events.recv() => event,
-            _ = offers.tick(), if !owed.0.is_empty() => {
-                owed.offer(&driver);
+            _ = offers.tick(), if !backlog.0.is_empty() => {
+                backlog.offer(&driver);
                 continue;
             }
         };
@@ -105,7 +107,7 @@ pub async fn run(
         match event {
             p2p::Event::Gossip { topic, from, token, bytes } => {
                 let Some(channel) = channel_of(topic) else { continue };
-                if !driver.mail(Mail::Gossip { from, token, channel, bytes }) {
+                if !driver.send(DriverMessage::Gossip { from, token, channel, bytes }) {
                     network.verdict(token, p2p::Verdict::Ignore);
                 }
             }
@@ -114,20 +116,22 @@ pub async fn run(
             }
             p2p::Event::Response { id, peer, result } => {
                 let blamed = !matches!(result, Ok(_) | Err(p2p::RequestError::Busy));
-                let news = News::Ended { id, from: peer, blamed };
+                let peer_event = PeerEvent::Ended { id, from: peer, blamed };
                 let mail = match result {
-                    Ok(response) => Mail::Response { id, from: peer, response: Some(response) },
-                    Err(_) => news.mail(),
+                    Ok(response) => {
+                        DriverMessage::Response { id, from: peer, response: Some(response) }
+                    }
+                    Err(_) => peer_event.mail(),
                 };
-                owed.tell(&driver, news, mail);
+                backlog.forward(&driver, peer_event, mail);
             }
             p2p::Event::Connected { peer } => {
-                let news = News::Connected(peer);
-                owed.tell(&driver, news, news.mail());
+                let peer_event = PeerEvent::Connected(peer);
+                backlog.forward(&driver, peer_event, peer_event.mail());
             }
             p2p::Event::Disconnected { peer } => {
-                let news = News::Disconnected(peer);
-                owed.tell(&driver, news, news.mail());
+                let peer_event = PeerEvent::Disconnected(peer);
+                backlog.forward(&driver, peer_event, peer_event.mail());
             }
             p2p::Event::Record { record } => {
                 // Lost if the store is behind: the peer sends a newer one within the hour.
@@ -200,7 +204,7 @@ fn answer(
             }));
         }
         _ => {
-            if !driver.mail(Mail::Request { from, token, request }) {
+            if !driver.send(DriverMessage::Request { from, token, request }) {
                 respond(refusal(refused::BUSY, "busy; try again"));
             }
         }
@@ -249,30 +253,32 @@ mod tests {
         let peer = |number| Hotkey::new([number; 32]);
         let id = network.request(peer(1), asked).unwrap();
         let (driver, mailbox) = Driver::channel();
-        while driver.mail(Mail::Input(Input::Started)) {}
-        let mut owed = Owed::default();
-        let news = [
-            News::Connected(peer(1)),
-            News::Ended { id, from: peer(1), blamed: false },
-            News::Connected(peer(2)),
-            News::Disconnected(peer(2)),
-            News::Disconnected(peer(1)),
-            News::Disconnected(peer(3)),
+        while driver.send(DriverMessage::Input(Input::Started)) {}
+        let mut backlog = Backlog::default();
+        let peer_event = [
+            PeerEvent::Connected(peer(1)),
+            PeerEvent::Ended { id, from: peer(1), blamed: false },
+            PeerEvent::Connected(peer(2)),
+            PeerEvent::Disconnected(peer(2)),
+            PeerEvent::Disconnected(peer(1)),
+            PeerEvent::Disconnected(peer(3)),
         ];
-        for news in news {
-            owed.tell(&driver, news, news.mail());
+        for peer_event in peer_event {
+            backlog.forward(&driver, peer_event, peer_event.mail());
         }
         while let Ok(mail) = mailbox.try_recv() {
-            assert!(matches!(mail, Mail::Input(Input::Started)));
+            assert!(matches!(mail, DriverMessage::Input(Input::Started)));
         }
-        owed.offer(&driver);
+        backlog.offer(&driver);
         assert!(matches!(
             mailbox.try_recv(),
-            Ok(Mail::Response { id: ended, response, .. })
+            Ok(DriverMessage::Response { id: ended, response, .. })
                 if ended == id && response == Some(not_the_peers())
         ));
         let gone = mailbox.try_recv();
-        assert!(matches!(gone, Ok(Mail::Input(Input::Disconnected(gone))) if gone == peer(3)));
+        assert!(
+            matches!(gone, Ok(DriverMessage::Input(Input::Disconnected(gone))) if gone == peer(3))
+        );
         assert!(mailbox.try_recv().is_err());
     }
 }

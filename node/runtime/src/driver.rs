@@ -29,12 +29,12 @@ const IDLE: Duration = Duration::from_millis(500);
 /// A cheap way to tell the driver something.
 #[derive(Clone, Debug)]
 pub struct Driver {
-    mailbox: SyncSender<Mail>,
+    mailbox: SyncSender<DriverMessage>,
 }
 
 /// What the driver is told.
 #[derive(Debug)]
-pub enum Mail {
+pub enum DriverMessage {
     /// An event that needs no translation.
     Input(Input),
     /// Gossip, with the network's name for it.
@@ -77,6 +77,10 @@ pub enum Mail {
     Stop,
 }
 
+/// Former name of [`DriverMessage`].
+#[deprecated(note = "renamed to `DriverMessage`")]
+pub use DriverMessage as Mail;
+
 /// Why an operation was not taken.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
@@ -91,18 +95,18 @@ pub enum SubmitError {
 impl Driver {
     /// A mailbox and its reading end.
     #[must_use]
-    pub fn channel() -> (Self, Receiver<Mail>) {
+    pub fn channel() -> (Self, Receiver<DriverMessage>) {
         let (mailbox, mail) = sync_channel(MAILBOX);
         (Self { mailbox }, mail)
     }
 
     /// Tells the driver of an event. Lost, and counted, if the mailbox is full.
     pub fn input(&self, input: Input) {
-        self.mail(Mail::Input(input));
+        self.send(DriverMessage::Input(input));
     }
 
     /// Tells the driver something. False if it was lost, and counted, because the mailbox is full.
-    pub fn mail(&self, mail: Mail) -> bool {
+    pub fn send(&self, mail: DriverMessage) -> bool {
         match self.mailbox.try_send(mail) {
             Ok(()) => true,
             Err(TrySendError::Full(_)) => {
@@ -113,8 +117,14 @@ impl Driver {
         }
     }
 
+    /// Former name of [`Self::send`].
+    #[deprecated(note = "renamed to `send`")]
+    pub fn mail(&self, mail: DriverMessage) -> bool {
+        self.send(mail)
+    }
+
     /// The same with what is offered again if there is no room: then nothing is lost.
-    pub fn offer(&self, mail: Mail) -> bool {
+    pub fn offer(&self, mail: DriverMessage) -> bool {
         self.mailbox.try_send(mail).is_ok()
     }
 
@@ -124,7 +134,7 @@ impl Driver {
     /// See [`SubmitError`].
     pub async fn submit(&self, bytes: Vec<u8>) -> Result<ItemId, SubmitError> {
         let (reply, result) = oneshot::channel();
-        if !self.mail(Mail::Submit { bytes, reply }) {
+        if !self.send(DriverMessage::Submit { bytes, reply }) {
             return Err(SubmitError::Busy);
         }
         result.await.map_err(|_| SubmitError::Busy)?.map_err(SubmitError::Refused)
@@ -133,7 +143,7 @@ impl Driver {
     /// Ends the loop; what is in the mailbox before it is still done.
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.
-        let _ = self.mailbox.send(Mail::Stop);
+        let _ = self.mailbox.send(DriverMessage::Stop);
     }
 }
 
@@ -142,7 +152,7 @@ impl Driver {
 pub fn run(
     participant: Participant,
     host: NodeHost,
-    mail: &Receiver<Mail>,
+    mail: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
     let mut runner = Runner::new(participant, host);
@@ -152,7 +162,7 @@ pub fn run(
 
 fn turn(
     runner: &mut Runner<NodeHost>,
-    mail: &Receiver<Mail>,
+    mail: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
@@ -167,7 +177,7 @@ fn turn(
             .next_timer()
             .map_or(IDLE, |at| Duration::from_millis(at.saturating_sub(now.mono)).min(IDLE));
         match mail.recv_timeout(wait) {
-            Ok(Mail::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
+            Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
             Ok(mail) => {
                 let input = runner.host_mut().translate(mail);
                 if let Some(input) = input {

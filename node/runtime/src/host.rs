@@ -11,22 +11,22 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::ledger::State;
 use ganglion_http::stranded_text;
 use ganglion_p2p as p2p;
-use ganglion_persist::{Keeper, Removed, snapshots, stored_answer};
+use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView, View};
 use ganglion_storage::{Store, StoreError};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
-    AnswerToken, AskId, Certified, Channel, Commit, Following, GossipToken, Input, Job, MinerScore,
-    Now, Phase, Rejection, Report, Ticket, Verdict,
+    AnswerToken, AskId, Certified, Channel, Commit, GossipToken, Input, Job, MinerScore, Now,
+    Phase, Rejection, Report, SyncProgress, Ticket, Verdict,
 };
 use ganglion_types::{Epoch, Fork, Hotkey, Item, ItemId, proto};
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use self::partners::prefer_committee;
 use crate::bridge::not_the_peers;
-use crate::driver::{Clock, Mail};
+use crate::driver::{Clock, DriverMessage};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::host";
@@ -34,7 +34,7 @@ const LOG: &str = "ganglion::host";
 /// Gossip messages that wait for a verdict: as many as the network keeps.
 const TOKENS: usize = 8_192;
 /// The log says how far catching up is at most this often.
-const FOLLOWING_LOG: Duration = Duration::from_secs(5);
+const SYNC_LOG: Duration = Duration::from_secs(5);
 /// Answers read from the store at once; further ones wait. Each is at most 8 MiB, the largest epoch.
 const BUILT_AT_ONCE: usize = 4;
 /// Receipts remembered.
@@ -43,7 +43,7 @@ const RECEIPTS: usize = 4_096;
 /// See the module's head.
 #[derive(Debug)]
 pub struct NodeHost {
-    keeper: Keeper,
+    keeper: StoreWriter,
     records: mpsc::Receiver<Item>,
     network: p2p::Handle,
     jobs: mpsc::Sender<Job>,
@@ -115,7 +115,7 @@ impl NodeHost {
         let Parts { store, rest } = parts;
         let Rest { records, network, jobs, view, metrics, clock, runtime, snapshot_every, archive } =
             rest;
-        let mut keeper = Keeper::new(store, archive);
+        let mut keeper = StoreWriter::new(store, archive);
         let state = view.state();
         keeper.keep_committee(&state);
         prefer_committee(&network, &state);
@@ -191,28 +191,28 @@ impl NodeHost {
     }
 
     /// Gives the network's names for things our own.
-    pub fn translate(&mut self, mail: Mail) -> Option<Input> {
+    pub fn translate(&mut self, mail: DriverMessage) -> Option<Input> {
         self.next_token += 1;
         let number = self.next_token;
         Some(match mail {
-            Mail::Input(input) => input,
-            Mail::Gossip { from, token, channel, bytes } => {
+            DriverMessage::Input(input) => input,
+            DriverMessage::Gossip { from, token, channel, bytes } => {
                 bounded_insert(&mut self.gossip, number, token, TOKENS);
                 Input::Gossip { from, token: GossipToken(number), channel, bytes }
             }
-            Mail::Request { from, token, request } => {
+            DriverMessage::Request { from, token, request } => {
                 bounded_insert(&mut self.answers, number, token, TOKENS);
                 Input::Request { from, token: AnswerToken(number), request }
             }
-            Mail::Response { id, from, response } => {
+            DriverMessage::Response { id, from, response } => {
                 let id = self.asks.remove(&id)?;
                 Input::Response { id, from, response }
             }
-            Mail::Submit { bytes, reply } => {
+            DriverMessage::Submit { bytes, reply } => {
                 bounded_insert(&mut self.tickets, number, reply, TOKENS);
                 Input::Submit { ticket: Ticket(number), bytes }
             }
-            Mail::Stop => return None,
+            DriverMessage::Stop => return None,
         })
     }
 
@@ -439,8 +439,8 @@ impl NodeHost {
                 let kind = kind.map(ganglion_types::Kind::name);
                 self.metrics.item(kind, rejected.map(Rejection::name));
             }
-            Report::Heard { step, rejected } => self.metrics.heard(step, rejected),
-            Report::Said(step) => self.metrics.said(step),
+            Report::Heard { step, rejected } => self.metrics.message_received(step, rejected),
+            Report::Said(step) => self.metrics.message_signed(step),
             Report::TimedOut(timer) => self.metrics.timed_out(timer),
             Report::Disagreed(by) => self.metrics.disagreed(by),
             Report::Phase { epoch, phase, deadline } => {
@@ -472,7 +472,7 @@ impl NodeHost {
                     view.signing_reason = reason;
                 });
             }
-            Report::Following(following) => self.show_following(following),
+            Report::Following(following) => self.show_sync_progress(following),
             Report::Frozen(forks) => self.show_frozen(forks),
             Report::Stranded(stranded) => {
                 if let Some(stranded) = &stranded {
@@ -504,16 +504,16 @@ impl NodeHost {
         });
     }
 
-    fn show_following(&mut self, following: Following) {
-        let Following { epoch, best, verified, .. } = following;
+    fn show_sync_progress(&mut self, following: SyncProgress) {
+        let SyncProgress { epoch, best, verified, .. } = following;
         let left = following.left();
-        self.metrics.following(&following);
+        self.metrics.syncing(&following);
         self.view.update(|view| {
             view.behind = (left > 0).then_some(best);
             view.following = (left > 0).then_some(following);
         });
         let now = Instant::now();
-        let due = self.followed.is_none_or(|last| now.duration_since(last) >= FOLLOWING_LOG);
+        let due = self.followed.is_none_or(|last| now.duration_since(last) >= SYNC_LOG);
         if left > 0 && due {
             self.followed = Some(now);
             let rate = following.per_kilosecond.unwrap_or(0) / 1_000;

@@ -34,7 +34,7 @@ const CALLS: usize = 32;
 /// Of these, of one caller.
 const CALLS_EACH: usize = 8;
 /// Of these, of all callers without a uid together: a hotkey costs nothing.
-const CALLS_STRANGERS: usize = 4;
+const CALLS_UNREGISTERED: usize = 4;
 /// Longest time that a task from outside may take.
 const CALL_LIMIT: Duration = Duration::from_secs(60);
 /// How long one request waits for the model: within the time that the network gives a response.
@@ -71,46 +71,46 @@ impl std::fmt::Debug for Server {
 
 /// Slots of the requests under way, by caller.
 #[derive(Clone, Debug, Default)]
-struct Places {
-    taken: Arc<Mutex<Vec<Seat>>>,
+struct Permits {
+    taken: Arc<Mutex<Vec<CallerSlots>>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Seat {
+struct CallerSlots {
     caller: Hotkey,
     registered: bool,
 }
 
 /// A place, given back on drop.
 #[derive(Debug)]
-pub(crate) struct Place {
-    places: Places,
-    seat: Seat,
+pub(crate) struct Permit {
+    places: Permits,
+    seat: CallerSlots,
 }
 
-impl Places {
-    fn taken(&self) -> MutexGuard<'_, Vec<Seat>> {
+impl Permits {
+    fn taken(&self) -> MutexGuard<'_, Vec<CallerSlots>> {
         self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self, caller: Hotkey, registered: bool) -> Option<Place> {
+    fn take(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
         let mut taken = self.taken();
-        let own = taken.iter().filter(|seat| seat.caller == caller).count();
-        let strangers = taken.iter().filter(|seat| !seat.registered).count();
-        let strange = !registered && strangers >= CALLS_STRANGERS;
+        let own = taken.iter().filter(|member| member.caller == caller).count();
+        let strangers = taken.iter().filter(|member| !member.registered).count();
+        let strange = !registered && strangers >= CALLS_UNREGISTERED;
         if taken.len() >= CALLS || own >= CALLS_EACH || strange {
             return None;
         }
-        let seat = Seat { caller, registered };
-        taken.push(seat);
-        Some(Place { places: self.clone(), seat })
+        let member = CallerSlots { caller, registered };
+        taken.push(member);
+        Some(Permit { places: self.clone(), seat: member })
     }
 }
 
-impl Drop for Place {
+impl Drop for Permit {
     fn drop(&mut self) {
         let mut taken = self.places.taken();
-        if let Some(at) = taken.iter().position(|seat| *seat == self.seat) {
+        if let Some(at) = taken.iter().position(|member| *member == self.seat) {
             taken.swap_remove(at);
         }
     }
@@ -122,14 +122,14 @@ type Running = BoxFuture<'static, Response>;
 /// The calls under way. Clones share them; each holds a place, which bounds their number.
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
-    places: Places,
+    places: Permits,
     /// By caller and nonce.
     parked: Arc<Mutex<BTreeMap<(Hotkey, u64), Running>>>,
 }
 
 impl Calls {
     /// A place for a request that takes work, if the caller may have one more.
-    pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Place> {
+    pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
         self.places.take(caller, registered)
     }
 
@@ -170,7 +170,7 @@ impl Calls {
 }
 
 impl Server {
-    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _place: Place) -> Response {
+    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _permit: Permit) -> Response {
         let Some(worker) = self.workers.running() else {
             return refusal(refused::NO_WORKER, "this node runs no model");
         };
@@ -179,12 +179,12 @@ impl Server {
         }
         let state = self.view.state();
         let uid = state.uid_of(&from);
-        let seat = uid.and_then(|uid| state.participant(uid));
+        let member = uid.and_then(|uid| state.participant(uid));
         let caller = WorkerCaller {
             hotkey: from.to_string(),
             uid: uid.map(ganglion_types::Uid::get),
-            stake: seat.map_or(0, |seat| seat.stake.get()),
-            permit: seat.is_some_and(|seat| seat.permit),
+            stake: member.map_or(0, |member| member.stake.get()),
+            permit: member.is_some_and(|member| member.permit),
         };
         let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
         let request = request_digest(&from, call.nonce, &call.task, &call.input);
@@ -208,7 +208,7 @@ impl Server {
     }
 
     /// One of this validator's latest tasks. They are public once their round has begun.
-    pub(crate) async fn sample(self, asked: proto::SampleRequest, _place: Place) -> Response {
+    pub(crate) async fn sample(self, asked: proto::SampleRequest, _permit: Permit) -> Response {
         match self.blobs.bundles.sample(asked.number, INPUT_BYTES).await {
             Ok(sample) => Response::Sample(sample),
             Err(reason) => refusal(refused::FAILED, reason),
@@ -268,14 +268,14 @@ mod tests {
 
     #[test]
     fn no_caller_takes_every_place_and_strangers_share_few() {
-        let places = Places::default();
+        let places = Permits::default();
         let take = |caller: u8, registered| places.take(Hotkey::new([caller; 32]), registered);
         let strangers: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
-        assert_eq!(strangers.len(), CALLS_STRANGERS);
+        assert_eq!(strangers.len(), CALLS_UNREGISTERED);
         let one: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
         assert_eq!(one.len(), CALLS_EACH);
         let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
-        assert_eq!(others.len(), CALLS - CALLS_STRANGERS - CALLS_EACH);
+        assert_eq!(others.len(), CALLS - CALLS_UNREGISTERED - CALLS_EACH);
         drop(strangers);
         assert!(take(100, true).is_none() && take(0, false).is_some());
     }

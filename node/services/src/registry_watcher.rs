@@ -54,7 +54,7 @@ pub fn seen_now(seen: &SharedSeen) -> Seen {
 }
 
 /// The task.
-pub struct Observer {
+pub struct RegistryWatcher {
     source: Box<dyn Source>,
     view: View,
     certified: watch::Receiver<Epoch>,
@@ -73,13 +73,13 @@ pub(crate) fn begin_metrics() {
     counter!(DIFFERS).increment(0);
 }
 
-impl std::fmt::Debug for Observer {
+impl std::fmt::Debug for RegistryWatcher {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Observer").field("seen", &self.seen).finish_non_exhaustive()
     }
 }
 
-impl Observer {
+impl RegistryWatcher {
     /// Creates the task; [`Self::run`] starts it.
     pub fn new(source: Box<dyn Source>, view: View, submit: Arc<dyn Submit>, key: KeyPair) -> Self {
         let certified = view.certified();
@@ -286,12 +286,12 @@ mod tests {
         who: u8,
         state: &State,
         readings: Vec<Result<ExternalRegistry, String>>,
-    ) -> (Observer, Arc<Taken>) {
+    ) -> (RegistryWatcher, Arc<Taken>) {
         let taken = Arc::new(Taken::default());
         let view = View::new(hotkey(who), state.clone());
         let source = Box::new(Readings(Mutex::new(readings.into())));
         let key = KeyPair::from_seed(&key(who).to_bytes());
-        (Observer::new(source, view, Arc::clone(&taken) as Arc<dyn Submit>, key), taken)
+        (RegistryWatcher::new(source, view, Arc::clone(&taken) as Arc<dyn Submit>, key), taken)
     }
 
     fn names(items: &[Item]) -> Vec<&'static str> {

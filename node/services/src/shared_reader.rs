@@ -6,9 +6,13 @@ use ganglion_storage::Reader;
 
 /// Gives the reader of the open store.
 #[derive(Clone, Debug)]
-pub struct Library(Arc<RwLock<Option<Reader>>>);
+pub struct SharedReader(Arc<RwLock<Option<Reader>>>);
 
-impl Library {
+/// Former name of [`SharedReader`].
+#[deprecated(note = "renamed to `SharedReader`")]
+pub type Library = SharedReader;
+
+impl SharedReader {
     /// A library over an open store.
     #[must_use]
     pub fn new(reader: Reader) -> Self {

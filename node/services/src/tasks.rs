@@ -140,8 +140,8 @@ impl TaskClient {
         };
         let miners = view.state.participants();
         let mut miners: Vec<(Uid, Hotkey)> = miners
-            .filter(|(_, seat)| seat.role == Role::Miner && seat.hotkey != self.me)
-            .map(|(uid, seat)| (uid, seat.hotkey))
+            .filter(|(_, member)| member.role == Role::Miner && member.hotkey != self.me)
+            .map(|(uid, member)| (uid, member.hotkey))
             .collect();
         miners.sort_by_key(|(uid, _)| (std::cmp::Reverse(incentive(*uid)), *uid));
         miners

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_persist::snapshots::join::Joining;
-use ganglion_subnet::{Following, Stranded};
+use ganglion_subnet::{Stranded, SyncProgress};
 use ganglion_types::{CutId, Epoch, Fork, Hotkey, ItemId, Uid};
 use ganglion_worker::WorkerHandle;
 
@@ -49,7 +49,7 @@ pub struct Snapshot {
     /// Best epoch a peer has shown, when past ours.
     pub behind: Option<Epoch>,
     /// How far catching up is, while it lasts.
-    pub following: Option<Following>,
+    pub following: Option<SyncProgress>,
     /// How far joining by a snapshot is, while it lasts.
     pub joining: Option<Joining>,
     /// The epoch that no peer can give, if peers are further and none can.
@@ -214,6 +214,6 @@ impl Snapshot {
     pub fn role(&self) -> &'static str {
         self.uid()
             .and_then(|uid| self.state.participant(uid))
-            .map_or("observer", |seat| seat.role.name())
+            .map_or("observer", |member| member.role.name())
     }
 }

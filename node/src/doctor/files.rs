@@ -4,7 +4,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use ganglion_storage::{Contents, Holder, OpenError, Standing, inspect};
+use ganglion_storage::{Contents, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
 use super::{Known, Patient, Report};
@@ -153,7 +153,7 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
     }
     match &seen.watermark {
         Err(error) => report.error_with_hint(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
-        Ok(_) if seen.standing.as_ref().is_some_and(Standing::is_retired) => report.error_with_hint(
+        Ok(_) if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) => report.error_with_hint(
             Code::RETIRED,
             "the signing history of this node was exported, so it signs nothing: its key may sign elsewhere",
             format!(
@@ -192,8 +192,8 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
 
 fn mute(seen: &Contents, report: &mut Report) {
     let until = match &seen.standing {
-        Some(Standing::MuteThrough { epoch }) => format!("through epoch {epoch}"),
-        Some(Standing::MuteUnknown) => "until one whole epoch has passed".into(),
+        Some(SigningStatus::MuteThrough { epoch }) => format!("through epoch {epoch}"),
+        Some(SigningStatus::MuteUnknown) => "until one whole epoch has passed".into(),
         _ => return,
     };
     report.warning_with_hint(

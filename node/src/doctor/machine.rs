@@ -113,7 +113,7 @@ fn synchronised() -> Option<bool> {
 }
 
 /// Longest wait for a single answer of another machine.
-pub(super) const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const WAIT_MAX: Duration = Duration::from_secs(5);
 
 #[cfg(test)]
 mod tests {

@@ -8,20 +8,20 @@ use ed25519_dalek::SigningKey;
 use ganglion_p2p as p2p;
 use multiaddr::{Multiaddr, Protocol};
 
-use super::machine::PATIENCE;
+use super::machine::WAIT_MAX;
 use super::{Patient, Report};
 use crate::config::Address;
 use crate::diagnostics::Code;
 use crate::keys::peer_id;
 
 /// A host and a TCP port of a multiaddr.
-struct Place {
+struct Endpoint {
     host: String,
     port: u16,
     peer: Option<String>,
 }
 
-impl Place {
+impl Endpoint {
     fn of(address: &Address) -> Option<Self> {
         let parsed: Multiaddr = address.as_str().parse().ok()?;
         let (mut host, mut port, mut peer) = (None, None, None);
@@ -49,8 +49,8 @@ impl Place {
     }
 }
 
-fn places(addresses: &[Address]) -> Vec<Place> {
-    addresses.iter().filter_map(Place::of).collect()
+fn endpoints(addresses: &[Address]) -> Vec<Endpoint> {
+    addresses.iter().filter_map(Endpoint::of).collect()
 }
 
 /// Whether everybody can reach it, as far as its kind says.
@@ -83,32 +83,34 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
             format!("the API is open to other machines at {}", config.api),
         );
     }
-    let (listen, external) = (places(&config.listen), places(&config.external));
-    let far: Vec<Place> =
-        places(&config.bootnodes).into_iter().filter(|place| !place.is_loopback()).collect();
+    let (listen, external) = (endpoints(&config.listen), endpoints(&config.external));
+    let far: Vec<Endpoint> = endpoints(&config.bootnodes)
+        .into_iter()
+        .filter(|endpoint| !endpoint.is_loopback())
+        .collect();
     if far.is_empty() {
         return;
     }
-    if listen.iter().all(Place::is_loopback) && external.is_empty() {
+    if listen.iter().all(Endpoint::is_loopback) && external.is_empty() {
         report.warning(
             Code::LISTEN_LOOPBACK,
             "the bootnodes are on other machines, and this node listens to its own machine only",
         );
         return;
     }
-    for place in &external {
-        if place.ip().is_some_and(|ip| !is_public(ip))
+    for endpoint in &external {
+        if endpoint.ip().is_some_and(|ip| !is_public(ip))
             && far.iter().any(|far| far.ip().is_some_and(is_public))
         {
             report.warning(
                 Code::EXTERNAL_PRIVATE,
-                format!("`external` tells others {}, which is no public address", place.host),
+                format!("`external` tells others {}, which is no public address", endpoint.host),
             );
         }
     }
     if external.is_empty()
         && let Some(own) =
-            far.iter().filter_map(Place::ip).filter(|ip| is_public(*ip)).find_map(toward)
+            far.iter().filter_map(Endpoint::ip).filter(|ip| is_public(*ip)).find_map(toward)
         && !is_public(own)
     {
         report.warning(
@@ -136,9 +138,9 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     let before = report.findings.len();
     // Held until all are tried, so that two settings with one port are seen.
     let mut held = Vec::new();
-    for place in places(&patient.config.listen) {
-        let Some(ip) = place.ip() else { continue };
-        bind(SocketAddr::new(ip, place.port), "listen", &mut held, report);
+    for endpoint in endpoints(&patient.config.listen) {
+        let Some(ip) = endpoint.ip() else { continue };
+        bind(SocketAddr::new(ip, endpoint.port), "listen", &mut held, report);
     }
     bind(patient.config.api, "api", &mut held, report);
     if report.findings.len() == before {
@@ -203,15 +205,15 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
     let mut reached = 0;
     let mut failed = Vec::new();
     for address in &config.bootnodes {
-        let Some(place) = Place::of(address) else { continue };
-        if place.peer.is_some() && place.peer == own {
+        let Some(endpoint) = Endpoint::of(address) else { continue };
+        if endpoint.peer.is_some() && endpoint.peer == own {
             report.note("bootnode-self", format!("bootnode {address} is this node itself"));
             continue;
         }
         if !patient.online {
             continue;
         }
-        match reach(patient, address, &place).await {
+        match reach(patient, address, &endpoint).await {
             Reached::Yes => reached += 1,
             Reached::No(reason) => failed.push((
                 Code::BOOTNODE_UNREACHABLE,
@@ -221,7 +223,7 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
                 Code::BOOTNODE_STRANGER,
                 format!(
                     "somebody answers at {}:{}, and it is no node of this subnet with that peer id",
-                    place.host, place.port
+                    endpoint.host, endpoint.port
                 ),
             )),
         }
@@ -238,8 +240,8 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
     }
 }
 
-async fn reach(patient: &Patient, address: &Address, place: &Place) -> Reached {
-    if let Err(reason) = connect(place) {
+async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Reached {
+    if let Err(reason) = connect(endpoint) {
         return Reached::No(reason);
     }
     let mut secret = [0; 32];
@@ -262,14 +264,14 @@ async fn reach(patient: &Patient, address: &Address, place: &Place) -> Reached {
         }
         false
     };
-    let met = tokio::time::timeout(PATIENCE, met).await.unwrap_or(false);
+    let met = tokio::time::timeout(WAIT_MAX, met).await.unwrap_or(false);
     network.shutdown();
     if met { Reached::Yes } else { Reached::Stranger }
 }
 
 /// A connection that is closed at once.
-fn connect(place: &Place) -> Result<(), String> {
-    let addresses = (place.host.as_str(), place.port).to_socket_addrs();
+fn connect(endpoint: &Endpoint) -> Result<(), String> {
+    let addresses = (endpoint.host.as_str(), endpoint.port).to_socket_addrs();
     let addresses = addresses.map_err(|error| format!("its name does not resolve: {error}"))?;
     let mut reason = "its name has no address".to_owned();
     for address in addresses.take(4) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-use super::machine::PATIENCE;
+use super::machine::WAIT_MAX;
 use super::{Patient, Report};
 use crate::anchors::chains;
 use crate::config::{AnchorBackend, Worker};
@@ -15,9 +15,9 @@ use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::worker_spec;
 
 /// Longest wait for a chain's node, which asks several things.
-const CHAIN_PATIENCE: Duration = PATIENCE.saturating_mul(3);
+const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(3);
 /// Longest wait for a worker to load; a node waits longer.
-const WORKER_PATIENCE: Duration = Duration::from_secs(30);
+const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn worker(patient: &Patient, report: &mut Report) {
     let task = &patient.manifest.task;
@@ -75,7 +75,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     let handle = WorkerHandle::spawn(spec);
     let mut state = handle.state();
     let settled = state.wait_for(|state| *state != WorkerState::Starting);
-    let settled = timeout(WORKER_PATIENCE, settled).await;
+    let settled = timeout(WORKER_TIMEOUT, settled).await;
     let reason = match settled {
         Ok(Ok(state)) => match &*state {
             WorkerState::Ready(info) => {
@@ -87,7 +87,7 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
         },
         Ok(Err(_)) => Some("it does not answer".into()),
         Err(_) => {
-            let waited = WORKER_PATIENCE.as_secs();
+            let waited = WORKER_TIMEOUT.as_secs();
             report.warning_with_hint(
                 Code::WORKER_SILENT,
                 format!("the worker is still loading after {waited} s"),
@@ -169,7 +169,7 @@ async fn ask(patient: &Patient, chain: &dyn ganglion_chain::Anchor, report: &mut
     if !patient.online {
         return;
     }
-    let survey = match timeout(CHAIN_PATIENCE, chain.survey()).await {
+    let survey = match timeout(CHAIN_TIMEOUT, chain.survey()).await {
         Ok(Ok(survey)) => survey,
         Ok(Err(error)) => {
             return report.error(Code::ANCHOR_CHAIN, format!("the chain of anchors: {error}"));

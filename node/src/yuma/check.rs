@@ -4,7 +4,7 @@ use std::fmt;
 
 use ganglion_consensus::yuma::{EpochOutput, SparseRow};
 
-use super::error::Place;
+use super::error::Location;
 use super::format::Expected;
 
 /// What checking found.
@@ -44,7 +44,7 @@ impl fmt::Display for Report {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     /// The line of the case.
-    pub place: Place,
+    pub place: Location,
     /// Its id.
     pub case: String,
     /// The step, counted from zero.

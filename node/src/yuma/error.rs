@@ -10,14 +10,18 @@ use crate::diagnostics::{Code, Diagnose, Fault};
 
 /// A line of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place {
+pub struct Location {
     /// Name of the file as given.
     pub file: String,
     /// Line, counted from one.
     pub line: u64,
 }
 
-impl fmt::Display for Place {
+/// Former name of [`Location`].
+#[deprecated(note = "renamed to `Location`")]
+pub type Place = Location;
+
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.file, self.line)
     }
@@ -38,7 +42,7 @@ pub enum VectorError {
     #[error("{place}: cannot read on: {source}")]
     Read {
         /// The line being read.
-        place: Place,
+        place: Location,
         /// What the system or the decompressor says.
         source: io::Error,
     },
@@ -46,7 +50,7 @@ pub enum VectorError {
     #[error("{place}: the line is longer than {limit} bytes")]
     LineTooLong {
         /// The line.
-        place: Place,
+        place: Location,
         /// Longest line allowed.
         limit: u64,
     },
@@ -54,7 +58,7 @@ pub enum VectorError {
     #[error("{place}{}: {}{message}", column_of(*.column), case_of(.case.as_ref(), .path))]
     Malformed {
         /// The line.
-        place: Place,
+        place: Location,
         /// Byte of the line, counted from one; zero if unknown.
         column: usize,
         /// Id of the case, if the line has one that can be read.
@@ -68,7 +72,7 @@ pub enum VectorError {
     #[error("{place}: case {case}, step {step}: {rule}")]
     Step {
         /// The line of the case.
-        place: Place,
+        place: Location,
         /// Its id.
         case: String,
         /// The step, counted from zero.
@@ -80,7 +84,7 @@ pub enum VectorError {
     #[error("{place}: case {case}, step {step}: {source}")]
     Epoch {
         /// The line of the case.
-        place: Place,
+        place: Location,
         /// Its id.
         case: String,
         /// The step, counted from zero.

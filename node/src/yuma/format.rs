@@ -4,7 +4,7 @@ use ganglion_consensus::yuma::{EpochInput, EpochOutput, Hyperparameters, SparseR
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::error::{Place, Rule, VectorError};
+use super::error::{Location, Rule, VectorError};
 
 /// Largest subnet whose results are written with their raw numbers.
 const RAW_UIDS_MAX: usize = 64;
@@ -29,7 +29,7 @@ pub(super) struct Step<E> {
 }
 
 impl<E: DeserializeOwned> Case<E> {
-    pub(super) fn parse(place: &Place, line: &[u8]) -> Result<Self, VectorError> {
+    pub(super) fn parse(place: &Location, line: &[u8]) -> Result<Self, VectorError> {
         // Following the path costs time on every entry, so it is done for bad lines only.
         serde_json::from_slice(line).or_else(|_| {
             let mut json = serde_json::Deserializer::from_slice(line);
@@ -41,7 +41,12 @@ impl<E: DeserializeOwned> Case<E> {
     }
 }
 
-fn malformed(place: &Place, line: &[u8], path: String, error: &serde_json::Error) -> VectorError {
+fn malformed(
+    place: &Location,
+    line: &[u8],
+    path: String,
+    error: &serde_json::Error,
+) -> VectorError {
     #[derive(Deserialize)]
     struct Named {
         id: String,

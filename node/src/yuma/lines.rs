@@ -6,7 +6,7 @@ use std::path::Path;
 
 use flate2::bufread::MultiGzDecoder;
 
-use super::error::{Place, VectorError};
+use super::error::{Location, VectorError};
 
 /// First bytes of a gzip file.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
@@ -58,11 +58,11 @@ impl Lines {
     }
 
     /// The next line that is not blank, without its end.
-    pub(super) fn next(&mut self) -> Result<Option<(Place, &[u8])>, VectorError> {
+    pub(super) fn next(&mut self) -> Result<Option<(Location, &[u8])>, VectorError> {
         loop {
             self.line += 1;
             self.buffer.clear();
-            let place = Place { file: self.file.clone(), line: self.line };
+            let place = Location { file: self.file.clone(), line: self.line };
             // One more than the limit tells a line that fits from one that does not.
             let mut bounded = self.reader.by_ref().take(self.limit.saturating_add(1));
             if let Err(source) = bounded.read_until(b'\n', &mut self.buffer) {

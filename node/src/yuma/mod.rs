@@ -17,7 +17,9 @@ use ganglion_consensus::yuma::{self, EpochOutput};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 pub use check::{Difference, Report};
-pub use error::{Place, Rule, VectorError};
+#[allow(deprecated, reason = "released name")]
+pub use error::Place;
+pub use error::{Location, Rule, VectorError};
 
 use format::{Case, CaseOutput, Expected, State, StepOutput, StepState};
 use lines::Lines;
@@ -85,7 +87,7 @@ pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
 
 fn for_each_case<E: DeserializeOwned>(
     file: &Path,
-    mut visit: impl FnMut(Place, Case<E>) -> Result<(), VectorError>,
+    mut visit: impl FnMut(Location, Case<E>) -> Result<(), VectorError>,
 ) -> Result<(), VectorError> {
     let mut lines = Lines::open(file, LINE_BYTES_MAX)?;
     while let Some((place, line)) = lines.next()? {
@@ -97,14 +99,14 @@ fn for_each_case<E: DeserializeOwned>(
 
 /// Plays the steps of one case, each on the state that the one before left.
 struct Player {
-    place: Place,
+    place: Location,
     id: String,
     state: State,
     step: usize,
 }
 
 impl Player {
-    fn new(place: Place, id: String, state: State) -> Self {
+    fn new(place: Location, id: String, state: State) -> Self {
         Self { place, id, state, step: 0 }
     }
 

@@ -149,7 +149,7 @@ impl Comparison {
 
     /// Whether it holds.
     #[must_use]
-    pub fn holds(self, figure: f64, against: f64) -> bool {
+    pub fn passes(self, figure: f64, against: f64) -> bool {
         match self {
             Self::AtLeast => figure >= against,
             Self::AtMost => figure <= against,
@@ -157,6 +157,13 @@ impl Comparison {
             Self::Below => figure < against,
             Self::Equal => self.distance(figure, against) <= 1e-9 * against.abs().max(1.0),
         }
+    }
+
+    /// Former name of [`Self::passes`].
+    #[deprecated(note = "renamed to `passes`")]
+    #[must_use]
+    pub fn holds(self, figure: f64, against: f64) -> bool {
+        self.passes(figure, against)
     }
 
     /// How far a figure is from holding best: of several the largest is the worst.
@@ -277,7 +284,7 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
     let subject = read_subject(notes, &mut table, metric);
-    let against = if table.holds_table("against") {
+    let against = if table.is_table("against") {
         let mut other = table.table(notes, "against");
         let subject = read_subject(notes, &mut other, metric);
         let factor = other.read(notes, &FACTOR, read_number).unwrap_or(1.0);
@@ -535,7 +542,7 @@ mod tests {
             (Comparison::Below, true, false, false),
             (Comparison::Equal, false, true, false),
         ] {
-            let held = [1.9, 2.0, 2.1].map(|figure| comparison.holds(figure, 2.0));
+            let held = [1.9, 2.0, 2.1].map(|figure| comparison.passes(figure, 2.0));
             assert_eq!(held, [below, equal, above], "{}", comparison.sign());
         }
     }

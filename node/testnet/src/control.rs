@@ -188,9 +188,15 @@ impl Orderer {
     }
 
     /// Says one line. An orderer who went away is no failure: the order stands.
-    pub async fn say(&mut self, line: &Line) {
+    pub async fn send_line(&mut self, line: &Line) {
         let text = serde_json::to_string(line).expect("plain data is JSON") + "\n";
         let _ = self.0.write_all(text.as_bytes()).await;
+    }
+
+    /// Former name of [`Self::send_line`].
+    #[deprecated(note = "renamed to `send_line`")]
+    pub async fn say(&mut self, line: &Line) {
+        self.send_line(line).await;
     }
 }
 
@@ -216,8 +222,8 @@ mod tests {
                 let (stream, _) = listener.accept().await.unwrap();
                 let (mut orderer, order) = Orderer::meet(stream).await.unwrap();
                 assert_eq!(order, expected);
-                orderer.say(&Line::Note("on my way".into())).await;
-                orderer.say(&end).await;
+                orderer.send_line(&Line::Note("on my way".into())).await;
+                orderer.send_line(&end).await;
             }
         });
         let mut notes = Vec::new();

@@ -31,7 +31,7 @@ pub const CONTAINER_UID: u32 = 65_532;
 
 /// What to hand out.
 #[derive(Debug)]
-pub struct Handout {
+pub struct DeploymentBundle {
     /// The nodes and the rules.
     pub spec: Spec,
     /// An empty or new directory.
@@ -42,6 +42,10 @@ pub struct Handout {
     /// root.
     pub uid: Option<u32>,
 }
+
+/// Former name of [`DeploymentBundle`].
+#[deprecated(note = "renamed to `DeploymentBundle`")]
+pub type Handout = DeploymentBundle;
 
 /// What was written.
 #[derive(Debug)]
@@ -58,7 +62,7 @@ pub struct Handed {
 
 /// Why nothing was handed out.
 #[derive(Debug, thiserror::Error)]
-pub enum HandoutError {
+pub enum DeploymentError {
     /// Keys, manifest or a file.
     #[error(transparent)]
     Setup(#[from] SetupError),
@@ -91,13 +95,17 @@ pub enum HandoutError {
     },
 }
 
-impl From<FileError> for HandoutError {
+/// Former name of [`DeploymentError`].
+#[deprecated(note = "renamed to `DeploymentError`")]
+pub use DeploymentError as HandoutError;
+
+impl From<FileError> for DeploymentError {
     fn from(error: FileError) -> Self {
         Self::Setup(error.into())
     }
 }
 
-impl Diagnose for HandoutError {
+impl Diagnose for DeploymentError {
     fn code(&self) -> Code {
         match self {
             Self::Setup(error) => error.code(),
@@ -134,11 +142,11 @@ impl Diagnose for HandoutError {
 ///
 /// # Errors
 /// See [`HandoutError`]; whatever can be checked is checked before the first key is made.
-pub fn hand_out(handout: &Handout) -> Result<Handed, HandoutError> {
-    let Handout { spec, dir, genesis_ms, uid } = handout;
+pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
+    let DeploymentBundle { spec, dir, genesis_ms, uid } = handout;
     if let Some(node) = spec.nodes.iter().find(|node| node.behaviour != Behaviour::Honest) {
         let (name, behaviour) = (node.name.clone(), node.behaviour);
-        return Err(HandoutError::Dishonest { name, behaviour });
+        return Err(DeploymentError::Dishonest { name, behaviour });
     }
     let mut manifest = setup::base_manifest(spec)?;
     let dir = empty_dir(dir)?;
@@ -159,7 +167,7 @@ pub fn hand_out(handout: &Handout) -> Result<Handed, HandoutError> {
         give(&path, uid)?;
     }
     let shared = |name: &str, text: &str| {
-        files::write_whole(&dir.join(name), text.as_bytes(), Access::Shared, false)
+        files::write_atomic(&dir.join(name), text.as_bytes(), Access::Shared, false)
     };
     let told = format!("GANGLION_BOOTNODES={}\n", bootnodes.join(","));
     let compose = format!("GANGLION_NET={}\nGANGLION_UID={uid}\n{told}", dir.display());
@@ -185,7 +193,7 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
         }
         files::create_private_dir(dir)?;
         let path = dir.join(format!("{}.env", node.name));
-        files::write_whole(&path, text.as_bytes(), Access::Shared, false)?;
+        files::write_atomic(&path, text.as_bytes(), Access::Shared, false)?;
     }
     Ok(())
 }
@@ -196,17 +204,17 @@ fn address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
 }
 
 /// Creates the directory; the full path, because compose reads relative ones from elsewhere.
-fn empty_dir(dir: &Path) -> Result<PathBuf, HandoutError> {
+fn empty_dir(dir: &Path) -> Result<PathBuf, DeploymentError> {
     let io = |source| FileError::Io { verb: "read", path: dir.into(), source };
     files::create_private_dir(dir)?;
     if std::fs::read_dir(dir).map_err(io)?.next().is_some() {
-        return Err(HandoutError::NotEmpty { dir: dir.into() });
+        return Err(DeploymentError::NotEmpty { dir: dir.into() });
     }
     Ok(dir.canonicalize().map_err(io)?)
 }
 
 /// The user who shall own the hotkeys; `dir` was made by whoever runs this.
-fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, HandoutError> {
+fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
     if let Some(uid) = wanted {
         return Ok(uid);
@@ -218,9 +226,9 @@ fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, HandoutError> {
     })
 }
 
-fn give(path: &Path, uid: u32) -> Result<(), HandoutError> {
+fn give(path: &Path, uid: u32) -> Result<(), DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
-    let refused = |source| HandoutError::Owner { path: path.into(), uid, source };
+    let refused = |source| DeploymentError::Owner { path: path.into(), uid, source };
     if std::fs::metadata(path).map_err(refused)?.uid() == uid {
         return Ok(());
     }
@@ -242,9 +250,9 @@ mod tests {
     use super::*;
     use crate::spec::Flags;
 
-    fn handout(dir: &Path, text: &str) -> Handout {
+    fn handout(dir: &Path, text: &str) -> DeploymentBundle {
         let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
-        Handout { spec, dir: dir.join("net"), genesis_ms: 1_900_000_000_000, uid: None }
+        DeploymentBundle { spec, dir: dir.join("net"), genesis_ms: 1_900_000_000_000, uid: None }
     }
 
     #[test]
@@ -299,7 +307,7 @@ mod tests {
         let handout = handout(dir.path(), "");
         hand_out(&handout).unwrap();
         let again = hand_out(&handout);
-        assert!(matches!(again, Err(HandoutError::NotEmpty { .. })), "{again:?}");
+        assert!(matches!(again, Err(DeploymentError::NotEmpty { .. })), "{again:?}");
     }
 
     #[test]
@@ -308,7 +316,7 @@ mod tests {
         let text = "[[node]]\nname = \"m\"\nrole = \"miner\"\nbehaviour = \"lazy\"\n";
         let handout = handout(dir.path(), text);
         let refused = hand_out(&handout);
-        assert!(matches!(refused, Err(HandoutError::Dishonest { .. })), "{refused:?}");
+        assert!(matches!(refused, Err(DeploymentError::Dishonest { .. })), "{refused:?}");
         assert!(!handout.dir.exists());
     }
 }

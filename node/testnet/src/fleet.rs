@@ -200,7 +200,7 @@ impl Fleet {
                 Line::Failed { sentence: other.to_string(), cure: Some(other.hint()), input: false }
             }
         };
-        orderer.say(&line).await;
+        orderer.send_line(&line).await;
     }
 
     fn status(&self) -> Result<serde_json::Value, ControlError> {
@@ -325,10 +325,12 @@ impl Fleet {
         self.launch_for(&name).await?;
         // Registering takes epochs, and must not hold up a stop.
         drop(change);
-        orderer.say(&Line::Note(format!("{name} runs, its registration is worked out"))).await;
+        orderer
+            .send_line(&Line::Note(format!("{name} runs, its registration is worked out")))
+            .await;
         self.register(&record).await?;
         orderer
-            .say(&Line::Note("the registration is sent, it counts with the next cut".into()))
+            .send_line(&Line::Note("the registration is sent, it counts with the next cut".into()))
             .await;
         let epoch = Duration::from_millis(self.seen().epoch_ms);
         let live = |seen: &Observation| {
@@ -361,21 +363,23 @@ impl Fleet {
             refused(format!("the miner does not work: {reason}"), hint)
         };
         let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
-        orderer.say(&Line::Note(format!("{verb} {}", model.name()))).await;
+        orderer.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
         let trial = launcher.start(worker::Role::Miner, model, None).map_err(broken)?;
         let ready = loop {
             if let Ok(ready) = timeout(PROGRESS_EVERY, trial.ready()).await {
                 break ready;
             }
             if let Some(progress) = trial.progress() {
-                orderer.say(&Line::Note(progress)).await;
+                orderer.send_line(&Line::Note(progress)).await;
             }
         };
         ready.map_err(broken)?;
         let mut accuracy = None;
         if let Some(pack) = launcher.pack() {
             let measured = trial.measure(pack).await.map_err(broken)?.accuracy;
-            orderer.say(&Line::Note(format!("it is right in {measured} {}", pack.inputs()))).await;
+            orderer
+                .send_line(&Line::Note(format!("it is right in {measured} {}", pack.inputs())))
+                .await;
             accuracy = Some(measured.ratio());
         }
         trial.stop().await;

@@ -173,19 +173,23 @@ pub struct Observation {
     pub metagraph: Option<Metagraph>,
     /// Validators as they stood after the epochs that were looked at, by hotkey.
     #[serde(default)]
-    pub standings: BTreeMap<u64, BTreeMap<String, Standing>>,
+    pub standings: BTreeMap<u64, BTreeMap<String, ValidatorSummary>>,
 }
 
 /// A validator after an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct ValidatorSummary {
     /// Its stake.
     pub stake_rao: Amount,
     /// Epoch of its last weights.
     pub last_update: u64,
 }
 
-impl Standing {
+/// Former name of [`ValidatorSummary`].
+#[deprecated(note = "renamed to `ValidatorSummary`")]
+pub type Standing = ValidatorSummary;
+
+impl ValidatorSummary {
     fn of(metagraph: &Metagraph) -> BTreeMap<String, Self> {
         let validators = metagraph.rows.iter().filter(|row| row.role == "validator");
         let standing =
@@ -337,7 +341,9 @@ impl Observation {
             self.epochs.entry(detail.summary.epoch).or_insert(detail);
         }
         if let Some(metagraph) = &reply.metagraph {
-            self.standings.entry(metagraph.epoch).or_insert_with(|| Standing::of(metagraph));
+            self.standings
+                .entry(metagraph.epoch)
+                .or_insert_with(|| ValidatorSummary::of(metagraph));
         }
         if let Some(metagraph) = reply.metagraph.filter(|one| one.epoch >= known) {
             self.metagraph = Some(metagraph);
@@ -353,10 +359,17 @@ impl Observation {
 
     /// Validators as they stood after an epoch, or at the look nearest to it.
     #[must_use]
-    pub fn standings_at(&self, epoch: u64) -> Option<&BTreeMap<String, Standing>> {
+    pub fn validators_at(&self, epoch: u64) -> Option<&BTreeMap<String, ValidatorSummary>> {
         let before = self.standings.range(..=epoch).next_back();
         let nearest = before.or_else(|| self.standings.range(epoch..).next());
         nearest.map(|(_, standings)| standings)
+    }
+
+    /// Former name of [`Self::validators_at`].
+    #[deprecated(note = "renamed to `validators_at`")]
+    #[must_use]
+    pub fn standings_at(&self, epoch: u64) -> Option<&BTreeMap<String, ValidatorSummary>> {
+        self.validators_at(epoch)
     }
 
     /// Paid to a hotkey up to an epoch.

@@ -138,7 +138,7 @@ impl State {
     /// When it cannot be written.
     pub fn write(&self, layout: &Layout) -> Result<(), SetupError> {
         let text = serde_json::to_string_pretty(self).expect("plain data is JSON") + "\n";
-        Ok(files::write_whole(&layout.state(), text.as_bytes(), Access::Shared, true)?)
+        Ok(files::write_atomic(&layout.state(), text.as_bytes(), Access::Shared, true)?)
     }
 }
 
@@ -378,7 +378,7 @@ pub fn write_node(
         (MARKER, "A testnet made this directory: its node may be told to misbehave.\n"),
     ];
     for (name, text) in files {
-        files::write_whole(&dir.join(name), text.as_bytes(), Access::Shared, true)?;
+        files::write_atomic(&dir.join(name), text.as_bytes(), Access::Shared, true)?;
     }
     let subnet = manifest::parse("the testnet's manifest", manifest)?.subnet_id();
     Store::init(&dir, *subnet.as_bytes()).map_err(NodeError::from)?;

@@ -20,7 +20,7 @@ const DIVERGED: &str = "exit code 4";
 
 /// One epoch as one node holds it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Held {
+pub struct StoredEpoch {
     /// The epoch.
     pub epoch: u64,
     /// Cut id.
@@ -32,6 +32,10 @@ pub struct Held {
     /// Paid out.
     pub emitted_rao: u64,
 }
+
+/// Former name of [`StoredEpoch`].
+#[deprecated(note = "renamed to `StoredEpoch`")]
+pub type Held = StoredEpoch;
 
 /// What is known of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +49,7 @@ pub struct NodeEvidence {
     /// Where its state was changed in this run, the epoch, and whether it was started again since.
     pub damaged: Option<(u64, bool)>,
     /// Rising by epoch.
-    pub held: Vec<Held>,
+    pub held: Vec<StoredEpoch>,
     /// Epochs it missed while it was there.
     pub missed: BTreeSet<u64>,
     /// Epochs after which what it holds did not add up: the supply, and what it should be.
@@ -126,7 +130,7 @@ impl Evidence {
                     scored: seen.scored(&record.hotkey),
                 });
             }
-            let held = node.held.range(..=wanted).map(|(_, one)| Held {
+            let held = node.held.range(..=wanted).map(|(_, one)| StoredEpoch {
                 epoch: one.epoch,
                 cut: one.cut.clone(),
                 result_root: one.result_root.clone(),
@@ -224,7 +228,7 @@ impl Evidence {
 
     fn check_equal(&self, failures: &mut Vec<String>) {
         for epoch in 1..=self.wanted {
-            let mut first: Option<(&str, &Held)> = None;
+            let mut first: Option<(&str, &StoredEpoch)> = None;
             for node in &self.nodes {
                 let Some(held) = node.held.iter().find(|one| one.epoch == epoch) else { continue };
                 let Some((other, expected)) = first else {
@@ -335,9 +339,15 @@ mod tests {
     use super::*;
     use crate::spec::LEARNER;
 
-    fn held(epoch: u64) -> Held {
+    fn held(epoch: u64) -> StoredEpoch {
         let id = |what: &str| format!("{what}{epoch}");
-        Held { epoch, cut: id("c"), result_root: id("r"), state_root: id("s"), emitted_rao: 100 }
+        StoredEpoch {
+            epoch,
+            cut: id("c"),
+            result_root: id("r"),
+            state_root: id("s"),
+            emitted_rao: 100,
+        }
     }
 
     fn node(name: &str, role: Role) -> NodeEvidence {

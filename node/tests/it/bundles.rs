@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, Mail};
+use ganglion::driver::{Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
 use ganglion::workers::Workers;
@@ -91,7 +91,7 @@ async fn miner(subnet: SubnetId, number: u8, serving: Serving) -> String {
 
 struct Validator {
     work: mpsc::Sender<Job>,
-    mail: Receiver<Mail>,
+    mail: Receiver<DriverMessage>,
     _dir: tempfile::TempDir,
 }
 
@@ -122,7 +122,7 @@ impl Validator {
     async fn run(&self, job: Job) -> Input {
         self.work.send(job).await.expect("taken");
         match tokio::task::block_in_place(|| self.mail.recv_timeout(PATIENCE)) {
-            Ok(Mail::Input(input)) => input,
+            Ok(DriverMessage::Input(input)) => input,
             other => panic!("{other:?}"),
         }
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ganglion::keys::KeyPair;
 use ganglion::node::{Resumed, resume};
 use ganglion::snapshots::keep;
-use ganglion_storage::{EpochCommit, Position, SnapshotFiles, Standing, Store};
+use ganglion_storage::{EpochCommit, Position, SigningStatus, SnapshotFiles, Store};
 use ganglion_types::{Canonical as _, Hyperparameters, Manifest};
 use serde_json::Value;
 
@@ -417,11 +417,11 @@ fn the_history_of_one_key_is_never_taken_for_that_of_another() {
     assert_eq!(found.watermark.unwrap().position(), (0, 0, 0), "it signed nothing here");
     home.ok(&["keys", "history", "import", "--node", "n", &file]);
     let found = started(&dir, 1).found;
-    assert_eq!(found.standing, Standing::MuteThrough { epoch: 4 });
+    assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 4 });
     // The first key comes back to its own.
     let found = started(&dir, 0).found;
     assert_eq!(found.watermark.unwrap().position(), (4, 5, 0));
-    let Standing::Whole { entries } = found.standing else { panic!("mute") };
+    let SigningStatus::Whole { entries } = found.standing else { panic!("mute") };
     assert_eq!(entries.len(), 1);
 }
 

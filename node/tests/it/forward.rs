@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::{State, execute};
-use ganglion_persist::{Keeper, snapshots};
+use ganglion_persist::{StoreWriter, snapshots};
 use ganglion_storage::{StateChange, Store};
 use ganglion_subnet::Commit;
 use ganglion_types::{
@@ -80,7 +80,7 @@ pub(crate) fn live(dir: &Path, manifest: &Manifest, validators: u8, life: Life) 
 
 /// Lives on from a state up to an epoch.
 pub(crate) fn go_on(store: Store, state: Arc<State>, validators: u8, life: Life) -> Arc<State> {
-    let mut keeper = Keeper::new(store, life.archive);
+    let mut keeper = StoreWriter::new(store, life.archive);
     let mut state = state;
     let seeds: Vec<Vec<Digest>> =
         (0..validators).map(|number| seeds(number, life.epochs)).collect();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, Mail};
+use ganglion::driver::{Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
 use ganglion::workers::Workers;
@@ -59,9 +59,9 @@ async fn beside_a_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
 }
 
 /// What the participant is told next.
-fn told(mail: &Receiver<Mail>) -> Input {
+fn told(mail: &Receiver<DriverMessage>) -> Input {
     match tokio::task::block_in_place(|| mail.recv_timeout(PATIENCE)) {
-        Ok(Mail::Input(input)) => input,
+        Ok(DriverMessage::Input(input)) => input,
         other => panic!("{other:?}"),
     }
 }

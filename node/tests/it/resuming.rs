@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use ganglion::keys::KeyPair;
 use ganglion::node::{Resumed, resume};
-use ganglion_persist::Keeper;
+use ganglion_persist::StoreWriter;
 use ganglion_persist::restart::participant_past;
-use ganglion_storage::{Position, Standing, Store, StoreError};
+use ganglion_storage::{Position, SigningStatus, Store, StoreError};
 use ganglion_subnet::{Effect, Input, Now, Participant, Timer};
 use ganglion_types::{Epoch, Hyperparameters, Manifest};
 
@@ -48,7 +48,7 @@ fn voted(dir: &Path) -> Vec<u8> {
 /// Runs for some epoch lengths, alone, and gives the epoch that it comes to.
 fn run(resumed: Resumed) -> Result<(Participant, u64), StoreError> {
     let Resumed { store, mut participant, .. } = resumed;
-    let mut keeper = Keeper::new(store, false);
+    let mut keeper = StoreWriter::new(store, false);
     let mut timers = BTreeMap::new();
     let wall = manifest().genesis_time + 10_000 * LIVED;
     let mut mono = 0;
@@ -69,7 +69,7 @@ fn run(resumed: Resumed) -> Result<(Participant, u64), StoreError> {
 }
 
 fn carry_out(
-    keeper: &mut Keeper,
+    keeper: &mut StoreWriter,
     timers: &mut BTreeMap<Timer, u64>,
     effect: Effect,
 ) -> Result<(), StoreError> {
@@ -95,7 +95,7 @@ fn whoever_has_all_that_it_signed_goes_on() {
     let dir = tempfile::tempdir().unwrap();
     lived(dir.path());
     let resumed = take_up(dir.path());
-    assert!(matches!(resumed.found.standing, Standing::Whole { .. }));
+    assert!(matches!(resumed.found.standing, SigningStatus::Whole { .. }));
     let (participant, epoch) = run(resumed).unwrap();
     assert!(participant.may_sign() && epoch > LIVED, "{epoch}");
 }
@@ -106,7 +106,7 @@ fn an_older_copy_of_the_watermark_silences_the_participant_too() {
     let old = voted(dir.path());
     fs::write(dir.path().join("watermark"), old).unwrap();
     let resumed = take_up(dir.path());
-    assert_eq!(resumed.found.standing, Standing::MuteThrough { epoch: LIVED + 1 });
+    assert_eq!(resumed.found.standing, SigningStatus::MuteThrough { epoch: LIVED + 1 });
     let (participant, epoch) = run(resumed).unwrap();
     assert!(!participant.may_sign(), "the store would take no vote");
     assert_eq!(epoch, LIVED, "nobody else decides here");
@@ -118,7 +118,7 @@ fn a_lost_watermark_silences_it_past_the_last_log() {
     let signed = |dir: &Path| {
         fs::remove_file(dir.join("watermark")).unwrap();
         let Resumed { store, found, .. } = take_up(dir);
-        assert_eq!(found.standing, Standing::MuteUnknown);
+        assert_eq!(found.standing, SigningStatus::MuteUnknown);
         participant_past(&store, found).unwrap().signed.map(Epoch::get)
     };
     let dir = tempfile::tempdir().unwrap();

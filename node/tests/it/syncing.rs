@@ -105,7 +105,7 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
 fn items_from(home: &Ganglion, hotkey: &str, manifest: &Manifest) -> Option<u64> {
     let subnet = *manifest.subnet_id().as_bytes();
     let (store, _) = Store::open(&data(home, hotkey), subnet).unwrap();
-    store.reader().whole_from()
+    store.reader().complete_from()
 }
 
 /// Items go only if a snapshot that holds can take their place.

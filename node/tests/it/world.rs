@@ -13,7 +13,7 @@ use ganglion::http::{
     self, ApiToken, AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError,
     WorkerHealth,
 };
-use ganglion::shared_reader::Library;
+use ganglion::shared_reader::SharedReader;
 use ganglion::view::View;
 use ganglion_consensus::ledger::{Participant, State, execute};
 use ganglion_storage::faulty::FaultyDisk;
@@ -377,7 +377,7 @@ impl World {
         let health = Arc::clone(&worker);
         let context = Context {
             view: view.clone(),
-            library: Library::new(reader),
+            library: SharedReader::new(reader),
             submit: Arc::new(Intake(Arc::clone(&chain))),
             tasks: Arc::clone(&miners) as Arc<dyn AskMiners>,
             network: Arc::new(Peers),

@@ -125,7 +125,7 @@ impl Table {
     pub(crate) fn entry(&mut self, id: PeerId, now: Instant) -> Option<&mut Peer> {
         if !self.peers.contains_key(&id) {
             let hotkey = identity::hotkey_of(&id)?;
-            if !self.make_room() {
+            if !self.free_capacity() {
                 return None;
             }
             self.peers.insert(id, Peer::new(hotkey, now));
@@ -194,7 +194,7 @@ impl Table {
     }
 
     /// Below the limit, or one idle peer the fewer: partners last, unproven before proven, most failures first.
-    fn make_room(&mut self) -> bool {
+    fn free_capacity(&mut self) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
         }

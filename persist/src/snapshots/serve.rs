@@ -20,7 +20,7 @@ fn whole(bundle: &[u8]) -> Option<proto::EpochBundle> {
 /// The oldest epoch that can be had from here with its items.
 #[must_use]
 pub fn oldest(reader: &Reader) -> u64 {
-    reader.whole_from().unwrap_or(1)
+    reader.complete_from().unwrap_or(1)
 }
 
 /// Consecutive epochs with their items; a refusal that says so if those asked for are not kept.

@@ -22,7 +22,7 @@ use ganglion::cli::exit::Failure;
 use ganglion::testnet::process;
 use ganglion::testnet::spec::Role;
 use ganglion_persist::verify::verify;
-use ganglion_storage::Standing;
+use ganglion_storage::SigningStatus;
 
 use self::damage::{Damage, Kind};
 use self::living::Living;
@@ -229,7 +229,7 @@ impl Trial {
         if resumed.rebuilt.is_some() || resumed.found.applied < Some(last) {
             return Ok(Ok(End::FromLog));
         }
-        let whole = matches!(resumed.found.standing, Standing::Whole { .. });
+        let whole = matches!(resumed.found.standing, SigningStatus::Whole { .. });
         Ok(Ok(if whole { End::Unharmed } else { End::Mute }))
     }
 

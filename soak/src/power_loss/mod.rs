@@ -22,7 +22,7 @@ use anyhow::{Context as _, bail, ensure};
 use ganglion::api::types::Status;
 use ganglion::testnet::spec::Role;
 use ganglion_storage::watermark::RoundCut;
-use ganglion_storage::{Entry, OpenError, Standing, Watermark};
+use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
 
 use self::drive::{Drive, Unsynced};
 use self::trace::{Call, Recorded};
@@ -319,7 +319,7 @@ impl Trial {
         }
         let signed = self.signed();
         match &resumed.found.standing {
-            Standing::Whole { .. } => self.seen.whole += 1,
+            SigningStatus::Whole { .. } => self.seen.whole += 1,
             _ if signed.is_none() => self.seen.before_first += 1,
             _ => self.seen.mute += 1,
         }
@@ -331,7 +331,7 @@ impl Trial {
         if let Err(what) = held.contradicted_by(&mut resumed) {
             return Ok(Err(what));
         }
-        if let (Standing::Whole { entries }, Some(mark)) =
+        if let (SigningStatus::Whole { entries }, Some(mark)) =
             (&resumed.found.standing, resumed.found.watermark)
         {
             for entry in entries.iter().filter(|one| one.sequence <= mark.last_record) {

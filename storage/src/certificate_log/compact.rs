@@ -12,7 +12,7 @@ use super::{
     BUNDLE_BYTES_MAX, Logged, Segment, Shared, lost,
     segment::{SegmentFile, SegmentHeader, Walked, encode_record, path_of},
 };
-use crate::{disk::write_whole, error::StoreError, lock::DirectoryLock};
+use crate::{disk::write_atomic, error::StoreError, lock::DirectoryLock};
 
 /// Removes items of old epochs from the log; for any thread, one at a time.
 #[derive(Clone, Debug)]
@@ -99,7 +99,7 @@ impl Compactor {
         }
         let after = bytes.len() as u64;
         let expected = Walked { last_cut: walked.range.map(|(_, last)| last), ..walked };
-        write_whole(disk.as_ref(), &path, &bytes, |file| {
+        write_atomic(disk.as_ref(), &path, &bytes, |file| {
             let written = SegmentFile::of(Arc::clone(file), dir, subnet, ordinal);
             let written = written.map_err(io::Error::other)?.walk(u64::MAX, |_, _| Ok(()))?;
             let whole = written.range == expected.range

@@ -9,13 +9,13 @@ use std::{
 use super::{BUNDLE_BYTES_MAX, FORMAT, Logged};
 use crate::{
     codec::{Context, Fields, hash, len_u32},
-    disk::{Disk, DiskFile, write_whole},
+    disk::{Disk, DiskFile, write_atomic},
     error::{Damage, OpenError, Part},
 };
 
 const MAGIC: &[u8; 8] = b"GNGLCERT";
 /// Begins a record with all items of its epoch.
-const WHOLE_MAGIC: &[u8; 4] = b"CREC";
+const COMPLETE_MAGIC: &[u8; 4] = b"CREC";
 /// Begins a record of a cut and its certificate, without items.
 const CUT_MAGIC: &[u8; 4] = b"CCUT";
 static HEADER_CONTEXT: Context = Context::new("ganglion storage certificate log header");
@@ -128,7 +128,7 @@ pub(super) fn encode_record(
     record: &Logged,
 ) -> (Vec<u8>, [u8; 32]) {
     let (magic, payload) = match record {
-        Logged::Whole(bundle) => (WHOLE_MAGIC, bundle),
+        Logged::Whole(bundle) => (COMPLETE_MAGIC, bundle),
         Logged::Cut(cut) => (CUT_MAGIC, cut),
     };
     let mut out = Vec::with_capacity(RECORD_HEADER_BYTES + payload.len());
@@ -152,7 +152,7 @@ impl SegmentFile {
         header: SegmentHeader,
     ) -> io::Result<Self> {
         let (bytes, header_hash) = header.encode(subnet);
-        let file = write_whole(disk, &path_of(dir, header.ordinal), &bytes, |_| Ok(()))?;
+        let file = write_atomic(disk, &path_of(dir, header.ordinal), &bytes, |_| Ok(()))?;
         disk.sync_dir(dir)?;
         Ok(Self { file, header, header_hash })
     }
@@ -215,7 +215,7 @@ impl SegmentFile {
         let (covered, found) = bytes.split_last_chunk::<32>()?;
         let mut fields = Fields::new(covered);
         let whole = match &fields.array::<4>()? {
-            WHOLE_MAGIC => true,
+            COMPLETE_MAGIC => true,
             CUT_MAGIC => false,
             _ => return None,
         };
@@ -297,7 +297,7 @@ impl SegmentFile {
             let read = self.file.read_at(start, &mut window)?;
             let seen = window.get(..read).unwrap_or_default();
             for (at, bytes) in seen.windows(RECORD_HEADER_BYTES).enumerate() {
-                if !bytes.starts_with(WHOLE_MAGIC) && !bytes.starts_with(CUT_MAGIC) {
+                if !bytes.starts_with(COMPLETE_MAGIC) && !bytes.starts_with(CUT_MAGIC) {
                     continue;
                 }
                 let found = bytes.first_chunk().and_then(|b| self.decode(start + at as u64, b));

@@ -3,7 +3,7 @@
 use std::{path::Path, sync::Arc};
 
 use ganglion_storage::{
-    OpenError, Position, Recovered, RoundCut, Standing, Store, StoreError,
+    OpenError, Position, Recovered, RoundCut, SigningStatus, Store, StoreError,
     disk::Disk as _,
     faulty::{Crash, FaultyDisk},
 };
@@ -127,7 +127,7 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
 
     let watermark = recovered.watermark.unwrap_or_else(|| panic!("{what}: no watermark"));
     assert!(watermark.epoch >= acked.begun, "{what}: forgot epoch {}", acked.begun);
-    let Standing::Whole { entries } = &recovered.standing else {
+    let SigningStatus::Whole { entries } = &recovered.standing else {
         panic!("{what}: mute after a mere crash: {:?}", recovered.standing);
     };
     if watermark.epoch == acked.begun {
@@ -157,7 +157,7 @@ fn wherever_the_power_goes_nothing_acknowledged_is_lost_and_the_node_goes_on() {
     let whole = FaultyDisk::new();
     let acked = run(&whole);
     assert_eq!(acked.committed, EPOCHS);
-    assert_eq!(open(&whole).unwrap().0.reader().whole_from(), Some(3), "no items were removed");
+    assert_eq!(open(&whole).unwrap().0.reader().complete_from(), Some(3), "no items were removed");
     let operations = whole.operations();
     assert!(operations > 100, "{operations} operations are too few to mean anything");
     let mut crashes = vec![Crash::LoseAll, Crash::TornAt(30)];
@@ -221,7 +221,9 @@ fn what_a_restart_found_after_a_kill_is_there_after_a_loss_of_power() {
         disk.crash(Crash::Killed);
         if let Ok((mut store, found)) = open(&disk) {
             let watermark = found.watermark.unwrap();
-            let Standing::Whole { entries } = &found.standing else { panic!("mute: {operation}") };
+            let SigningStatus::Whole { entries } = &found.standing else {
+                panic!("mute: {operation}")
+            };
             acked.records = entries.iter().map(|e| (e.kind, e.bytes.clone())).collect();
             acked.position =
                 Position { round: watermark.round, step: watermark.step, ..Position::default() };

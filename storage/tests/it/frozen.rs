@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ganglion_storage::{Position, RoundCut, Standing, Store, faulty::FaultyDisk, snapshots};
+use ganglion_storage::{Position, RoundCut, SigningStatus, Store, faulty::FaultyDisk, snapshots};
 
 use crate::model::{self, SUBNET};
 use crate::vectors::{self, Line};
@@ -19,7 +19,7 @@ fn path(name: &str) -> PathBuf {
     Path::new(DIR).join(name)
 }
 
-fn open(disk: &FaultyDisk) -> (Store, Standing) {
+fn open(disk: &FaultyDisk) -> (Store, SigningStatus) {
     let (store, recovered) =
         Store::open_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
     (store, recovered.standing)
@@ -110,7 +110,7 @@ fn a_changed_byte_is_told_with_the_name_of_its_file() {
 #[test]
 fn the_frozen_files_open_as_what_they_were() {
     let (store, standing) = open(&lived());
-    let Standing::Whole { entries } = standing else { panic!("mute") };
+    let SigningStatus::Whole { entries } = standing else { panic!("mute") };
     assert_eq!(entries.len(), 2);
     let reader = store.reader();
     assert_eq!(reader.blob(&[6; 32]).unwrap(), Some(vec![9; 7_000]));

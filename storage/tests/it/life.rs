@@ -6,8 +6,8 @@ use std::{
 };
 
 use ganglion_storage::{
-    Damage, Logged, OpenError, PEERS_MAX, Part, Position, Recovered, Standing, Store, StoreError,
-    faulty::FaultyDisk,
+    Damage, Logged, OpenError, PEERS_MAX, Part, Position, Recovered, SigningStatus, Store,
+    StoreError, faulty::FaultyDisk,
 };
 
 use crate::model::{self, SUBNET};
@@ -52,7 +52,7 @@ fn a_new_node_is_not_mute_and_begins_with_genesis_then_epoch_one() {
     assert!(matches!(try_open(&disk), Err(OpenError::NotInitialised { .. })));
     Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).unwrap();
     let (mut store, recovered) = open(&disk);
-    assert_eq!(recovered.standing, Standing::Whole { entries: Vec::new() });
+    assert_eq!(recovered.standing, SigningStatus::Whole { entries: Vec::new() });
     assert_eq!((recovered.applied, recovered.certified), (None, None));
     assert!(recovered.unapplied().is_empty());
     let refused = store.begin_epoch(1);
@@ -84,7 +84,7 @@ fn a_directory_with_anything_to_lose_is_not_initialised_again() {
 fn a_whole_log_comes_back_with_its_records_and_the_node_goes_on_at_that_height() {
     let disk = voting_in_the_third();
     let (mut store, recovered) = open(&disk);
-    let Standing::Whole { entries } = recovered.standing else { panic!("mute") };
+    let SigningStatus::Whole { entries } = recovered.standing else { panic!("mute") };
     let seen: Vec<_> = entries.iter().map(|e| (e.sequence, e.kind, e.bytes.as_slice())).collect();
     assert_eq!(seen, [(1, 1, &b"list"[..]), (2, 2, &b"vote"[..])]);
     let watermark = recovered.watermark.unwrap();
@@ -107,7 +107,7 @@ fn a_log_that_lost_a_named_record_makes_the_node_mute_at_that_height_only() {
             assert!(disk.flip(&path(THIRD), damage, 0x20));
         }
         let (mut store, recovered) = open(&disk);
-        assert_eq!(recovered.standing, Standing::MuteThrough { epoch: 3 }, "byte {damage}");
+        assert_eq!(recovered.standing, SigningStatus::MuteThrough { epoch: 3 }, "byte {damage}");
         let refused = store.record(2, b"vote").unwrap_err();
         assert!(matches!(refused, StoreError::Mute { epoch: Some(3) }));
         let refused = store.begin_epoch(3).unwrap_err();
@@ -134,10 +134,10 @@ fn a_vote_damaged_with_the_slot_that_names_it_is_not_forgotten() {
     let last = disk.content(&log).unwrap().len() - 1;
     assert!(disk.flip(&path("watermark"), newer, 1));
     // The slot alone costs nothing: the record says the same.
-    assert!(matches!(open(&disk.copy()).1.standing, Standing::Whole { .. }));
+    assert!(matches!(open(&disk.copy()).1.standing, SigningStatus::Whole { .. }));
     assert!(disk.flip(&log, last, 1));
     for _ in 0..2 {
-        assert_eq!(open(&disk).1.standing, Standing::MuteThrough { epoch: 3 });
+        assert_eq!(open(&disk).1.standing, SigningStatus::MuteThrough { epoch: 3 });
     }
 }
 
@@ -159,7 +159,7 @@ fn a_lost_watermark_makes_the_node_mute_until_one_whole_epoch_has_passed() {
         assert!(disk.flip(&path("watermark"), slot + 9, 1));
     }
     let (mut store, recovered) = open(&disk);
-    assert_eq!(recovered.standing, Standing::MuteUnknown);
+    assert_eq!(recovered.standing, SigningStatus::MuteUnknown);
     assert_eq!((recovered.watermark, recovered.item_seq_reserved), (None, 64));
     // The log that lies there shows that this node spoke at epoch 3.
     assert!(matches!(store.begin_epoch(3), Err(StoreError::Mute { epoch: Some(3) })));
@@ -171,7 +171,7 @@ fn a_lost_watermark_makes_the_node_mute_until_one_whole_epoch_has_passed() {
     drop(store);
     // A restart in between begins the wait anew.
     let (mut store, recovered) = open(&disk);
-    assert_eq!(recovered.standing, Standing::MuteUnknown);
+    assert_eq!(recovered.standing, SigningStatus::MuteUnknown);
     assert_eq!(recovered.item_seq_reserved, 128);
     store.begin_epoch(4).unwrap();
     store.begin_epoch(4).unwrap();
@@ -182,7 +182,7 @@ fn a_lost_watermark_makes_the_node_mute_until_one_whole_epoch_has_passed() {
     store.persist(Position::default()).unwrap();
     drop(store);
     let (store, recovered) = open(&disk);
-    let Standing::Whole { entries } = recovered.standing else { panic!("mute") };
+    let SigningStatus::Whole { entries } = recovered.standing else { panic!("mute") };
     assert_eq!(entries.len(), 1);
     let watermark = store.watermark().unwrap();
     assert_eq!((watermark.epoch, watermark.item_seq_reserved), (5, 128));
@@ -196,7 +196,7 @@ fn an_old_watermark_put_back_beside_a_later_log_makes_the_node_mute_through_that
     let disk = voting_in_the_third();
     disk.plant(&path("watermark"), &old);
     let (_, recovered) = open(&disk);
-    assert_eq!(recovered.standing, Standing::MuteThrough { epoch: 3 });
+    assert_eq!(recovered.standing, SigningStatus::MuteThrough { epoch: 3 });
 }
 
 #[test]
@@ -228,7 +228,10 @@ fn a_state_that_is_gone_is_rebuilt_from_the_log_alone() {
     let (mut store, recovered) = open(&bare);
     assert_eq!((recovered.applied, recovered.certified), (None, Some(2)));
     assert_eq!(recovered.unapplied(), 1..=2);
-    assert!(matches!(recovered.standing, Standing::Whole { .. }), "votes do not live in the state");
+    assert!(
+        matches!(recovered.standing, SigningStatus::Whole { .. }),
+        "votes do not live in the state"
+    );
     store.commit_genesis(b"genesis".to_vec(), model::genesis()).unwrap();
     let other = ganglion_storage::EpochCommit { bundle: b"other".to_vec(), ..model::commit(1) };
     assert!(matches!(store.commit_epoch(other), Err(StoreError::BundleDiffers { epoch: 1 })));
@@ -379,7 +382,7 @@ fn a_node_may_begin_with_the_state_of_a_later_epoch() {
     assert_eq!(reader.cut(40).unwrap(), Some(model::cut(40)));
     assert_eq!(reader.bundle(40).unwrap(), None, "its items were never here");
     assert_eq!(reader.logged(40).unwrap(), Some(Logged::Cut(model::bundle(40))));
-    assert_eq!(reader.whole_from(), Some(41));
+    assert_eq!(reader.complete_from(), Some(41));
     assert_eq!(reader.committee_of_epoch(42).unwrap(), Some(committee));
 }
 

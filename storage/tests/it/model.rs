@@ -93,7 +93,7 @@ pub(crate) fn certified(epoch: u64) -> Vec<u8> {
 pub(crate) fn compare_log(reader: &Reader) {
     let Some((first, last)) = reader.certified() else { return };
     assert_eq!(first, 1);
-    let whole_from = reader.whole_from().unwrap();
+    let whole_from = reader.complete_from().unwrap();
     for epoch in first..=last {
         let expected = match epoch < whole_from {
             true => Logged::Cut(certified(epoch)),

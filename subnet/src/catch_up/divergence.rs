@@ -30,7 +30,7 @@ const ASKED: usize = 16;
 /// Rows of one stage that are compared: an account for every person.
 const ROWS: u64 = 10_000_000;
 /// Longest inquiry in milliseconds.
-const PATIENCE: u64 = 10_000;
+const INQUIRY_MS_MAX: u64 = 10_000;
 
 /// A decided epoch, kept for comparison.
 #[derive(Clone, Debug)]
@@ -126,7 +126,10 @@ impl Divergence {
     }
 
     /// What is told of the stages of an epoch.
-    pub(crate) fn told_stages(&mut self, asked: &proto::StagesRequest) -> Option<proto::Stages> {
+    pub(crate) fn stages_for_peer(
+        &mut self,
+        asked: &proto::StagesRequest,
+    ) -> Option<proto::Stages> {
         let apart = self.apart(Epoch::new(asked.epoch))?;
         let stages = apart.digests.iter().take(limits::STAGES).map(|stage| proto::StageDigest {
             number: stage.number,
@@ -137,7 +140,7 @@ impl Divergence {
     }
 
     /// A page of the rows of a stage.
-    pub(crate) fn told_rows(
+    pub(crate) fn rows_for_peer(
         &mut self,
         asked: &proto::StageRowsRequest,
     ) -> Option<proto::StageRows> {
@@ -156,7 +159,7 @@ impl Divergence {
         Some(proto::StageRows { rows })
     }
 
-    pub(crate) fn told_forks(&self) -> proto::Forks {
+    pub(crate) fn forks_for_peer(&self) -> proto::Forks {
         let forks = self.forks.values().rev().take(limits::RESPONSE_FORKS);
         proto::Forks { forks: forks.map(ganglion_types::Canonical::to_proto).collect() }
     }
@@ -286,7 +289,7 @@ impl Participant {
         }
         // Nothing of this height is said any more.
         self.send(Effect::CancelAllTimers);
-        let at = self.now.mono.saturating_add(self.schedule.epoch.min(PATIENCE));
+        let at = self.now.mono.saturating_add(self.schedule.epoch.min(INQUIRY_MS_MAX));
         self.set_timer(Timer::Inquiry, at);
         let request = proto::StagesRequest { epoch: epoch.get() };
         let ask = |peer| self.ask(peer, proto::request::Request::Stages(request));

@@ -8,7 +8,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
 
 use super::divergence::differing_root;
-use crate::effect::{Disagreement, Effect, Following, Phase, Report, Stranded, Timer};
+use crate::effect::{Disagreement, Effect, Phase, Report, Stranded, SyncProgress, Timer};
 use crate::exchange::intake::Rejection;
 use crate::input::AskId;
 use crate::participant::Participant;
@@ -298,7 +298,7 @@ impl Participant {
                 self.differences.answered(&from);
                 self.on_differences(from, after, told);
             }
-            (Asked::Trade, Some(Response::Trade(trade))) => self.on_trade(from, trade),
+            (Asked::Trade, Some(Response::Trade(trade))) => self.on_reconciliation(from, trade),
             (Asked::Epochs(first), Some(Response::Epochs(epochs))) => {
                 self.on_epochs(from, first, epochs);
             }
@@ -316,7 +316,7 @@ impl Participant {
         }
         if matches!(asked, Asked::Certificate | Asked::Forks) && !self.is_stopping() {
             // Meanwhile it could not be asked for epochs.
-            self.go_on_following();
+            self.continue_sync();
         }
     }
 
@@ -371,7 +371,7 @@ impl Participant {
         self.sync.fetching = Some(peer);
         let since = self.now.mono;
         self.sync.progress.get_or_insert(Progress { since, verified: 0, before: 0, told: false });
-        self.report_following();
+        self.report_sync_progress();
         let first = own.next();
         let request = proto::EpochsRequest { from: first.get(), max };
         self.ask_for(peer, Asked::Epochs(first), proto::request::Request::Epochs(request));
@@ -413,7 +413,7 @@ impl Participant {
 
     /// Says how far catching up has come; once nobody is further, for the last time. What peers claim is
     /// worth no word while this node keeps up: anybody can claim.
-    fn report_following(&mut self) {
+    fn report_sync_progress(&mut self) {
         let keeps_up = self.keeps_up();
         let own = self.state.epoch();
         let further = self.sync.fetching.and_then(|_| self.sync.best(own));
@@ -434,7 +434,7 @@ impl Participant {
             .checked_div(elapsed)
             .filter(|_| progress.before > 0);
         let verified = progress.verified;
-        self.report(Report::Following(Following { epoch: own, best, verified, per_kilosecond }));
+        self.report(Report::Following(SyncProgress { epoch: own, best, verified, per_kilosecond }));
     }
 
     /// A peer did not give the epochs that it was asked for.
@@ -446,7 +446,7 @@ impl Participant {
         self.sync.shown.remove(&failed);
         self.sync.asked_in_vain(failed);
         self.answered_epochs(failed);
-        self.go_on_following();
+        self.continue_sync();
     }
 
     /// True if it was asked for epochs that we lack.
@@ -455,7 +455,7 @@ impl Participant {
         self.sync.slow.remove(&peer) || current
     }
 
-    fn go_on_following(&mut self) {
+    fn continue_sync(&mut self) {
         if self.sync.fetching.is_none() {
             self.catch_up();
             self.reopen();
@@ -465,7 +465,7 @@ impl Participant {
     /// Opens a window if catching up ended without one, or only those are left to ask who brought nothing.
     fn reopen(&mut self) {
         if self.sync.fetching.is_none() {
-            self.report_following();
+            self.report_sync_progress();
         }
         if self.phase == Phase::CatchingUp && !self.sync.is_behind(self.state.epoch()) {
             let deadline = self.schedule.next_deadline(None, self.now.mono);
@@ -500,7 +500,7 @@ impl Participant {
         if self.answered_epochs(from) && in_vain {
             return self.fetch_elsewhere(from);
         }
-        self.go_on_following();
+        self.continue_sync();
     }
 
     /// Another cut of an epoch that we hold, if it is certified too.

@@ -71,8 +71,9 @@ impl Participant {
     /// much (`docs/spec/agreement.md`, section 4, rule 1): whoever is locked on that cut votes for no
     /// other, and may be needed.
     fn supported_cut(&mut self) -> Option<Cut> {
-        let (_, id) = self.close.voices.newest_polka(&self.committee)?;
-        let proposal = self.close.voices.messages().find_map(|one| proposes(one, &id))?.clone();
+        let (_, id) = self.close.messages_seen.newest_polka(&self.committee)?;
+        let proposal =
+            self.close.messages_seen.messages().find_map(|one| proposes(one, &id))?.clone();
         (self.judge(&proposal) == Some(true)).then_some(proposal.cut)
     }
 

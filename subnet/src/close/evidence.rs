@@ -39,7 +39,7 @@ impl Participant {
     /// The epoch is taken from a peer. The engine tells of offences only when it decides, and an equivocator can see to it
     /// that nobody who has heard both of its votes does.
     pub(crate) fn prove_offences_heard(&mut self) {
-        for (offender, evidence) in self.close.voices.take_offences() {
+        for (offender, evidence) in self.close.messages_seen.take_offences() {
             if Some(offender) != self.me && !injected::is(Bug::EquivocatorSpared) {
                 self.hold_evidence(Some(evidence));
             }
@@ -63,7 +63,7 @@ impl Participant {
         for (id, item) in std::mem::take(&mut self.waiting_evidence) {
             let Body::Evidence(evidence) = item.body() else { continue };
             if evidence.epoch().get().saturating_add(WAIT_EPOCHS) >= closing
-                && !self.say_evidence(&item)
+                && !self.publish_evidence(&item)
             {
                 self.waiting_evidence.insert(id, item);
             }
@@ -81,20 +81,20 @@ impl Participant {
         );
         self.report(Report::Odd(note));
         let item = Item::evidence(self.subnet, evidence);
-        if !self.say_evidence(&item) && self.waiting_evidence.len() < WAITING {
+        if !self.publish_evidence(&item) && self.waiting_evidence.len() < WAITING {
             self.waiting_evidence.insert(item.id(), item);
         }
     }
 
     /// Holds and gossips evidence. `false` if it would change nothing now, or finds no room.
-    fn say_evidence(&mut self, item: &Item) -> bool {
+    fn publish_evidence(&mut self, item: &Item) -> bool {
         if self.pool.get(&item.id()).is_some() {
             return true;
         }
-        if admissible(&self.state, item).is_err() || self.pool.room(item).is_err() {
+        if admissible(&self.state, item).is_err() || self.pool.has_capacity(item).is_err() {
             return false;
         }
-        self.make_room(item);
+        self.free_capacity(item);
         if self.pool.is_full(item) {
             return false;
         }
@@ -105,9 +105,9 @@ impl Participant {
 
     /// Lets what ranks lower in the pool yield to an admissible item, until the own list is due. What lists of others name is
     /// held by those who signed them, and fetched once it must be in the cut.
-    pub(crate) fn make_room(&mut self, item: &Item) {
+    pub(crate) fn free_capacity(&mut self, item: &Item) {
         if !self.close.has_listed() {
-            self.pool.make_room(item, &self.state);
+            self.pool.evict_for(item, &self.state);
         }
     }
 }

@@ -60,7 +60,7 @@ impl Slot {
 
 /// See the module. Everything in it is authentic.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Voices {
+pub(crate) struct MessageBuffer {
     held: BTreeMap<Digest, Arc<AgreementMessage>>,
     /// The digests of those, by what they are one of.
     slots: BTreeMap<Slot, Vec<Digest>>,
@@ -73,7 +73,7 @@ pub(crate) struct Voices {
     polka: Option<(Round, CutId)>,
 }
 
-impl Voices {
+impl MessageBuffer {
     /// Digests of what others can have from here.
     pub(crate) fn ids(&self) -> impl Iterator<Item = &Digest> {
         self.held.keys()
@@ -119,7 +119,7 @@ impl Voices {
     ///
     /// # Errors
     /// Its round is too far behind or ahead, or the place is taken.
-    pub(super) fn has_room(&self, message: &AgreementMessage) -> Result<(), Rejection> {
+    pub(super) fn has_capacity(&self, message: &AgreementMessage) -> Result<(), Rejection> {
         let round = message.round().unwrap_or(self.round);
         if is_behind(round, self.round) && !self.matters_still(message) {
             return Err(Rejection::Stale);
@@ -318,10 +318,10 @@ mod tests {
         crate::close::message_digest(message)
     }
 
-    impl Voices {
+    impl MessageBuffer {
         /// As on arrival.
         fn take(&mut self, message: &AgreementMessage) -> Result<(), Rejection> {
-            self.has_room(message)?;
+            self.has_capacity(message)?;
             self.note(digest(message), &Arc::new(message.clone()));
             Ok(())
         }
@@ -398,81 +398,84 @@ mod tests {
 
     #[test]
     fn a_height_of_any_number_of_rounds_takes_what_is_new_and_forgets_what_is_old() {
-        let mut voices = Voices::default();
+        let mut messages_seen = MessageBuffer::default();
         for round in 0..2_000 {
-            voices.round_begins(Round::new(round), &committee());
+            messages_seen.round_begins(Round::new(round), &committee());
             for message in lost(round) {
-                assert_eq!(voices.take(&message), Ok(()), "round {round}");
+                assert_eq!(messages_seen.take(&message), Ok(()), "round {round}");
             }
-            assert!(voices.held.len() <= 6 * 8, "{}", voices.held.len());
-            let places: Vec<usize> =
-                voices.held.values().map(|held| voices.slots[&Slot::of(held)].len()).collect();
+            assert!(messages_seen.held.len() <= 6 * 8, "{}", messages_seen.held.len());
+            let places: Vec<usize> = messages_seen
+                .held
+                .values()
+                .map(|held| messages_seen.slots[&Slot::of(held)].len())
+                .collect();
             assert!(places.iter().all(|held| *held == 1), "{places:?}");
-            assert_eq!(voices.slots.len(), voices.held.len());
+            assert_eq!(messages_seen.slots.len(), messages_seen.held.len());
         }
         let late = |round| vote(VoteType::Precommit, round, None, 1);
-        assert!(voices.has_seen(&digest(&late(1_994))));
-        assert_eq!(voices.take(&late(1_993)), Err(Rejection::Stale));
-        assert_eq!(voices.take(&late(1_999 + ROUNDS_AHEAD)), Ok(()));
-        assert_eq!(voices.take(&late(2_000 + ROUNDS_AHEAD)), Err(Rejection::Future));
+        assert!(messages_seen.has_seen(&digest(&late(1_994))));
+        assert_eq!(messages_seen.take(&late(1_993)), Err(Rejection::Stale));
+        assert_eq!(messages_seen.take(&late(1_999 + ROUNDS_AHEAD)), Ok(()));
+        assert_eq!(messages_seen.take(&late(2_000 + ROUNDS_AHEAD)), Err(Rejection::Future));
     }
 
     #[test]
     fn the_newest_polka_stays_with_its_cut_however_many_rounds_pass() {
-        let mut voices = Voices::default();
+        let mut messages_seen = MessageBuffer::default();
         let (cut, first) = proposal(2, 7);
         let (other, second) = proposal(3, 8);
         for message in [vec![first], prevotes(2, cut, &[1, 2, 4]), vec![second], lost(2)].concat() {
-            voices.take(&message).unwrap();
+            messages_seen.take(&message).unwrap();
         }
-        voices.take(&vote(VoteType::Prevote, 3, Some(other), 2)).unwrap();
-        voices.round_begins(Round::new(90), &committee());
-        assert_eq!(voices.newest_polka(&committee()), Some((Round::new(2), cut)));
+        messages_seen.take(&vote(VoteType::Prevote, 3, Some(other), 2)).unwrap();
+        messages_seen.round_begins(Round::new(90), &committee());
+        assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(2), cut)));
         // Three prevotes and one proposal.
-        assert_eq!(voices.held.len(), 4);
-        assert!(voices.messages().any(|held| proposes(held, &cut).is_some()));
+        assert_eq!(messages_seen.held.len(), 4);
+        assert!(messages_seen.messages().any(|held| proposes(held, &cut).is_some()));
         // Polkas and what might show a newer one are taken, however old; nothing else is.
-        assert_eq!(voices.take(&polka(2, cut, &[1, 2, 4])), Ok(()));
-        assert_eq!(voices.take(&prevotes(1, other, &[1])[0]), Err(Rejection::Stale));
+        assert_eq!(messages_seen.take(&polka(2, cut, &[1, 2, 4])), Ok(()));
+        assert_eq!(messages_seen.take(&prevotes(1, other, &[1])[0]), Err(Rejection::Stale));
         assert_eq!(
-            voices.take(&vote(VoteType::Precommit, 4, Some(other), 1)),
+            messages_seen.take(&vote(VoteType::Precommit, 4, Some(other), 1)),
             Err(Rejection::Stale)
         );
         for message in prevotes(4, other, &[1, 3, 4]) {
-            assert_eq!(voices.take(&message), Ok(()));
+            assert_eq!(messages_seen.take(&message), Ok(()));
         }
-        voices.round_begins(Round::new(91), &committee());
-        assert_eq!(voices.newest_polka(&committee()), Some((Round::new(4), other)));
-        assert_eq!(voices.held.len(), 3);
-        assert_eq!(voices.take(&proposal(3, 8).1), Ok(()), "the cut of it");
-        assert_eq!(voices.take(&proposal(4, 8).1), Err(Rejection::Stale), "once");
+        messages_seen.round_begins(Round::new(91), &committee());
+        assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(4), other)));
+        assert_eq!(messages_seen.held.len(), 3);
+        assert_eq!(messages_seen.take(&proposal(3, 8).1), Ok(()), "the cut of it");
+        assert_eq!(messages_seen.take(&proposal(4, 8).1), Err(Rejection::Stale), "once");
     }
 
     /// Liars prevoted twice, so that no engine has the newer polka, and one member is locked on the older.
     #[test]
     fn a_polka_that_the_engine_may_lack_is_taken_however_old() {
-        let mut voices = Voices::default();
+        let mut messages_seen = MessageBuffer::default();
         for message in [prevotes(0, OLD, &[1, 2, 4]), prevotes(1, NEW, &[1, 3, 4])].concat() {
-            voices.take(&message).unwrap();
+            messages_seen.take(&message).unwrap();
         }
-        voices.round_begins(Round::new(6), &committee());
-        assert_eq!(voices.newest_polka(&committee()), Some((Round::new(1), NEW)));
-        assert_eq!(voices.take(&polka(0, OLD, &[1, 2, 4])), Ok(()));
-        assert_eq!(voices.take(&polka(0, OLD, &[1, 2, 3, 4])), Err(Rejection::Duplicate));
+        messages_seen.round_begins(Round::new(6), &committee());
+        assert_eq!(messages_seen.newest_polka(&committee()), Some((Round::new(1), NEW)));
+        assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 4])), Ok(()));
+        assert_eq!(messages_seen.take(&polka(0, OLD, &[1, 2, 3, 4])), Err(Rejection::Duplicate));
         // It lasts for the round.
-        voices.round_begins(Round::new(7), &committee());
-        assert_eq!(voices.held.len(), 3);
+        messages_seen.round_begins(Round::new(7), &committee());
+        assert_eq!(messages_seen.held.len(), 3);
     }
 
     #[test]
     fn nobody_fills_the_place_of_others() {
-        let mut voices = Voices::default();
+        let mut messages_seen = MessageBuffer::default();
         let cuts = [1, 2, 3].map(|byte| CutId::new([byte; 32]));
         let votes = cuts.map(|cut| vote(VoteType::Prevote, 0, Some(cut), 1));
-        let taken = votes.each_ref().map(|vote| voices.take(vote));
+        let taken = votes.each_ref().map(|vote| messages_seen.take(vote));
         assert_eq!(taken, [Ok(()), Ok(()), Err(Rejection::SignerRate)]);
-        assert_eq!(voices.take(&vote(VoteType::Prevote, 0, Some(cuts[2]), 2)), Ok(()));
-        let proposals = [1, 2, 3, 4, 5].map(|time| voices.take(&proposal(0, time).1));
+        assert_eq!(messages_seen.take(&vote(VoteType::Prevote, 0, Some(cuts[2]), 2)), Ok(()));
+        let proposals = [1, 2, 3, 4, 5].map(|time| messages_seen.take(&proposal(0, time).1));
         assert_eq!(proposals[3..], [Ok(()), Err(Rejection::SignerRate)]);
         let certificate = |signer| {
             let AgreementMessage::Vote(vote) = vote(VoteType::Precommit, 3, None, signer) else {
@@ -483,7 +486,7 @@ mod tests {
             let one = RoundCertificate { epoch, round, skip: false, votes };
             AgreementMessage::RoundCertificate(one)
         };
-        assert_eq!(voices.take(&certificate(1)), Ok(()));
-        assert_eq!(voices.take(&certificate(2)), Err(Rejection::Duplicate));
+        assert_eq!(messages_seen.take(&certificate(1)), Ok(()));
+        assert_eq!(messages_seen.take(&certificate(2)), Err(Rejection::Duplicate));
     }
 }

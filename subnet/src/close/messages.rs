@@ -88,11 +88,11 @@ impl Participant {
             _ => {}
         }
         self.check_message_form(&message)?;
-        let digest = self.close.voices.digest_of(&message).unwrap_or_else(|| hash(&message));
-        if self.close.voices.has_seen(&digest) {
+        let digest = self.close.messages_seen.digest_of(&message).unwrap_or_else(|| hash(&message));
+        if self.close.messages_seen.has_seen(&digest) {
             return Err(Rejection::Duplicate);
         }
-        self.close.voices.has_room(&message)?;
+        self.close.messages_seen.has_capacity(&message)?;
         if !self.peer_rate(from) {
             return Err(Rejection::PeerRate);
         }
@@ -102,7 +102,7 @@ impl Participant {
                 if !self.verify(item) {
                     return Err(Rejection::BadSignature);
                 }
-                self.close.voices.note(digest, &message);
+                self.close.messages_seen.note(digest, &message);
                 self.check_twin(item, &digest);
                 self.take_list(item);
                 self.pursue_agreement();
@@ -176,21 +176,21 @@ impl Participant {
 
     /// Gossips a message of ours the first time; afterwards it only goes out in pushes, because
     /// gossip drops what it has seen.
-    pub(super) fn say(&mut self, message: AgreementMessage) {
+    pub(super) fn broadcast(&mut self, message: AgreementMessage) {
         let bytes = message.to_bytes();
         let digest = encoded_digest(&bytes);
-        self.close.voices.note(digest, &Arc::new(message.clone()));
+        self.close.messages_seen.note(digest, &Arc::new(message.clone()));
         if self.close.gossiped.insert(digest) {
             self.send(Effect::Publish(Channel::Agreement, bytes));
             self.report(Report::Said(Spoken::of(&message)));
             self.contradict(&message);
-            self.say_again(message);
+            self.send_again(message);
             self.said_something();
         }
     }
 
     /// Keeps a message for the next push.
-    pub(super) fn say_again(&mut self, message: AgreementMessage) {
+    pub(super) fn send_again(&mut self, message: AgreementMessage) {
         if self.close.said.contains(&message) {
             return;
         }

@@ -30,7 +30,7 @@ use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, Hotkey, InclusionList, Item, ItemId,
     Kind, ListBody, Proposal, Round, limits,
 };
-use message_buffer::{Voices, proposes};
+use message_buffer::{MessageBuffer, proposes};
 use messages::rejection_of;
 pub(crate) use messages::{encoded_digest, kind_of, message_digest};
 
@@ -78,7 +78,7 @@ pub struct Close {
     engine: Option<Engine>,
     /// Messages of this height, own ones too: for an engine that starts later or starts again, and for
     /// peers that lack them.
-    pub(crate) voices: Voices,
+    pub(crate) messages_seen: MessageBuffer,
     gossiped: BTreeSet<Digest>,
     said: Vec<AgreementMessage>,
     build: Option<Round>,
@@ -118,7 +118,7 @@ impl Close {
             third_at: None,
             grace: Grace::Unset,
             engine: None,
-            voices: Voices::default(),
+            messages_seen: MessageBuffer::default(),
             gossiped: BTreeSet::new(),
             said: Vec::new(),
             build: None,
@@ -137,8 +137,15 @@ impl Close {
 
     /// When lists of more than 1/3 of stake were first held, on the monotonic clock.
     #[must_use]
-    pub const fn third_held_at(&self) -> Option<u64> {
+    pub const fn third_received_at(&self) -> Option<u64> {
         self.third_at
+    }
+
+    /// Former name of [`Self::third_received_at`].
+    #[deprecated(note = "renamed to `third_received_at`")]
+    #[must_use]
+    pub const fn third_held_at(&self) -> Option<u64> {
+        self.third_received_at()
     }
 
     /// Whether what the process before this one said at this height is yet to be said again.
@@ -154,7 +161,7 @@ impl Close {
     }
 
     /// Whether an item can be held beside the pool: of one cut, and of what must be in the next.
-    fn has_room_for(&self, item: &Item) -> bool {
+    fn has_capacity_for(&self, item: &Item) -> bool {
         let bytes = self.named_bytes.saturating_add(item.encoded_len());
         self.named.len() < limits::CUT_ITEMS.saturating_mul(CUTS_NAMED)
             && bytes <= limits::CUT_BYTES.saturating_mul(CUTS_NAMED)
@@ -211,7 +218,7 @@ impl Participant {
         self.close.own_list = true;
         self.take_list(&item);
         self.take_body(body);
-        self.say(AgreementMessage::List(item));
+        self.broadcast(AgreementMessage::List(item));
     }
 
     /// Holds an authentic list of a member. A third one of the same member is held only if a proposal
@@ -260,7 +267,7 @@ impl Participant {
                     self.take_list(&item);
                 }
             }
-            kind if kind.is_cut_kind() && self.close.has_room_for(&item) => {
+            kind if kind.is_cut_kind() && self.close.has_capacity_for(&item) => {
                 if admissible(&self.state, &item).is_ok() {
                     self.pool.insert(item.clone());
                 }
@@ -359,7 +366,7 @@ impl Participant {
     fn others_vote(&self) -> bool {
         let voters: BTreeSet<Hotkey> = self
             .close
-            .voices
+            .messages_seen
             .messages()
             .filter_map(|message| match message {
                 AgreementMessage::Vote(vote) => Some(vote.signer),
@@ -399,7 +406,7 @@ impl Participant {
         self.close.engine = Some(engine);
         self.run_engine(outputs);
         let epoch = self.close.epoch;
-        for (digest, message) in self.close.voices.by_round() {
+        for (digest, message) in self.close.messages_seen.by_round() {
             if self.close.epoch != epoch {
                 return;
             }
@@ -468,7 +475,7 @@ impl Participant {
             if !self.verify_message(message) {
                 return Err(Rejection::BadSignature);
             }
-            self.close.voices.note(digest, message);
+            self.close.messages_seen.note(digest, message);
             self.pursue_agreement();
             return Ok(());
         }
@@ -476,7 +483,7 @@ impl Participant {
         self.give_engine(message.as_ref().clone())?;
         // It may have decided the epoch, and the next one is no place for it.
         if self.close.epoch == epoch {
-            self.close.voices.note(digest, message);
+            self.close.messages_seen.note(digest, message);
         }
         Ok(())
     }
@@ -528,8 +535,8 @@ impl Participant {
                     self.send(Effect::Log(record));
                 }
                 Output::Sync(watermark) => self.send(Effect::Sync(watermark)),
-                Output::Send(message) => self.say(message),
-                Output::Resend(message) => self.say_again(message),
+                Output::Send(message) => self.broadcast(message),
+                Output::Resend(message) => self.send_again(message),
                 Output::Schedule(timer, after) => {
                     let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
                     self.set_timer(Timer::Engine(timer), self.now.mono.saturating_add(after));

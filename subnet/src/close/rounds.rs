@@ -14,7 +14,7 @@ use crate::participant::Participant;
 
 impl Participant {
     pub(super) fn round_begins(&mut self, round: Round) {
-        let forgotten = self.close.voices.round_begins(round, &self.committee);
+        let forgotten = self.close.messages_seen.round_begins(round, &self.committee);
         self.close.gossiped.retain(|digest| !forgotten.contains(digest));
         self.differences.round_passed(&forgotten);
         self.forget_old_proposals(round);
@@ -42,7 +42,7 @@ impl Participant {
 
     /// A cut of an older round is of use only if somebody may be locked on it.
     fn forget_old_proposals(&mut self, round: Round) {
-        let locked = self.close.voices.polka();
+        let locked = self.close.messages_seen.polka();
         self.close
             .judging
             .retain(|one| one.round >= round || locked.is_some_and(|(_, cut)| one.cut.id() == cut));
@@ -75,8 +75,9 @@ impl Participant {
 
     /// Lists and items of the proposals that are judged, and of the one that somebody may be locked on.
     fn cited(&self) -> BTreeSet<ItemId> {
-        let locked = self.close.voices.polka().map(|(_, cut)| cut);
-        let locked = self.close.voices.messages().filter_map(|message| proposes(message, &locked?));
+        let locked = self.close.messages_seen.polka().map(|(_, cut)| cut);
+        let locked =
+            self.close.messages_seen.messages().filter_map(|message| proposes(message, &locked?));
         let judged = self.close.judging.iter();
         judged
             .chain(locked)

@@ -147,7 +147,7 @@ impl Participant {
     }
 
     fn is_validator(&self) -> bool {
-        self.seat().is_some_and(|(_, seat)| seat.role == Role::Validator)
+        self.own_entry().is_some_and(|(_, member)| member.role == Role::Validator)
     }
 
     const fn in_one_length(&self) -> u64 {

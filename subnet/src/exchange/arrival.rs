@@ -93,7 +93,7 @@ impl Participant {
         }
         self.check_epoch(&item)?;
         self.check_signer(&item)?;
-        self.check_room(&item)?;
+        self.check_capacity(&item)?;
         if let Some(peer) = from
             && !self.rates.take(peer, self.now.mono)
         {
@@ -173,25 +173,25 @@ impl Participant {
 
     /// Whether the signer may say this kind of thing at all. Cheap look-ups only.
     fn check_signer(&self, item: &Item) -> Result<(), Rejection> {
-        let seat =
+        let member =
             |hotkey: &Hotkey| self.state.uid_of(hotkey).and_then(|uid| self.state.participant(uid));
         let may = match item.body() {
-            Body::Weights(body) => seat(&body.signer).is_some_and(|seat| seat.permit),
-            Body::WeightCommit(body) => seat(&body.signer).is_some_and(|seat| seat.permit),
-            Body::WeightReveal(body) => seat(&body.signer).is_some(),
-            Body::TaskBatch(body) => seat(&body.signer).is_some_and(|seat| seat.permit),
+            Body::Weights(body) => member(&body.signer).is_some_and(|member| member.permit),
+            Body::WeightCommit(body) => member(&body.signer).is_some_and(|member| member.permit),
+            Body::WeightReveal(body) => member(&body.signer).is_some(),
+            Body::TaskBatch(body) => member(&body.signer).is_some_and(|member| member.permit),
             Body::OutputCommit(body) => {
-                seat(&body.signer).is_some_and(|seat| seat.role == Role::Miner)
+                member(&body.signer).is_some_and(|member| member.role == Role::Miner)
             }
             Body::OutputBatch(body) => {
-                seat(&body.signer).is_some_and(|seat| seat.role == Role::Miner)
+                member(&body.signer).is_some_and(|member| member.role == Role::Miner)
             }
             Body::InclusionList(body) => self.committee.stake_of(&body.signer).is_some(),
             Body::RegistryOp(op) if op.operation.is_of_registry() => {
                 self.committee.stake_of(&Hotkey::new(op.signer)).is_some()
             }
             Body::RegistryOp(op) if op.operation.is_of_hotkey() => {
-                seat(&Hotkey::new(op.signer)).is_some()
+                member(&Hotkey::new(op.signer)).is_some()
             }
             // Whether an operation may be done is its meaning; anybody may register, or show an
             // offence.
@@ -201,20 +201,20 @@ impl Participant {
         if may { Ok(()) } else { Err(Rejection::NotPermitted) }
     }
 
-    fn check_room(&self, item: &Item) -> Result<(), Rejection> {
+    fn check_capacity(&self, item: &Item) -> Result<(), Rejection> {
         if item.kind().is_cut_kind() {
-            return self.pool.room(item);
+            return self.pool.has_capacity(item);
         }
         let Some(signer) = Hotkey::from_slice(item.body().signer()) else {
             return Err(Rejection::Malformed);
         };
-        self.round.room(item.kind(), signer, item.id())
+        self.round.has_capacity(item.kind(), signer, item.id())
     }
 
     /// What an authentic item leads to.
     fn admit(&mut self, item: Item) -> Result<(), Rejection> {
         if item.kind().is_cut_kind() {
-            self.make_room(&item);
+            self.free_capacity(&item);
             if self.pool.is_full(&item) {
                 return Err(Rejection::Full);
             }

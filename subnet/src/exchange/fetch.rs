@@ -48,7 +48,8 @@ impl Fetch {
         if matches!(want, Want::Body(_)) && injected::is(Bug::BodiesNotFetched) {
             return false;
         }
-        if !self.wanted.contains_key(&want) && self.wanted.len() >= WANTED && !self.make_room() {
+        if !self.wanted.contains_key(&want) && self.wanted.len() >= WANTED && !self.free_capacity()
+        {
             return false;
         }
         let source = self.wanted.entry(want).or_default();
@@ -60,7 +61,7 @@ impl Fetch {
 
     /// Gives up what was asked for most often, and in vain: a liar can name any number of things that there
     /// are not. What is missing after all is wanted again.
-    fn make_room(&mut self) -> bool {
+    fn free_capacity(&mut self) -> bool {
         let most = self.wanted.values().map(|source| source.asked).max().unwrap_or(0);
         if most >= GIVE_UP {
             self.wanted.retain(|_, source| source.asked < most);

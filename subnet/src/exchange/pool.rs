@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ganglion_consensus::ledger::{Standing, State, admissible};
+use ganglion_consensus::ledger::{Priority, State, admissible};
 use ganglion_types::{
     Body, Coldkey, Digest, Epoch, Evidence, Hotkey, Item, ItemId, Kind, Operation, Rao, RegistryOp,
     limits,
@@ -90,7 +90,7 @@ impl Part {
             Self::Registry => Pool::REGISTRY,
             // How long it is valid is no part of the work: one solution would fit a thousand items.
             Self::Registrations => 1,
-            Self::Tenancies => Pool::TENANCY,
+            Self::Tenancies => Pool::MEMBERSHIP_OPS,
             Self::Operations => Pool::OPERATIONS,
         }
     }
@@ -110,16 +110,20 @@ impl Pool {
     /// Operations of one account: its window of 16 nonces, twice.
     pub const OPERATIONS: usize = 32;
     /// Operations of one hotkey, but for registrations: it changes what it does, or leaves, and may think better of it.
-    pub const TENANCY: usize = 4;
+    pub const MEMBERSHIP_OPS: usize = 4;
+
+    /// Former name of [`MEMBERSHIP_OPS`].
+    #[deprecated(note = "renamed to `MEMBERSHIP_OPS`")]
+    pub const TENANCY: usize = Self::MEMBERSHIP_OPS;
     /// Words of one member about another chain's registry: an observation and a snapshot, and those of a block later.
     pub const REGISTRY: usize = 4;
 
     /// Whether one more item of this signer has room. Cheap: asked before the signature is checked. What
-    /// is ranked may still find none: [`Pool::make_room`].
+    /// is ranked may still find none: [`Pool::free_capacity`].
     ///
     /// # Errors
     /// [`Rejection::Duplicate`], [`Rejection::SignerRate`] or [`Rejection::Full`].
-    pub fn room(&self, item: &Item) -> Result<(), Rejection> {
+    pub fn has_capacity(&self, item: &Item) -> Result<(), Rejection> {
         if self.items.contains_key(&item.id()) {
             return Err(Rejection::Duplicate);
         }
@@ -133,6 +137,12 @@ impl Pool {
         Ok(())
     }
 
+    /// Former name of [`Self::has_capacity`].
+    #[deprecated(note = "renamed to `has_capacity`")]
+    pub fn room(&self, item: &Item) -> Result<(), Rejection> {
+        self.has_capacity(item)
+    }
+
     /// Whether there is no more room for what is like this item.
     #[must_use]
     pub fn is_full(&self, item: &Item) -> bool {
@@ -142,7 +152,7 @@ impl Pool {
 
     /// Takes an authentic, admissible item; nothing happens without room.
     pub fn insert(&mut self, item: Item) {
-        if self.room(&item).is_ok() && !self.is_full(&item) {
+        if self.has_capacity(&item).is_ok() && !self.is_full(&item) {
             let held = self.held.entry(holder(&item)).or_insert(0);
             *held = held.saturating_add(1);
             let part = self.parts.entry(Part::of(&item)).or_insert(0);
@@ -153,7 +163,7 @@ impl Pool {
 
     /// Where evidence or operations have no more room, drops the last one of whom least stands behind, if more stands behind
     /// this one: the order in which lists take them. Else many with next to nothing would keep out all others.
-    pub fn make_room(&mut self, item: &Item, state: &State) {
+    pub fn evict_for(&mut self, item: &Item, state: &State) {
         let part = Part::of(item);
         if !self.is_full(item) || !part.is_ranked() {
             return;
@@ -166,6 +176,12 @@ impl Pool {
         if let Some(id) = last.map(|(id, _)| *id) {
             self.remove(&id);
         }
+    }
+
+    /// Former name of [`Self::evict_for`].
+    #[deprecated(note = "renamed to `evict_for`")]
+    pub fn make_room(&mut self, item: &Item, state: &State) {
+        self.evict_for(item, state);
     }
 
     /// Whether an offence of agreement may cost the offender anything. The state tells it too, at a price: and forged evidence that
@@ -218,16 +234,16 @@ impl Pool {
 struct Holdings {
     accounts: BTreeMap<Coldkey, Rao>,
     at_stake: BTreeMap<Hotkey, Rao>,
-    standings: BTreeMap<Hotkey, Standing>,
+    standings: BTreeMap<Hotkey, Priority>,
 }
 
 /// Whether it slashes, then what stands behind its signer or offender, and that one's place among equals.
-type Rank = (bool, Standing);
+type Rank = (bool, Priority);
 
 impl Holdings {
     fn of(state: &State) -> Self {
         let at_stake = state.at_stake();
-        let standings = state.standings(&at_stake);
+        let standings = state.priorities(&at_stake);
         Self { accounts: state.holdings(), at_stake, standings }
     }
 

@@ -195,7 +195,7 @@ struct Parcel {
 
 impl Parcel {
     fn fits(&self, bytes: usize) -> bool {
-        self.bytes.saturating_add(bytes) <= limits::TRADE_BYTES
+        self.bytes.saturating_add(bytes) <= limits::RECONCILIATION_BYTES
     }
 
     fn item(&mut self, item: &Item) {
@@ -303,7 +303,7 @@ impl Participant {
         match section {
             Section::Pool => Box::new(self.pool.ids().map(ItemId::as_bytes)),
             Section::Round => Box::new(self.round.ids().map(ItemId::as_bytes)),
-            Section::Agreement => Box::new(self.close.voices.ids().map(Digest::as_bytes)),
+            Section::Agreement => Box::new(self.close.messages_seen.ids().map(Digest::as_bytes)),
         }
     }
 
@@ -346,7 +346,7 @@ impl Participant {
         proto::response::Response::Differences(proto::Differences { status, sections })
     }
 
-    pub(crate) fn on_trade_request(
+    pub(crate) fn on_reconciliation_request(
         &mut self,
         from: Hotkey,
         request: proto::TradeRequest,
@@ -372,7 +372,7 @@ impl Participant {
     /// Adds what has this id, if it is held and fits.
     fn pack(&self, parcel: &mut Parcel, id: Id) {
         let item = ItemId::new(id);
-        if let Some(message) = self.close.voices.get(&Digest::new(id)) {
+        if let Some(message) = self.close.messages_seen.get(&Digest::new(id)) {
             parcel.message(message);
         } else if let Some(item) = self.pool.get(&item).or_else(|| self.round.kept(&item)) {
             parcel.item(item);
@@ -452,11 +452,11 @@ impl Participant {
             Section::Pool => self.item(&ItemId::new(*id)).is_some(),
             // These tell all that they have taken.
             Section::Round => false,
-            Section::Agreement => self.close.voices.has_seen(&Digest::new(*id)),
+            Section::Agreement => self.close.messages_seen.has_seen(&Digest::new(*id)),
         }
     }
 
-    pub(crate) fn on_trade(&mut self, from: Hotkey, trade: proto::Trade) {
+    pub(crate) fn on_reconciliation(&mut self, from: Hotkey, trade: proto::Trade) {
         if let Some(status) = &trade.status {
             self.on_status(from, status);
         }

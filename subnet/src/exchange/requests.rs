@@ -39,14 +39,14 @@ impl Participant {
                 Response::Pushed(proto::Pushed { status: Some(self.status()) })
             }
             Some(Request::Stages(asked)) => {
-                self.divergence.told_stages(&asked).map_or_else(not_kept, Response::Stages)
+                self.divergence.stages_for_peer(&asked).map_or_else(not_kept, Response::Stages)
             }
             Some(Request::StageRows(asked)) => {
-                self.divergence.told_rows(&asked).map_or_else(not_kept, Response::StageRows)
+                self.divergence.rows_for_peer(&asked).map_or_else(not_kept, Response::StageRows)
             }
-            Some(Request::Forks(_)) => Response::Forks(self.divergence.told_forks()),
+            Some(Request::Forks(_)) => Response::Forks(self.divergence.forks_for_peer()),
             Some(Request::Differences(asked)) => self.on_differences_request(from, &asked),
-            Some(Request::Trade(trade)) => self.on_trade_request(from, trade),
+            Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
             _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
         };
         let response = proto::Response { response: Some(answer) };

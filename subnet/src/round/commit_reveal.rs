@@ -42,8 +42,15 @@ impl SealedRows {
 
     /// Whether the row of a commit of this epoch is kept.
     #[must_use]
-    pub fn holds(&self, epoch: Epoch) -> bool {
+    pub fn contains(&self, epoch: Epoch) -> bool {
         self.rows.contains_key(&epoch)
+    }
+
+    /// Former name of [`Self::contains`].
+    #[deprecated(note = "renamed to `contains`")]
+    #[must_use]
+    pub fn holds(&self, epoch: Epoch) -> bool {
+        self.contains(epoch)
     }
 
     /// For the store: each row's canonical bytes behind their length, u32 BE.

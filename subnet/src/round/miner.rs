@@ -10,7 +10,7 @@ use crate::participant::Participant;
 
 impl Participant {
     pub(crate) fn on_task_batch(&mut self, id: ItemId, batch: &TaskBatch) {
-        let miner = self.seat().is_some_and(|(_, seat)| seat.role == Role::Miner);
+        let miner = self.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
         let due = self.window.saturating_add(self.schedule.commit);
         if !miner {
             return;
@@ -19,9 +19,9 @@ impl Participant {
             return self.report_round(RoundEvent::TasksLate { validator: batch.signer });
         }
         let Some(uid) = self.state.uid_of(&batch.signer) else { return };
-        let Some(seat) = self.state.participant(uid) else { return };
+        let Some(member) = self.state.participant(uid) else { return };
         let caller =
-            Caller { hotkey: batch.signer, uid, stake: seat.stake.get(), permit: seat.permit };
+            Caller { hotkey: batch.signer, uid, stake: member.stake.get(), permit: member.permit };
         let job = self.new_job();
         if !self.round.ask(id, job, batch) {
             return;
@@ -38,8 +38,9 @@ impl Participant {
     pub(crate) fn on_forwarded(&mut self, job: JobId, outputs: Vec<Payload>) {
         self.round.answered(job, outputs);
         let validators = self.state.participants();
-        let validators =
-            validators.filter(|(_, seat)| seat.permit && seat.role == Role::Validator).count();
+        let validators = validators
+            .filter(|(_, member)| member.permit && member.role == Role::Validator)
+            .count();
         let due = self.now.mono >= self.window.saturating_add(self.schedule.commit);
         if self.round.is_complete(if due { 0 } else { validators }) {
             self.commit_answers();

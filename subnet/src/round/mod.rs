@@ -16,15 +16,15 @@ use ganglion_types::{Epoch, Role};
 
 use self::event::RoundEvent;
 use crate::effect::{Report, Timer};
-use crate::input::{Feedback, Standing};
+use crate::input::{EpochPerformance, Feedback};
 use crate::participant::Participant;
 
 impl Participant {
     /// Sets the window's timers for our role and, as a validator, has tasks made.
     pub(crate) fn start_round(&mut self) {
         self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
-        let Some((_, seat)) = self.seat() else { return };
-        let (role, permit) = (seat.role, seat.permit);
+        let Some((_, member)) = self.own_entry() else { return };
+        let (role, permit) = (member.role, member.permit);
         let at = |part: u64| self.window.saturating_add(part);
         let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
         let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
@@ -59,14 +59,14 @@ impl Participant {
 
     /// What the epoch brought, for the worker beside us; `None` if we hold no uid.
     pub(crate) fn feedback(&self, result: &EpochResult) -> Option<Feedback> {
-        let (uid, _) = self.seat()?;
+        let (uid, _) = self.own_entry()?;
         let field = result
             .rows
             .iter()
             .map(|row| {
                 let better = result.rows.iter().filter(|other| other.incentive > row.incentive);
                 let rank = u16::try_from(better.count()).unwrap_or(u16::MAX).saturating_add(1);
-                Standing {
+                EpochPerformance {
                     uid: row.uid,
                     hotkey: row.hotkey,
                     incentive: row.incentive,

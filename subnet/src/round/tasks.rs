@@ -115,12 +115,18 @@ impl Round {
     ///
     /// # Errors
     /// [`Rejection::Duplicate`] for the same one, [`Rejection::SignerRate`] for another.
-    pub fn room(&self, kind: Kind, signer: Hotkey, id: ItemId) -> Result<(), Rejection> {
+    pub fn has_capacity(&self, kind: Kind, signer: Hotkey, id: ItemId) -> Result<(), Rejection> {
         match self.seen.get(&(kind, signer)) {
             None => Ok(()),
             Some(seen) if *seen == id => Err(Rejection::Duplicate),
             Some(_) => Err(Rejection::SignerRate),
         }
+    }
+
+    /// Former name of [`Self::has_capacity`].
+    #[deprecated(note = "renamed to `has_capacity`")]
+    pub fn room(&self, kind: Kind, signer: Hotkey, id: ItemId) -> Result<(), Rejection> {
+        self.has_capacity(kind, signer, id)
     }
 
     /// Notes an authentic statement, and keeps it for others while there is room.

@@ -26,10 +26,10 @@ impl Participant {
     /// The element of our task-seed chain for the closing epoch, counted from the one shown last, in
     /// whichever of our chains that is.
     pub(super) fn seed_element(&self) -> Option<Digest> {
-        let (_, seat) = self.seat()?;
-        let steps = self.closing().get().checked_sub(seat.seed_epoch.get())?;
+        let (_, member) = self.own_entry()?;
+        let steps = self.closing().get().checked_sub(member.seed_epoch.get())?;
         let mut chains = self.config.seed_chains.iter();
-        chains.find_map(|start| seed::before(start, &seat.seed, steps))
+        chains.find_map(|start| seed::before(start, &member.seed, steps))
     }
 
     pub(crate) fn on_tasks_made(&mut self, job: JobId, inputs: Vec<Payload>) {

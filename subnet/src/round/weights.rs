@@ -17,7 +17,7 @@ impl Participant {
             return;
         }
         let Some(task_preimage) = self.seed_element() else { return };
-        let Some((uid, _)) = self.seat() else { return };
+        let Some((uid, _)) = self.own_entry() else { return };
         let rules = RowRules::to_write(&self.state, uid);
         let entries = self.row_to_publish(&rules);
         if entries.is_empty() || !self.is_fit(&entries, &rules) {

@@ -14,7 +14,7 @@ pub(crate) fn registration(cluster: &Cluster, newcomer: u8) -> Vec<u8> {
     let owner = coldkey(newcomer + 100);
     let challenge = PowChallenge::new(state.subnet(), &prev, &hotkey, &owner, Role::Miner, None);
     let difficulty = state.chain().difficulty;
-    let pow_nonce = (0..).find(|nonce| challenge.holds(*nonce, difficulty)).unwrap();
+    let pow_nonce = (0..).find(|nonce| challenge.is_solved_by(*nonce, difficulty)).unwrap();
     let op = RegistryOp {
         signer: *hotkey.as_bytes(),
         nonce: 0,

@@ -68,7 +68,7 @@ fn operations_of_many_accounts_leave_room_for_the_weights_of_every_validator() {
     for signer in 0..256 {
         for seq in 0..4 {
             let row = weights(signer, seq);
-            assert_eq!(pool.room(&row), Ok(()), "row {seq} of {signer}");
+            assert_eq!(pool.has_capacity(&row), Ok(()), "row {seq} of {signer}");
             pool.insert(row);
         }
     }
@@ -88,10 +88,10 @@ fn where_operations_have_no_more_room_the_poorest_account_makes_some() {
     }
     assert_eq!(pool.ids().count(), Part::Operations.most());
     let late = transfer(poor, 0);
-    pool.make_room(&late, &state);
+    pool.evict_for(&late, &state);
     assert!(pool.is_full(&late));
     let late = transfer(rich, 0);
-    pool.make_room(&late, &state);
+    pool.evict_for(&late, &state);
     pool.insert(late.clone());
     assert!(pool.get(&late.id()).is_some());
     // Of equal accounts the one with the highest key comes last in a list.
@@ -108,7 +108,7 @@ fn of_hotkey(hotkey: [u8; 32], nonce: u64, valid_until: u64, operation: Operatio
 
 /// Makes room and takes an item, as for one that comes from outside.
 fn takes(pool: &mut Pool, state: &State, item: &Item) -> bool {
-    pool.make_room(item, state);
+    pool.evict_for(item, state);
     pool.insert(item.clone());
     pool.get(&item.id()).is_some()
 }

@@ -1,7 +1,7 @@
 //! Catching up: how far, how fast, how long.
 
 use ganglion_subnet::{
-    AnswerToken, AskId, Effect, Following, Input, Now, Participant, Phase, Report, Timer,
+    AnswerToken, AskId, Effect, Input, Now, Participant, Phase, Report, SyncProgress, Timer,
 };
 use ganglion_types::{Canonical as _, Hotkey, proto};
 
@@ -19,7 +19,7 @@ fn catching_up_says_how_far_how_fast_and_how_long() {
     assert_eq!(stored.len(), 100);
     assert_eq!(node.state().head(), chain.end.head());
     assert_eq!(node.state().root(), chain.end.root());
-    let shown: Vec<Following> = reports
+    let shown: Vec<SyncProgress> = reports
         .iter()
         .filter_map(|report| match report {
             Report::Following(following) => Some(*following),

@@ -75,7 +75,7 @@ fn costs_are_counted_once_and_up_to_what_was_signed() {
 #[test]
 fn what_is_owed_for_is_bounded() {
     let mut world = World::new(1, Faults::default());
-    let more = u64::try_from(limits::OWED).unwrap() + 5;
+    let more = u64::try_from(limits::COSTS_PENDING).unwrap() + 5;
     world.costs_nothing_known = true;
     for _ in 0..more {
         world.certify();
@@ -83,7 +83,7 @@ fn what_is_owed_for_is_bounded() {
             world.tick();
         }
     }
-    assert_eq!(world.reopened().owed.len(), limits::OWED);
+    assert_eq!(world.reopened().owed.len(), limits::COSTS_PENDING);
 }
 
 fn signed(nonce: u64, bid: u128) -> Prepared {
@@ -231,12 +231,12 @@ fn an_empty_account_is_told_once_and_anchors_go_on_when_it_is_not() {
     world.chain.balance = 0;
     world.run(60);
     assert_eq!(world.chain.anchors(), []);
-    assert!(world.outbox().is_held() && world.outbox().parked().is_none());
+    assert!(world.outbox().needs_funds() && world.outbox().parked().is_none());
     assert_eq!(world.told(|notice| matches!(notice, Notice::Held(_))), 1);
     world.heal();
     world.check();
     assert_eq!(world.told(|notice| matches!(notice, Notice::Released)), 1);
-    assert!(!world.outbox().is_held());
+    assert!(!world.outbox().needs_funds());
 }
 
 #[test]

@@ -196,7 +196,7 @@ fn check_sizes(cut: &Cut, kinds: &BTreeMap<Kind, usize>) -> Result<(), CutError>
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{fixture::*, stake_held};
+    use super::super::{fixture::*, stake_received};
     use super::*;
 
     #[test]
@@ -395,8 +395,8 @@ mod tests {
             let time = median_time(&committee, &lists, 7);
             prop_assert_eq!(time, median_time(&committee, &shuffled, 7));
             prop_assert_eq!(
-                stake_held(&committee, EPOCH, &lists),
-                stake_held(&committee, EPOCH, &shuffled)
+                stake_received(&committee, EPOCH, &lists),
+                stake_received(&committee, EPOCH, &shuffled)
             );
 
             // The cut of exactly the mandatory items is valid; without any one of them it is not.

@@ -85,9 +85,9 @@ pub fn by_member<'a>(
         if list.header.epoch != epoch || committee.stake_of(&signer).is_none() {
             continue;
         }
-        let seat = chosen.entry(signer).or_insert(list);
-        if list.id < seat.id {
-            *seat = list;
+        let member = chosen.entry(signer).or_insert(list);
+        if list.id < member.id {
+            *member = list;
         }
     }
     chosen
@@ -96,12 +96,23 @@ pub fn by_member<'a>(
 /// Stake in rao of the members whose lists of `epoch` are held. Agreement starts once it is a
 /// quorum.
 #[must_use]
-pub fn stake_held<'a>(
+pub fn stake_received<'a>(
     committee: &Committee,
     epoch: Epoch,
     lists: impl IntoIterator<Item = &'a List>,
 ) -> u64 {
     committee.stake_of_all(by_member(committee, epoch, lists).keys())
+}
+
+/// Former name of [`stake_received`].
+#[deprecated(note = "renamed to `stake_received`")]
+#[must_use]
+pub fn stake_held<'a>(
+    committee: &Committee,
+    epoch: Epoch,
+    lists: impl IntoIterator<Item = &'a List>,
+) -> u64 {
+    stake_received(committee, epoch, lists)
 }
 
 /// Ids named by lists of more than 1/3 of the committee's stake: at least one honest member holds
@@ -215,9 +226,9 @@ mod tests {
     fn of_two_lists_of_a_member_one_counts_once() {
         let committee = committee(&[10, 20]);
         let lists = [list(1, 100, &[1]), list(1, 101, &[2]), list(9, 100, &[]), list(2, 1, &[])];
-        assert_eq!(stake_held(&committee, EPOCH, &lists[..3]), 10);
-        assert_eq!(stake_held(&committee, EPOCH, &lists), 30);
-        assert_eq!(stake_held(&committee, EPOCH.next(), &lists), 0);
+        assert_eq!(stake_received(&committee, EPOCH, &lists[..3]), 10);
+        assert_eq!(stake_received(&committee, EPOCH, &lists), 30);
+        assert_eq!(stake_received(&committee, EPOCH.next(), &lists), 0);
         let chosen = by_member(&committee, EPOCH, &lists);
         let low = lists[0].id.min(lists[1].id);
         assert_eq!(chosen[&lists[0].header.signer].id, low);

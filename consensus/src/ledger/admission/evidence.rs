@@ -45,7 +45,7 @@ pub(in crate::ledger) struct LostEpoch {
 
 /// `None` where nobody holds a uid for the offender.
 pub(in crate::ledger) fn lost_epoch(state: &State, evidence: &Evidence) -> Option<LostEpoch> {
-    let uid = state.seat_behind(evidence.offender())?;
+    let uid = state.uid_behind(evidence.offender())?;
     let epoch: Epoch = evidence.epoch();
     let mechid = u16::try_from(evidence.round()).ok()?;
     let key = CommitKey { uid, mechid, epoch };

@@ -86,8 +86,8 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
         return Err(Inadmissible::TooFarAhead { valid_until: op.valid_until, latest });
     }
     let hotkey = Hotkey::new(op.signer);
-    let seat = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
-    if !seat.is_some_and(Participant::is_member) {
+    let member = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
+    if !member.is_some_and(Participant::is_member) {
         return Err(Inadmissible::NoSeat { hotkey });
     }
     match state.external().map(|external| external.point.height) {
@@ -171,9 +171,9 @@ fn admit_nonce(nonce: u64, next: u64) -> Result<(), Inadmissible> {
 
 fn admit_hotkey(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let hotkey = Hotkey::new(op.signer);
-    let seat = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
-    let seat = seat.ok_or(Inadmissible::NotRegistered { hotkey })?;
-    admit_nonce(op.nonce, seat.nonce)
+    let member = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
+    let member = member.ok_or(Inadmissible::NotRegistered { hotkey })?;
+    admit_nonce(op.nonce, member.nonce)
 }
 
 fn admit_account(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
@@ -250,7 +250,7 @@ fn admit_registration(state: &State, one: &Registration) -> Result<(), Inadmissi
         return Err(Inadmissible::StaleWork { prev: one.prev });
     }
     let difficulty = state.chain().difficulty;
-    if !one.challenge(state.subnet()).holds(one.pow_nonce, difficulty) {
+    if !one.challenge(state.subnet()).is_solved_by(one.pow_nonce, difficulty) {
         return Err(Inadmissible::LittleWork { difficulty });
     }
     sound("hotkey", hotkey.as_bytes())?;

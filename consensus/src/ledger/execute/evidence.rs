@@ -78,16 +78,16 @@ impl Execution {
     /// the offenders, so a member stays, with what stake is left to it.
     fn retire(&mut self, hotkey: Hotkey, names: &BTreeSet<Hotkey>, keep: bool) {
         let fraction = self.state.hyperparameters().slash_fraction;
-        let seat = self.state.uid_of(&hotkey);
+        let registered = self.state.uid_of(&hotkey);
         let member = |uid| self.state.participant(uid).is_some_and(Participant::is_member);
-        let stays = keep && seat.is_some_and(member);
-        let staked = seat.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
+        let stays = keep && registered.is_some_and(member);
+        let staked = registered.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
         // Another chain's stake counts for less here until that chain says otherwise; nothing is taken.
         let staked = if self.state.follows() { 0 } else { staked };
         let waiting = self.slash_waiting(names, fraction);
         let slashed = self.state.chain.slashed.get().saturating_add(staked);
         self.state.chain.slashed = Rao::new(slashed.saturating_add(waiting));
-        if let Some(uid) = seat.filter(|_| !stays) {
+        if let Some(uid) = registered.filter(|_| !stays) {
             self.state.vacate(uid, self.epoch);
         }
         self.state.former.insert(hotkey, Former { successor: None, epoch: self.epoch });

@@ -255,17 +255,17 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
     let members: Vec<ExternalMember> = (0..3).map(|n| member(n, n, 10 * UNIT)).collect();
     let registry = snapshot(100, &members);
     let state = close(&state, &subnet.said(&[0, 2], 3, &registry));
-    let seat = |state: &State| *state.participant(Uid::new(1)).unwrap();
-    assert!(!seat(&state).is_member());
-    let state = close(&state, &[subnet.serve(1, seat(&state).nonce, Role::Validator)]);
+    let registered = |state: &State| *state.participant(Uid::new(1)).unwrap();
+    assert!(!registered(&state).is_member());
+    let state = close(&state, &[subnet.serve(1, registered(&state).nonce, Role::Validator)]);
     let state = (5..=8).fold(state, |state, _| {
         let state = close(&state, &[]);
-        assert!(!seat(&state).is_member() && state.committee().len() == 2);
+        assert!(!registered(&state).is_member() && state.committee().len() == 2);
         state
     });
     // Slashed in epoch 2, forgotten at the end of 8, whether or not the chain has it.
     assert!(state.former().is_empty());
-    assert!(seat(&close(&state, &[])).is_member());
+    assert!(registered(&close(&state, &[])).is_member());
 }
 
 #[test]

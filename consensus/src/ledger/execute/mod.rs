@@ -210,7 +210,7 @@ fn since(now: Rao, before: Rao) -> Rao {
 /// Statements of one signer about one thing by number, highest first, then by id.
 type Statements<'a, T> = BTreeMap<(Reverse<u64>, ItemId), &'a T>;
 /// Of each uid and mechanism.
-type BySeat<'a, T> = BTreeMap<(Uid, u16), Statements<'a, T>>;
+type ByUid<'a, T> = BTreeMap<(Uid, u16), Statements<'a, T>>;
 
 /// Operations of one signer by nonce, then by id.
 type Queue<'a> = BTreeMap<(u64, ItemId), &'a Operation>;
@@ -228,8 +228,8 @@ struct Inputs<'a> {
     evidence: BTreeMap<ItemId, &'a Evidence>,
     /// By epoch of the commit, uid and mechanism.
     reveals: BTreeMap<(Epoch, Uid, u16), Statements<'a, WeightReveal>>,
-    weights: BySeat<'a, Weights>,
-    commits: BySeat<'a, WeightCommit>,
+    weights: ByUid<'a, Weights>,
+    commits: ByUid<'a, WeightCommit>,
     /// By account; operations by nonce, then by id.
     operations: BTreeMap<Coldkey, Queue<'a>>,
     /// As above, of hotkeys.
@@ -250,23 +250,23 @@ impl<'a> Inputs<'a> {
         for (id, item) in items {
             let refuse = |reason| ExecuteError::Inadmissible { item: id, reason };
             admissible(state, item).map_err(refuse)?;
-            let seat = |hotkey: &Hotkey| {
+            let member = |hotkey: &Hotkey| {
                 let missing = refuse(Inadmissible::NotRegistered { hotkey: *hotkey });
                 state.uid_of(hotkey).ok_or(missing)
             };
             match item.body() {
                 Body::Weights(body) => {
-                    let place = (seat(&body.signer)?, body.mechid);
+                    let place = (member(&body.signer)?, body.mechid);
                     let rows = inputs.weights.entry(place).or_default();
                     rows.insert((Reverse(body.seq), id), body);
                 }
                 Body::WeightCommit(body) => {
-                    let place = (seat(&body.signer)?, body.mechid);
+                    let place = (member(&body.signer)?, body.mechid);
                     let commits = inputs.commits.entry(place).or_default();
                     commits.insert((Reverse(body.seq), id), body);
                 }
                 Body::WeightReveal(body) => {
-                    let place = (body.epoch, seat(&body.signer)?, body.mechid);
+                    let place = (body.epoch, member(&body.signer)?, body.mechid);
                     let reveals = inputs.reveals.entry(place).or_default();
                     reveals.insert((Reverse(body.seq), id), body);
                 }

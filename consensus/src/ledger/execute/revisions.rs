@@ -70,7 +70,7 @@ impl Execution {
     /// Counts approvals, lets old proposals lapse, and puts in force what holds from the next epoch
     /// on.
     pub(super) fn revise(&mut self) {
-        let (epoch, voices) = (self.epoch, self.state.voices());
+        let (epoch, voices) = (self.epoch, self.state.eligible_voters());
         for number in self.state.revisions.keys().copied().collect::<Vec<_>>() {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             if revision.approved_at.is_none() {

@@ -5,11 +5,11 @@ use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 use super::super::commits::{Commit, CommitKey};
 use super::super::receipt::Outcome;
 use super::super::state::Participant;
-use super::{BySeat, Execution, Statements};
+use super::{ByUid, Execution, Statements};
 
 impl Execution {
     /// Plain rows: the one with the highest number of each signer counts.
-    pub(super) fn set_weights(&mut self, all: &BySeat<'_, Weights>) {
+    pub(super) fn set_weights(&mut self, all: &ByUid<'_, Weights>) {
         for ((uid, _), rows) in all {
             let Some((id, row)) = self.counting(*uid, rows, |row| &row.signer) else { continue };
             let epoch = self.epoch;
@@ -19,7 +19,7 @@ impl Execution {
     }
 
     /// Commits: the one with the highest number of each signer waits to be shown.
-    pub(super) fn commit(&mut self, all: &BySeat<'_, WeightCommit>) {
+    pub(super) fn commit(&mut self, all: &ByUid<'_, WeightCommit>) {
         for ((uid, mechid), commits) in all {
             let Some((id, one)) = self.counting(*uid, commits, |one| &one.signer) else { continue };
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: self.epoch };

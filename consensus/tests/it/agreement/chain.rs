@@ -122,7 +122,7 @@ impl Chain {
         let mut cited: Vec<List> = Vec::new();
         for step in 0..lists.len() {
             cited.push(lists[(start + step) % lists.len()].clone());
-            if committee.is_quorum(inclusion::stake_held(&committee, epoch, &cited)) {
+            if committee.is_quorum(inclusion::stake_received(&committee, epoch, &cited)) {
                 break;
             }
         }

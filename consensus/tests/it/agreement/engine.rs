@@ -216,7 +216,7 @@ fn nothing_is_verified_twice() {
     assert_eq!(ignored(&mut engine, message), Ignored::Repeated);
     assert_eq!(ignored(&mut engine, first), Ignored::Repeated);
     assert_eq!(engine.signatures_verified(), verified);
-    assert_eq!(engine.stake_heard(), 10);
+    assert_eq!(engine.stake_seen(), 10);
 }
 
 #[test]

@@ -169,7 +169,7 @@ impl std::ops::Deref for Found<'_> {
 }
 
 /// An element of a list: where it stands, and the table that it is, if it is one.
-type Place<'d> = (Option<Range<usize>>, Option<&'d dyn TableLike>);
+type ListElement<'d> = (Option<Range<usize>>, Option<&'d dyn TableLike>);
 
 /// One table being read.
 pub struct Section<'d> {
@@ -232,7 +232,7 @@ impl<'d> Section<'d> {
         let path = self.path_of(key);
         let Some(item) = self.item(key) else { return Vec::new() };
         notes.at(path.clone(), item.span());
-        let found: Vec<Place<'d>> = match item {
+        let found: Vec<ListElement<'d>> = match item {
             Item::ArrayOfTables(list) => {
                 list.iter().map(|one| (one.span(), Some(one as &dyn TableLike))).collect()
             }
@@ -260,9 +260,16 @@ impl<'d> Section<'d> {
 
     /// Whether the field `key` is a table rather than a value.
     #[must_use]
-    pub fn holds_table(&self, key: &str) -> bool {
+    pub fn is_table(&self, key: &str) -> bool {
         let item = self.table.and_then(|table| table.get(key));
         item.is_some_and(|item| item.as_table_like().is_some())
+    }
+
+    /// Former name of [`Self::is_table`].
+    #[deprecated(note = "renamed to `is_table`")]
+    #[must_use]
+    pub fn holds_table(&self, key: &str) -> bool {
+        self.is_table(key)
     }
 
     /// Whether the file has no such table.

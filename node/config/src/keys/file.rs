@@ -137,7 +137,7 @@ impl KeyFile {
         let mut text =
             Zeroizing::new(serde_json::to_string_pretty(self).expect("a key file is plain JSON"));
         text.push('\n');
-        Ok(files::write_whole(path, text.as_bytes(), Access::Private, replace)?)
+        Ok(files::write_atomic(path, text.as_bytes(), Access::Private, replace)?)
     }
 
     /// Reads a key file. Nothing in it is proven until [`Self::open`].
@@ -383,7 +383,7 @@ mod tests {
             (edit("/crypto/kdf", "md5".into()), "unknown variant `md5`"),
             (extra.to_string(), "unknown field `note`"),
         ] {
-            files::write_whole(&path, text.as_bytes(), Access::Private, true).unwrap();
+            files::write_atomic(&path, text.as_bytes(), Access::Private, true).unwrap();
             let error = KeyFile::read(&path).unwrap_err();
             assert!(error.to_string().contains(part), "{error} lacks {part:?}");
         }
@@ -395,7 +395,7 @@ mod tests {
             (edit("/crypto/ciphertext", "z".into()), "its ciphertext"),
             (edit("/crypto/ciphertext", "".into()), "the password does not open"),
         ] {
-            files::write_whole(&path, text.as_bytes(), Access::Private, true).unwrap();
+            files::write_atomic(&path, text.as_bytes(), Access::Private, true).unwrap();
             let error = open(&KeyFile::read(&path).unwrap(), "correct horse").unwrap_err();
             assert!(error.to_string().contains(part), "{error} lacks {part:?}");
         }

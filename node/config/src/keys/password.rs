@@ -141,7 +141,7 @@ pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyError> {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_base::files::{Access, write_whole};
+    use ganglion_base::files::{Access, write_atomic};
 
     use super::*;
 
@@ -152,12 +152,12 @@ mod tests {
         for (content, password) in
             [("secret", "secret"), ("secret\n", "secret"), ("a b \r\nrest\n", "a b ")]
         {
-            write_whole(&path, content.as_bytes(), Access::Private, true).unwrap();
+            write_atomic(&path, content.as_bytes(), Access::Private, true).unwrap();
             let source = PasswordSource::File(path.clone());
             assert_eq!(source.fresh().unwrap().bytes(), Some(password.as_bytes()));
         }
         for empty in ["", "\n", "\nsecret"] {
-            write_whole(&path, empty.as_bytes(), Access::Private, true).unwrap();
+            write_atomic(&path, empty.as_bytes(), Access::Private, true).unwrap();
             let refused = PasswordSource::File(path.clone()).fresh();
             assert!(matches!(refused, Err(KeyError::EmptyPassword)), "{empty:?}");
         }

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use ganglion_api::types::{AnchorEntry, AnchorFound, WitnessSeen};
-use ganglion_services::anchors::{Anchors, Board, Order, Shelf};
+use ganglion_services::anchors::{AnchorStatus, Anchors, Order, WitnessLogs};
 use ganglion_types::{Epoch, Hotkey, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -24,11 +24,11 @@ fn anchors(app: &App) -> Result<Anchors, ApiError> {
     responses((
         status = 200,
         description = "Chain, publisher, what is anchored, under way, and in the way.",
-        body = Board
+        body = AnchorStatus
     ))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<Board>, ApiError> {
-    Ok(Json(anchors(&app)?.board()))
+pub(crate) async fn get(State(app): Shared) -> Result<Json<AnchorStatus>, ApiError> {
+    Ok(Json(anchors(&app)?.status()))
 }
 
 /// Tries everything about anchors again now.
@@ -38,16 +38,16 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<Board>, ApiError> {
     responses((
         status = 200,
         description = "How anchors stand now that the order is given.",
-        body = Board
+        body = AnchorStatus
     )),
     security(("token" = []))
 )]
-pub(crate) async fn retry(State(app): Shared) -> Result<Json<Board>, ApiError> {
+pub(crate) async fn retry(State(app): Shared) -> Result<Json<AnchorStatus>, ApiError> {
     let anchors = anchors(&app)?;
     if !anchors.order(Order::Retry) {
         return Err(ApiError::busy("too many orders wait; try again in a moment"));
     }
-    Ok(Json(anchors.board()))
+    Ok(Json(anchors.status()))
 }
 
 /// Anchors of anybody's that speak about an epoch, as the chain has them.
@@ -96,7 +96,7 @@ pub(crate) struct From {
     ))
 )]
 pub(crate) async fn witnesses(State(app): Shared) -> Result<Json<Vec<WitnessSeen>>, ApiError> {
-    Ok(Json(anchors(&app)?.shelf().map(Shelf::seen).unwrap_or_default()))
+    Ok(Json(anchors(&app)?.witness_logs().map(WitnessLogs::seen).unwrap_or_default()))
 }
 
 /// The next 100 entries of a log of anchors.
@@ -115,7 +115,7 @@ pub(crate) async fn entries(
 ) -> Result<Json<Vec<AnchorEntry>>, ApiError> {
     let anchors = anchors(&app)?;
     let read = move |_: &App| {
-        let entries = match (&from.witness, anchors.shelf()) {
+        let entries = match (&from.witness, anchors.witness_logs()) {
             (None, _) => anchors.entries(from.from, PAGE).map(|(_, entries)| entries),
             (Some(witness), shelf) => {
                 let witness: Hotkey = witness.parse().map_err(|_| {

@@ -15,7 +15,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::ops::outcome_of;
-use crate::epochs::{Decided, StandingRow, bundle, load, standing_rows};
+use crate::epochs::{CountedRow, Decided, bundle, counted_rows, load};
 use crate::{ApiError, App, Shared};
 
 const LIMIT_MAX: u64 = 100;
@@ -57,7 +57,7 @@ pub(crate) async fn list(
         let reader = app.reader()?;
         let epochs: Vec<u64> = match page.from {
             Some(from) => {
-                let first = first_held(from, last, |epoch| Ok(reader.cut(epoch)?.is_some()))?;
+                let first = first_stored(from, last, |epoch| Ok(reader.cut(epoch)?.is_some()))?;
                 (first..=last).take(usize::try_from(limit).unwrap_or(0)).collect()
             }
             None => (last.saturating_sub(limit - 1)..=last).rev().collect(),
@@ -74,7 +74,7 @@ pub(crate) async fn list(
 
 /// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was mended from
 /// one, holds the later epochs only, and genesis.
-fn first_held(
+fn first_stored(
     from: u64,
     last: u64,
     is_held: impl Fn(u64) -> Result<bool, ApiError>,
@@ -120,22 +120,22 @@ pub(crate) fn epoch_of(text: &str) -> Result<Epoch, ApiError> {
 
 /// A decided epoch with what it counted.
 #[derive(Debug)]
-pub(crate) struct Whole {
+pub(crate) struct CompleteEpoch {
     pub(crate) decided: Decided,
     pub(crate) items: Vec<Item>,
-    pub(crate) weights: BTreeMap<Uid, StandingRow>,
+    pub(crate) weights: BTreeMap<Uid, CountedRow>,
     /// Whether items and weights are known.
     pub(crate) items_kept: bool,
 }
 
-impl Whole {
+impl CompleteEpoch {
     pub(crate) const fn result(&self) -> &EpochResult {
         &self.decided.result
     }
 }
 
 /// All that is known of a decided epoch.
-pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<Whole, ApiError> {
+pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteEpoch, ApiError> {
     let reader = &app.reader()?;
     let Some(decided) = load(reader, &now.state, epoch)? else {
         let last = now.state.epoch();
@@ -145,10 +145,15 @@ pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<Whole, Ap
     };
     let Some(bundle) = bundle(reader, epoch)? else {
         let items_kept = epoch == Epoch::GENESIS;
-        return Ok(Whole { decided, items: Vec::new(), weights: BTreeMap::new(), items_kept });
+        return Ok(CompleteEpoch {
+            decided,
+            items: Vec::new(),
+            weights: BTreeMap::new(),
+            items_kept,
+        });
     };
-    let weights = standing_rows(reader, &now.state, &decided.result, &bundle)?;
-    Ok(Whole { decided, items: bundle.items, weights, items_kept: true })
+    let weights = counted_rows(reader, &now.state, &decided.result, &bundle)?;
+    Ok(CompleteEpoch { decided, items: bundle.items, weights, items_kept: true })
 }
 
 fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
@@ -180,7 +185,7 @@ fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
     }
 }
 
-fn detail(now: &Snapshot, whole: &Whole) -> EpochDetail {
+fn detail(now: &Snapshot, whole: &CompleteEpoch) -> EpochDetail {
     let decided = &whole.decided;
     let signatures = decided.certificate.iter().flat_map(|one| &one.signatures);
     let mut item_kinds = BTreeMap::new();
@@ -247,9 +252,9 @@ mod tests {
             let is_held = |epoch| Ok(epoch == 0 || epoch >= begins);
             for from in [0, 1, 2, 128, 129, 130, 295, 300] {
                 let expected = if from == 0 { 0 } else { from.max(begins) };
-                assert_eq!(first_held(from, 300, is_held).unwrap(), expected, "{from}, {begins}");
+                assert_eq!(first_stored(from, 300, is_held).unwrap(), expected, "{from}, {begins}");
             }
         }
-        assert_eq!(first_held(301, 300, |_| Ok(false)).unwrap(), 301);
+        assert_eq!(first_stored(301, 300, |_| Ok(false)).unwrap(), 301);
     }
 }

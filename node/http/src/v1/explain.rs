@@ -20,7 +20,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::epochs::{epoch_of, whole};
-use crate::epochs::{StandingRow, result};
+use crate::epochs::{CountedRow, result};
 use crate::{ApiError, App, Shared};
 
 /// Others named in one sentence.
@@ -95,7 +95,7 @@ fn explanation(app: &App, epoch: Epoch) -> Result<Explanation, ApiError> {
 struct Facts<'a> {
     rules: &'a Hyperparameters,
     result: &'a EpochResult,
-    weights: &'a BTreeMap<Uid, StandingRow>,
+    weights: &'a BTreeMap<Uid, CountedRow>,
     roles: BTreeMap<Uid, Role>,
     /// Who could set weights in this epoch.
     permits: BTreeSet<Uid>,
@@ -108,13 +108,13 @@ impl<'a> Facts<'a> {
         state: &'a Ledger,
         result: &'a EpochResult,
         before: &EpochResult,
-        weights: &'a BTreeMap<Uid, StandingRow>,
+        weights: &'a BTreeMap<Uid, CountedRow>,
     ) -> Self {
-        let seat = |row: &ResultRow| {
+        let member = |row: &ResultRow| {
             let uid = state.uid_of(&row.hotkey)?;
             Some((row.uid, state.participant(uid)?.role))
         };
-        let roles: BTreeMap<Uid, Role> = result.rows.iter().filter_map(seat).collect();
+        let roles: BTreeMap<Uid, Role> = result.rows.iter().filter_map(member).collect();
         let permitted = |row: &&ResultRow| match result.header.epoch.previous() {
             Epoch::GENESIS => roles.get(&row.uid) == Some(&Role::Validator),
             _ => before
@@ -344,7 +344,7 @@ impl<'a> Facts<'a> {
     }
 
     /// What a validator's row of weights was worth.
-    fn row_of(&self, row: &ResultRow, standing: Option<&StandingRow>) -> String {
+    fn row_of(&self, row: &ResultRow, standing: Option<&CountedRow>) -> String {
         let Some(standing) = standing.filter(|standing| !standing.entries.is_empty()) else {
             return " No weights of its stand: its dividends come from bonds of earlier epochs."
                 .into();

@@ -317,8 +317,8 @@ pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
         Operation::BurnRegister { hotkey, .. } => *hotkey,
         _ => return "unknown".into(),
     };
-    let seat = now.state.uid_of(&newcomer).and_then(|uid| now.state.participant(uid));
-    match seat {
+    let member = now.state.uid_of(&newcomer).and_then(|uid| now.state.participant(uid));
+    match member {
         Some(one) if one.registered_at == epoch => "done".into(),
         _ => "unknown".into(),
     }

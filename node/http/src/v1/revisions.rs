@@ -22,7 +22,7 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
     let state = app.now().state;
     let committee = state.committee_stake().get();
-    let voices = voices(&state);
+    let voices = eligible_voters(&state);
     let row = |(id, revision): (&u64, &Revision)| row(&state, &voices, *id, revision);
     Json(Revisions {
         epoch: state.next_epoch().get(),
@@ -37,7 +37,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
 }
 
 /// Coldkeys of members with the stake of these.
-fn voices(state: &Ledger) -> BTreeMap<Coldkey, u64> {
+fn eligible_voters(state: &Ledger) -> BTreeMap<Coldkey, u64> {
     let mut voices = BTreeMap::new();
     for (_, one) in state.participants().filter(|(_, one)| one.is_member()) {
         let stake: &mut u64 = voices.entry(one.coldkey).or_default();

@@ -5,7 +5,7 @@ use axum::extract::State;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
-use ganglion_subnet::Following;
+use ganglion_subnet::SyncProgress;
 use ganglion_types::{Canonical as _, Epoch, Fork, hex};
 use ganglion_worker::WorkerHandle;
 
@@ -89,7 +89,7 @@ fn joining(now: &Joining) -> JoinStatus {
     JoinStatus { cut, epoch, chunks, chunks_all, bytes, bytes_all, bytes_per_second, eta_s }
 }
 
-fn sync(following: &Following) -> SyncStatus {
+fn sync(following: &SyncProgress) -> SyncStatus {
     // Thousandths of an epoch per second: far below 2^32.
     let rate = following.per_kilosecond.map(|rate| u32::try_from(rate).unwrap_or(u32::MAX));
     SyncStatus {

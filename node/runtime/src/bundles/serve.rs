@@ -34,11 +34,11 @@ struct Offer {
 #[derive(Clone, Debug)]
 pub(crate) struct Bundles {
     pub(crate) spool: Spool,
-    held: Arc<Mutex<Held>>,
+    held: Arc<Mutex<StoredBundles>>,
 }
 
 #[derive(Debug, Default)]
-struct Held {
+struct StoredBundles {
     offers: BTreeMap<Digest, Offer>,
     /// A validator's latest tasks, which anybody may see samples of.
     samples: Option<Arc<Bundle>>,
@@ -55,7 +55,7 @@ impl Bundles {
         Self { spool, held: Arc::default() }
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
+    fn held(&self) -> MutexGuard<'_, StoredBundles> {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -53,7 +53,7 @@ impl Spool {
     }
 
     pub(super) fn body(&self, allowance: u64) -> Body {
-        Body { spool: self.clone(), allowance, len: 0, place: Place::Memory(Vec::new()) }
+        Body { spool: self.clone(), allowance, len: 0, place: Location::Memory(Vec::new()) }
     }
 
     fn take_memory(&self, bytes: u64) -> bool {
@@ -68,11 +68,11 @@ pub(super) struct Body {
     spool: Spool,
     allowance: u64,
     len: u64,
-    place: Place,
+    place: Location,
 }
 
 #[derive(Debug)]
-enum Place {
+enum Location {
     Memory(Vec<u8>),
     File(Arc<File>),
 }
@@ -84,7 +84,7 @@ impl Body {
         if offset + more > self.allowance {
             return Err(SpoolError::Quota(self.allowance));
         }
-        if let Place::Memory(held) = &mut self.place
+        if let Location::Memory(held) = &mut self.place
             && offset + more <= BODY_MEMORY_BYTES
             && self.spool.take_memory(more)
         {
@@ -102,8 +102,8 @@ impl Body {
     /// Its file; what is in memory moves there first.
     async fn file(&mut self) -> io::Result<Arc<File>> {
         let held = match &self.place {
-            Place::File(file) => return Ok(Arc::clone(file)),
-            Place::Memory(held) => held.clone(),
+            Location::File(file) => return Ok(Arc::clone(file)),
+            Location::Memory(held) => held.clone(),
         };
         let dir = self.spool.0.dir.clone();
         let file = blocking(move || {
@@ -111,7 +111,7 @@ impl Body {
             file.write_all_at(&held, 0).map(|()| Arc::new(file))
         });
         let file = file.await?;
-        self.place = Place::File(Arc::clone(&file));
+        self.place = Location::File(Arc::clone(&file));
         self.spool.0.in_memory.fetch_sub(self.len, Ordering::Relaxed);
         self.spool.0.on_disk.fetch_add(self.len, Ordering::Relaxed);
         Ok(file)
@@ -119,8 +119,8 @@ impl Body {
 
     pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
         let file = match &self.place {
-            Place::File(file) => Arc::clone(file),
-            Place::Memory(held) => {
+            Location::File(file) => Arc::clone(file),
+            Location::Memory(held) => {
                 let bytes = held.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
                 return Ok(bytes.to_vec());
             }
@@ -136,8 +136,8 @@ impl Body {
 impl Drop for Body {
     fn drop(&mut self) {
         let used = match self.place {
-            Place::Memory(_) => &self.spool.0.in_memory,
-            Place::File(_) => &self.spool.0.on_disk,
+            Location::Memory(_) => &self.spool.0.in_memory,
+            Location::File(_) => &self.spool.0.on_disk,
         };
         used.fetch_sub(self.len, Ordering::Relaxed);
     }

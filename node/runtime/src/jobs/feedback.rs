@@ -29,7 +29,7 @@ fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
     // What validators think of a miner, in common: its weight against the best one's.
     let best = feedback.field.iter().map(|standing| standing.consensus).max().unwrap_or(0);
     let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
-    let row = |standing: &ganglion_subnet::Standing| FieldRow {
+    let row = |standing: &ganglion_subnet::EpochPerformance| FieldRow {
         uid: standing.uid.get(),
         hotkey: standing.hotkey.to_string(),
         score: score(standing.consensus),

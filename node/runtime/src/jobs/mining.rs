@@ -73,7 +73,7 @@ impl JobContext {
     }
 
     fn validators(&self) -> usize {
-        self.state.participants().filter(|(_, seat)| seat.permit).count().max(1)
+        self.state.participants().filter(|(_, member)| member.permit).count().max(1)
     }
 
     /// Each validator has a bundle of inputs and one of answers.

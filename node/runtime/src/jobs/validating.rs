@@ -144,7 +144,8 @@ impl JobContext {
         deadline: Instant,
     ) -> Vec<Payload> {
         let Some(made) = self.made_by(made) else { return Vec::new() };
-        let miners = self.state.participants().filter(|(_, seat)| seat.role == Role::Miner).count();
+        let miners =
+            self.state.participants().filter(|(_, member)| member.role == Role::Miner).count();
         let wanted = Wanted {
             peer: miner,
             digest,

@@ -17,15 +17,15 @@ use std::time::{Duration, Instant};
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_services::metrics;
-use ganglion_services::shared_reader::Library;
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::{OpenError, Store, Workshop};
+use ganglion_storage::{OpenError, Repair, Store};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
 use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 
 use super::{NodeError, Opened, open_store, open_to_sign, show_forks, stopped, take_up};
-use crate::driver::{self, Mail};
+use crate::driver::{self, DriverMessage};
 use crate::host::{NodeHost, Parts, Rest};
 
 /// Log target, which operators name in `log_level`.
@@ -36,7 +36,7 @@ const PROBE_EVERY: Duration = Duration::from_secs(2);
 /// Tries to open the store while answers are under way, a fifth of a second each.
 const READERS_TRIES: u32 = 50;
 /// The log says at most this often that it still waits.
-const TELL_EVERY: Duration = Duration::from_secs(60);
+const LOG_EVERY: Duration = Duration::from_secs(60);
 
 /// What the driver begins again with.
 pub(super) struct Drive {
@@ -44,8 +44,8 @@ pub(super) struct Drive {
     pub(super) manifest: Arc<Manifest>,
     pub(super) me: Hotkey,
     pub(super) who: Who,
-    pub(super) library: Library,
-    pub(super) mail: Receiver<Mail>,
+    pub(super) library: SharedReader,
+    pub(super) mail: Receiver<DriverMessage>,
 }
 
 /// How waiting ended.
@@ -98,7 +98,7 @@ impl Drive {
     /// Opens the store anew to be read: sled, once a write of its failed, refuses reads that would tidy a page up. That
     /// takes a little room, which is kept back for this. On a read-only medium the old reader stays, as good as it is.
     fn open_to_read(&self, view: &View) -> Option<Store> {
-        let has_room = Workshop::drop_ballast(&self.dir).unwrap_or(false);
+        let has_room = Repair::drop_ballast(&self.dir).unwrap_or(false);
         if !has_room && self.library.reader().is_some() {
             return None;
         }
@@ -127,7 +127,9 @@ impl Drive {
         loop {
             rest.view.turn();
             match self.mail.recv_timeout(Duration::from_millis(200)) {
-                Ok(Mail::Stop) | Err(RecvTimeoutError::Disconnected) => return Waited::Stop,
+                Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => {
+                    return Waited::Stop;
+                }
                 Ok(mail) => decline(rest, mail),
                 Err(RecvTimeoutError::Timeout) => {}
             }
@@ -135,9 +137,9 @@ impl Drive {
                 continue;
             }
             tried = Instant::now();
-            match Workshop::probe(&self.dir) {
+            match Repair::probe(&self.dir) {
                 Ok(()) => return Waited::Room,
-                Err(error) if told.elapsed() >= TELL_EVERY => {
+                Err(error) if told.elapsed() >= LOG_EVERY => {
                     told = Instant::now();
                     tracing::warn!(target: LOG, %error, "still no room: nothing is signed");
                 }
@@ -195,13 +197,13 @@ impl Drive {
 /// Writes what may hang in the air anew, and opens the store as at a start: while it was closed, its signing history may have
 /// been given away.
 fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
-    Workshop::open(dir, *subnet.as_bytes())?.renew()?;
+    Repair::open(dir, *subnet.as_bytes())?.renew()?;
     open_to_sign(dir, subnet, me)
 }
 
 /// Keeps some room back; without it a full disk also stops reads.
 pub(super) fn take_ballast(dir: &Path) {
-    if let Err(error) = Workshop::take_ballast(dir) {
+    if let Err(error) = Repair::take_ballast(dir) {
         tracing::warn!(target: LOG, %error, "no room could be kept back for reading on a full disk");
     }
 }
@@ -235,19 +237,19 @@ fn suspend(rest: &Rest, reason: &str) {
 }
 
 /// Says no to whoever waits for an answer.
-fn decline(rest: &Rest, mail: Mail) {
+fn decline(rest: &Rest, mail: DriverMessage) {
     match mail {
-        Mail::Gossip { token, .. } => rest.network.verdict(token, p2p::Verdict::Ignore),
-        Mail::Request { token, .. } => {
+        DriverMessage::Gossip { token, .. } => rest.network.verdict(token, p2p::Verdict::Ignore),
+        DriverMessage::Request { token, .. } => {
             let refused = proto::Refused { code: 1, reason: "the disk takes no writes".into() };
             let response = proto::response::Response::Refused(refused);
             rest.network.respond(token, proto::Response { response: Some(response) });
         }
-        Mail::Submit { reply, .. } => {
+        DriverMessage::Submit { reply, .. } => {
             // Whoever asked may be gone.
             let _ = reply.send(Err("the disk of this node takes no writes for now".into()));
         }
-        Mail::Input(_) | Mail::Response { .. } | Mail::Stop => {}
+        DriverMessage::Input(_) | DriverMessage::Response { .. } | DriverMessage::Stop => {}
     }
 }
 
@@ -269,7 +271,8 @@ mod tests {
         let (manifest, me) = (Arc::clone(state.manifest()), hotkey.hotkey());
         let subnet = *manifest.subnet_id().as_bytes();
         Store::init(dir.path(), subnet).unwrap();
-        let library = Library::new(Store::open(dir.path(), subnet).unwrap().0.reader().clone());
+        let library =
+            SharedReader::new(Store::open(dir.path(), subnet).unwrap().0.reader().clone());
         let (dir, who) = (dir.path().to_owned(), parts::who(&hotkey, Behaviour::Honest));
         let (_driver, mail) = crate::driver::Driver::channel();
         let drive = Drive { dir, manifest, me, who, library: library.clone(), mail };

@@ -14,7 +14,7 @@ use ganglion_http::{SubmitError, WorkerHealth};
 use ganglion_p2p as p2p;
 use ganglion_persist::restart;
 use ganglion_persist::snapshots::join::JoinError;
-use ganglion_services::shared_reader::Library;
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
@@ -112,7 +112,7 @@ fn context(
 ) -> http::Context {
     http::Context {
         view,
-        library: Library::new(reader),
+        library: SharedReader::new(reader),
         submit: Arc::new(NotYet),
         tasks: Arc::new(NotYet),
         network: Arc::new(network),

@@ -35,7 +35,7 @@ use ganglion_p2p as p2p;
 use ganglion_persist::KnownFork;
 use ganglion_persist::restart::{self, Who};
 use ganglion_services::metrics;
-use ganglion_services::shared_reader::Library;
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Recovered as Found, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
@@ -226,7 +226,7 @@ async fn assemble(
     let workers = workers(&config, &manifest, &view)?;
     let (driver, mail) = Driver::channel();
     let (jobs_in, jobs) = mpsc::channel(jobs::JOBS_MAX);
-    let library = Library::new(store.reader().clone());
+    let library = SharedReader::new(store.reader().clone());
     let who = parts::who(&hotkey, behaviour);
     let (participant, forks) = take_up(&store, found, state, &manifest, who.clone())?;
     show_forks(&view, forks);
@@ -470,7 +470,7 @@ fn network_config(
 
 fn workers(config: &Config, manifest: &Manifest, view: &View) -> Result<Workers, NodeError> {
     let now = view.now();
-    let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|seat| seat.role);
+    let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
     let program = std::env::current_exe().map_err(|source| NodeError::System {
         what: "the program's own path is unknown",
         source,

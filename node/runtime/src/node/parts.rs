@@ -9,8 +9,8 @@ use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
 use ganglion_services::anchors::{Anchors, Exchange};
 use ganglion_services::metrics::DriverMetrics;
-use ganglion_services::registry_watcher::Observer;
-use ganglion_services::shared_reader::Library;
+use ganglion_services::registry_watcher::RegistryWatcher;
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
 use ganglion_services::{anchors, registry_watcher};
@@ -36,7 +36,7 @@ const LOG: &str = "ganglion::node::parts";
 pub(super) struct Beside {
     anchoring: Option<anchors::Task>,
     exchange: Option<Exchange>,
-    observer: Option<Observer>,
+    observer: Option<RegistryWatcher>,
 }
 
 impl Beside {
@@ -58,12 +58,12 @@ pub(super) fn beside(
 ) -> Beside {
     let node = (server.subnet, context.library.clone(), context.view.clone());
     let (anchors, anchoring) = anchors(config, hotkey, node);
-    let shelf = anchors.as_ref().and_then(Anchors::shelf).cloned();
+    let shelf = anchors.as_ref().and_then(Anchors::witness_logs).cloned();
     let exchange = shelf.map(|shelf| Exchange::new(network, context.view.clone(), shelf));
     server.anchors.clone_from(&anchors);
     context.anchors = anchors;
-    let observer = observer(config, manifest, hotkey, context);
-    context.registry = observer.as_ref().map(Observer::seen);
+    let observer = start_registry_watcher(config, manifest, hotkey, context);
+    context.registry = observer.as_ref().map(RegistryWatcher::seen);
     Beside { anchoring, exchange, observer }
 }
 
@@ -120,7 +120,7 @@ pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
 pub(super) fn context(
     server: &Server,
     hotkey: &KeyPair,
-    library: Library,
+    library: SharedReader,
     driver: Driver,
     network: p2p::Handle,
     metrics: PrometheusHandle,
@@ -151,7 +151,7 @@ pub(super) fn context(
 fn anchors(
     config: &Config,
     hotkey: &KeyPair,
-    node: (SubnetId, Library, View),
+    node: (SubnetId, SharedReader, View),
 ) -> (Option<Anchors>, Option<anchors::Task>) {
     match anchors::start(&config.anchor, &config.data_dir, hotkey, node) {
         Ok(Some((anchors, task))) => (Some(anchors), Some(task)),
@@ -164,12 +164,12 @@ fn anchors(
 }
 
 /// What tells the subnet of the chain that registers its participants, if there is one and this node may ask a node of it.
-fn observer(
+fn start_registry_watcher(
     config: &Config,
     manifest: &Manifest,
     hotkey: &KeyPair,
     context: &http::Context,
-) -> Option<Observer> {
+) -> Option<RegistryWatcher> {
     let source = manifest.registry.as_ref()?;
     let Some(rpc) = &config.registry_rpc else {
         tracing::info!(
@@ -180,7 +180,7 @@ fn observer(
     match registry_watcher::open(source, rpc) {
         Ok(source) => {
             let (view, submit) = (context.view.clone(), Arc::clone(&context.submit));
-            Some(Observer::new(source, view, submit, hotkey.clone()))
+            Some(RegistryWatcher::new(source, view, submit, hotkey.clone()))
         }
         Err(error) => {
             tracing::error!(target: LOG, %error, "the registry is not read; everything else goes on");

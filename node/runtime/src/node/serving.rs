@@ -11,7 +11,7 @@ use ganglion_subnet::Input;
 use ganglion_types::{Fork, ItemId, proto};
 
 use crate::bundles::Bundles;
-use crate::driver::{self, Driver, Mail};
+use crate::driver::{self, Driver, DriverMessage};
 
 impl http::Submit for Driver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
@@ -24,7 +24,7 @@ impl http::Submit for Driver {
     }
 
     fn forked(&self, fork: Fork) -> bool {
-        self.mail(Mail::Input(Input::Forked(Box::new(fork))))
+        self.send(DriverMessage::Input(Input::Forked(Box::new(fork))))
     }
 }
 

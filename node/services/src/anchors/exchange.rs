@@ -29,13 +29,17 @@ const PAGES: u64 = 40;
 /// Pause between two peers.
 const PAUSE: Duration = Duration::from_secs(5);
 /// Longest wait for an answer.
-const PATIENCE: Duration = Duration::from_secs(8);
+const TIMEOUT: Duration = Duration::from_secs(8);
 const KEPT: &str = "ganglion_anchor_witnesses";
 const REWRITES: &str = "ganglion_anchor_rewrites_total";
 
 /// The copies. Clones share them.
 #[derive(Clone, Debug)]
-pub struct Shelf(Arc<Mutex<Books>>);
+pub struct WitnessLogs(Arc<Mutex<Books>>);
+
+/// Former name of [`WitnessLogs`].
+#[deprecated(note = "renamed to `WitnessLogs`")]
+pub type Shelf = WitnessLogs;
 
 #[derive(Debug)]
 struct Books {
@@ -45,7 +49,7 @@ struct Books {
     rewrites: BTreeMap<Hotkey, Vec<u8>>,
 }
 
-impl Shelf {
+impl WitnessLogs {
     /// Opens all copies in a directory, and makes it.
     ///
     /// # Errors
@@ -138,7 +142,7 @@ impl Books {
         }
         let proof = [rewrite.one.to_bytes(), rewrite.other.to_bytes()].concat();
         let path = self.dir.join(format!("{witness}.rewrite"));
-        if let Err(error) = files::write_whole(&path, &proof, Access::Private, true) {
+        if let Err(error) = files::write_atomic(&path, &proof, Access::Private, true) {
             tracing::warn!(target: LOG, %error, "the proof of a log that was written anew is not kept");
         }
         counter!(REWRITES).increment(1);
@@ -155,12 +159,12 @@ impl Books {
 pub struct Exchange {
     network: p2p::Handle,
     view: View,
-    shelf: Shelf,
+    shelf: WitnessLogs,
 }
 
 impl Exchange {
     /// Creates the task; [`Self::run`] starts it.
-    pub const fn new(network: p2p::Handle, view: View, shelf: Shelf) -> Self {
+    pub const fn new(network: p2p::Handle, view: View, shelf: WitnessLogs) -> Self {
         Self { network, view, shelf }
     }
 
@@ -240,7 +244,7 @@ impl Exchange {
         // What it shows is another log altogether. One that has only become shorter stays as it was seen.
         if strange && !shared {
             tracing::warn!(target: LOG, witness = %peer, "a witness shows another log of anchors than before");
-            self.with(peer, Copy::begin_anew)?;
+            self.with(peer, Copy::restart)?;
         }
         Ok(())
     }
@@ -266,7 +270,7 @@ impl Exchange {
     async fn ask(&self, peer: Hotkey, from: u64) -> Result<(u64, Vec<Entry>), String> {
         let request = proto::request::Request::Witness(proto::WitnessRequest { from });
         let request = proto::Request { request: Some(request) };
-        let answer = self.network.ask(peer, request, PATIENCE).await;
+        let answer = self.network.ask(peer, request, TIMEOUT).await;
         let answer = answer.map_err(|error| error.to_string())?;
         let Some(proto::response::Response::Witness(told)) = answer.response else {
             return Err("it tells no log".into());

@@ -18,7 +18,9 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 
 pub use exchange::Exchange;
+#[allow(deprecated, reason = "released name")]
 pub use exchange::Shelf;
+pub use exchange::WitnessLogs;
 pub use file::PaperFile;
 use ganglion_chain::embedded::{Embedded, Entry, Reader};
 use ganglion_chain::outbox::{Cuts, Judged, Truth, judge};
@@ -26,11 +28,13 @@ use ganglion_chain::{Anchor, AnchorError, CutHead, Reason, range_path};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_types::{Canonical as _, Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, limits};
-pub use status::{Board, FlightSeen};
+#[allow(deprecated, reason = "released name")]
+pub use status::Board;
+pub use status::{AnchorStatus, FlightSeen};
 pub use task::Task;
 use tokio::sync::mpsc;
 
-use crate::shared_reader::Library;
+use crate::shared_reader::SharedReader;
 use crate::view::View;
 
 /// Log target, which operators name in `log_level`.
@@ -53,11 +57,11 @@ pub enum Order {
 /// What the rest of the process has of anchors. Clones share it.
 #[derive(Clone, Debug)]
 pub struct Anchors {
-    board: Arc<RwLock<Board>>,
+    board: Arc<RwLock<AnchorStatus>>,
     orders: mpsc::Sender<Order>,
     anchor: Arc<dyn Anchor>,
     witness: Option<Witness>,
-    cuts: LibraryCuts,
+    cuts: StoredCuts,
     subnet: SubnetId,
 }
 
@@ -65,7 +69,7 @@ pub struct Anchors {
 #[derive(Clone, Debug)]
 struct Witness {
     own: Reader<PaperFile>,
-    others: Shelf,
+    others: WitnessLogs,
 }
 
 /// Shows as 0 what has not happened yet.
@@ -77,8 +81,15 @@ pub(crate) fn begin_metrics() {
 impl Anchors {
     /// What is known now.
     #[must_use]
-    pub fn board(&self) -> Board {
+    pub fn status(&self) -> AnchorStatus {
         self.board.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Former name of [`Self::status`].
+    #[deprecated(note = "renamed to `status`")]
+    #[must_use]
+    pub fn board(&self) -> AnchorStatus {
+        self.status()
     }
 
     /// Hands an order over; `false` if too many wait, or anchoring has ended.
@@ -93,7 +104,7 @@ impl Anchors {
     /// What the chain says.
     pub async fn find(&self, epoch: Epoch) -> Result<Vec<Judged>, AnchorError> {
         let mut found = self.anchor.find(self.subnet, epoch..=epoch).await?;
-        if let Some(shelf) = self.shelf() {
+        if let Some(shelf) = self.witness_logs() {
             let others = tokio::task::block_in_place(|| shelf.covering(epoch));
             let others = others.map_err(|error| {
                 AnchorError::Unreachable(Reason::new(format!("a copy of a log: {error}")))
@@ -132,16 +143,27 @@ impl Anchors {
 
     /// Copies of other nodes' logs, if this one keeps a log too.
     #[must_use]
-    pub fn shelf(&self) -> Option<&Shelf> {
+    pub fn witness_logs(&self) -> Option<&WitnessLogs> {
         self.witness.as_ref().map(|witness| &witness.others)
+    }
+
+    /// Former name of [`Self::witness_logs`].
+    #[deprecated(note = "renamed to `witness_logs`")]
+    #[must_use]
+    pub fn shelf(&self) -> Option<&WitnessLogs> {
+        self.witness_logs()
     }
 }
 
 /// The certified cuts of the store.
 #[derive(Clone, Debug)]
-pub struct LibraryCuts(Library);
+pub struct StoredCuts(SharedReader);
 
-impl Cuts for LibraryCuts {
+/// Former name of [`StoredCuts`].
+#[deprecated(note = "renamed to `StoredCuts`")]
+pub type LibraryCuts = StoredCuts;
+
+impl Cuts for StoredCuts {
     fn head(&self, epoch: Epoch) -> Option<CutHead> {
         let reader = self.0.reader()?;
         let bytes = reader.cut(epoch.get()).ok().flatten()?;
@@ -177,7 +199,7 @@ pub fn start(
     config: &AnchorConfig,
     data_dir: &Path,
     hotkey: &KeyPair,
-    (subnet, library, view): (SubnetId, Library, View),
+    (subnet, library, view): (SubnetId, SharedReader, View),
 ) -> Result<Option<(Anchors, Task)>, StartError> {
     let dir = data_dir.join(DIR);
     let (anchor, witness): (Arc<dyn Anchor>, _) = match &config.backend {
@@ -191,7 +213,7 @@ pub fn start(
             let (key, salt) = (hotkey.signing_key().clone(), Digest::new(salt));
             let log = Embedded::open(file, subnet, key, salt, unix_ms)?;
             let reader = log.reader();
-            let others = Shelf::open(&dir.join(WITNESSES_DIR), subnet)?;
+            let others = WitnessLogs::open(&dir.join(WITNESSES_DIR), subnet)?;
             (Arc::new(log), Some(Witness { own: reader, others }))
         }
         outside => {
@@ -202,9 +224,9 @@ pub fn start(
         }
     };
     std::fs::create_dir_all(&dir)?;
-    let cuts = LibraryCuts(library.clone());
+    let cuts = StoredCuts(library.clone());
     let (orders, orders_out) = mpsc::channel(ORDERS);
-    let board = Arc::new(RwLock::new(Board::of(anchor.as_ref())));
+    let board = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));
     let outbox = task::open(&dir, anchor.as_ref(), &library, config)?;
     let anchors =
         Anchors { board: board.clone(), orders, anchor: anchor.clone(), witness, cuts, subnet };

@@ -1,6 +1,6 @@
 //! What is known of anchors, for HTTP, commands and metrics.
 
-use ganglion_chain::outbox::{Flight, Notice, Outbox, Standing};
+use ganglion_chain::outbox::{Flight, Notice, Outbox, TxStatus};
 use ganglion_chain::{Anchor, Medium, Survey};
 use metrics::{counter, gauge};
 use serde::{Deserialize, Serialize};
@@ -28,7 +28,7 @@ const LOW: u128 = 100;
 
 /// The state of anchors.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct Board {
+pub struct AnchorStatus {
     /// The chain, such as `embedded:5…` or `evm:1:0x…`.
     pub chain: String,
     /// Who anchors; none if the chain is only read.
@@ -71,6 +71,10 @@ pub struct Board {
     pub warning: Option<String>,
 }
 
+/// Former name of [`AnchorStatus`].
+#[deprecated(note = "renamed to `AnchorStatus`")]
+pub type Board = AnchorStatus;
+
 /// One anchor.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct FlightSeen {
@@ -95,11 +99,11 @@ pub struct FlightSeen {
 impl FlightSeen {
     fn of(flight: &Flight) -> Self {
         let (state, point) = match flight.standing {
-            Standing::Unknown => ("unknown", None),
-            Standing::Absent => ("prepared", None),
-            Standing::Pending => ("pending", None),
-            Standing::Included(point) => ("included", Some(point)),
-            Standing::Final(point) => ("final", Some(point)),
+            TxStatus::Unknown => ("unknown", None),
+            TxStatus::Absent => ("prepared", None),
+            TxStatus::Pending => ("pending", None),
+            TxStatus::Included(point) => ("included", Some(point)),
+            TxStatus::Final(point) => ("final", Some(point)),
         };
         Self {
             first: flight.payload.first().get(),
@@ -115,7 +119,7 @@ impl FlightSeen {
     }
 }
 
-impl Board {
+impl AnchorStatus {
     pub(super) fn of(anchor: &dyn Anchor) -> Self {
         Self {
             chain: anchor.chain().to_string(),
@@ -132,7 +136,7 @@ impl Board {
         let history: Vec<FlightSeen> = outbox.history().map(FlightSeen::of).collect();
         self.settled = history.into_iter().rev().take(SHOWN).collect();
         self.parked = outbox.parked().map(|(_, reason)| reason.to_string());
-        self.held = outbox.is_held();
+        self.held = outbox.needs_funds();
         self.spent = outbox.spent().to_string();
         if let Some(decimals) = self.decimals {
             gauge!(SPENT).set(units(outbox.spent(), decimals));
@@ -145,7 +149,7 @@ impl Board {
     }
 
     /// Tells people and metrics.
-    pub(super) fn hear(&mut self, notice: &Notice) {
+    pub(super) fn report(&mut self, notice: &Notice) {
         match notice {
             Notice::Prepared(payload, prepared) => {
                 counter!(PREPARED).increment(1);

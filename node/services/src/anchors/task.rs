@@ -11,8 +11,8 @@ use ganglion_storage::Reader;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use tokio::sync::{mpsc, watch};
 
-use super::{Board, LibraryCuts, Order, PaperFile, StartError};
-use crate::shared_reader::Library;
+use super::{AnchorStatus, Order, PaperFile, StartError, StoredCuts};
+use crate::shared_reader::SharedReader;
 use crate::view::View;
 
 /// Log target, which operators name in `log_level`.
@@ -58,7 +58,7 @@ impl Opening {
 
 /// The first of the epochs whose cuts are here up to the newest. The tables may lead further back than the log, which a repair
 /// cuts.
-fn first_held(reader: &Reader) -> u64 {
+fn first_stored(reader: &Reader) -> u64 {
     let mut first = reader.certified().map_or(1, |(first, _)| first);
     while first > 1 && matches!(reader.cut(first - 1), Ok(Some(_))) {
         first -= 1;
@@ -70,10 +70,10 @@ fn first_held(reader: &Reader) -> u64 {
 pub(super) fn open(
     dir: &Path,
     anchor: &dyn Anchor,
-    library: &Library,
+    library: &SharedReader,
     config: &AnchorConfig,
 ) -> Result<(Opening, Outbox<PaperFile>), StartError> {
-    let first = library.reader().map_or(1, |reader| first_held(&reader));
+    let first = library.reader().map_or(1, |reader| first_stored(&reader));
     let done = Epoch::new(first.saturating_sub(1));
     let takeover = u64::try_from(config.takeover.as_millis()).unwrap_or(u64::MAX);
     // A log of our own answers at once, and takes an entry in the moment it gets it.
@@ -95,11 +95,11 @@ pub struct Task {
     opening: Opening,
     outbox: Outbox<PaperFile>,
     anchor: Arc<dyn Anchor>,
-    cuts: LibraryCuts,
+    cuts: StoredCuts,
     subnet: SubnetId,
     view: View,
     certified: watch::Receiver<Epoch>,
-    board: Arc<RwLock<Board>>,
+    board: Arc<RwLock<AnchorStatus>>,
     orders: mpsc::Receiver<Order>,
     began: Instant,
     rank: u32,
@@ -111,8 +111,13 @@ impl Task {
     pub(super) fn new(
         (opening, outbox): (Opening, Outbox<PaperFile>),
         anchor: Arc<dyn Anchor>,
-        cuts: LibraryCuts,
-        (subnet, view, board, orders): (SubnetId, View, Arc<RwLock<Board>>, mpsc::Receiver<Order>),
+        cuts: StoredCuts,
+        (subnet, view, board, orders): (
+            SubnetId,
+            View,
+            Arc<RwLock<AnchorStatus>>,
+            mpsc::Receiver<Order>,
+        ),
     ) -> Self {
         let certified = view.certified();
         Self {
@@ -182,7 +187,7 @@ impl Task {
             let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, next))?;
             let rank = self.rank;
             self.tell(|board| {
-                notices.iter().for_each(|notice| board.hear(notice));
+                notices.iter().for_each(|notice| board.report(notice));
                 board.refresh(&self.outbox, rank);
             });
             match next {
@@ -222,7 +227,7 @@ impl Task {
         }
     }
 
-    fn tell(&self, change: impl FnOnce(&mut Board)) {
+    fn tell(&self, change: impl FnOnce(&mut AnchorStatus)) {
         change(&mut self.board.write().unwrap_or_else(PoisonError::into_inner));
     }
 }
@@ -243,7 +248,7 @@ fn rank(view: &View) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_storage::{EpochCommit, Keep, Store, Workshop};
+    use ganglion_storage::{EpochCommit, Keep, Repair, Store};
 
     use super::*;
 
@@ -266,9 +271,9 @@ mod tests {
         let middle = bytes.len() / 2;
         bytes[middle] ^= 1;
         std::fs::write(&log, bytes).unwrap();
-        Workshop::open(dir.path(), SUBNET).unwrap().mend_log(Keep::Behind).unwrap();
+        Repair::open(dir.path(), SUBNET).unwrap().repair_log(Keep::Behind).unwrap();
         let (store, _) = Store::open(dir.path(), SUBNET).unwrap();
         assert_eq!(store.reader().certified(), Some((65, 66)));
-        assert_eq!(first_held(store.reader()), 1);
+        assert_eq!(first_stored(store.reader()), 1);
     }
 }

@@ -157,7 +157,7 @@ impl<'a> Replay<'a> {
         manifest: Arc<Manifest>,
         epoch: Epoch,
     ) -> Result<Self, AuditError> {
-        let from = reader.whole_from().unwrap_or(1);
+        let from = reader.complete_from().unwrap_or(1);
         let leads = |snapshot: &u64| snapshot.saturating_add(1) >= from;
         let snapshots: Vec<u64> = reader.snapshots().epochs()?.into_iter().filter(leads).collect();
         for snapshot in snapshots.iter().rev().filter(|one| **one < epoch.get()) {
@@ -290,10 +290,17 @@ pub struct StageVerdict {
 impl Verdict {
     /// Whether everything that could be compared is equal.
     #[must_use]
-    pub fn holds(&self) -> bool {
+    pub fn matches(&self) -> bool {
         self.difference.is_none()
             && self.roots.iter().all(|(_, certified, own)| certified == own)
             && self.stages.iter().all(|stage| stage.stored.is_none_or(|one| one == stage.digest))
+    }
+
+    /// Former name of [`Self::matches`].
+    #[deprecated(note = "renamed to `matches`")]
+    #[must_use]
+    pub fn holds(&self) -> bool {
+        self.matches()
     }
 }
 

@@ -20,7 +20,7 @@ impl From<&Verdict> for ReplayReport {
         Self {
             epoch: verdict.epoch.get(),
             cut: verdict.cut.to_hex(),
-            holds: verdict.holds(),
+            holds: verdict.matches(),
             roots: roots.collect(),
             stages: stages.collect(),
             difference: verdict.difference.as_ref().map(RowReport::from),

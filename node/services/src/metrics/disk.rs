@@ -14,7 +14,7 @@ const LOG: &str = "ganglion::metrics::disk";
 
 const PART: &str = "ganglion_store_bytes";
 const FREE: &str = "ganglion_store_free_bytes";
-const SET_ASIDE: &str = "ganglion_store_set_aside";
+const QUARANTINED: &str = "ganglion_store_set_aside";
 const SUSPENDED: &str = "ganglion_store_suspended";
 const SUSPENSIONS: &str = "ganglion_store_suspensions_total";
 
@@ -56,7 +56,7 @@ fn measure(dir: &Path) {
                 let bytes = group.map_or(0, |group| group.bytes);
                 gauge!(PART, "part" => part.replace(' ', "_")).set(float64(bytes));
             }
-            gauge!(SET_ASIDE).set(float(sizes.set_aside));
+            gauge!(QUARANTINED).set(float(sizes.set_aside));
         }
         Err(error) => tracing::debug!(target: LOG, %error, "the data directory cannot be measured"),
     }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::agreement::TimerKind;
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State};
-use ganglion_subnet::{Certified, Disagreement, Following, Rejection, Spoken};
+use ganglion_subnet::{Certified, Disagreement, Rejection, Spoken, SyncProgress};
 use ganglion_types::{Epoch, Hotkey, Role};
 use metrics::{counter, gauge, histogram};
 
@@ -44,8 +44,8 @@ const EQUIVOCATIONS: &str = "ganglion_equivocations_total";
 const REVEALED: &str = "ganglion_reveals_total";
 const DISAGREEMENTS: &str = "ganglion_root_disagreements_total";
 const CLOCK: &str = "ganglion_clock_offset_seconds";
-const HEARD: &str = "ganglion_agreement_received_total";
-const SAID: &str = "ganglion_agreement_signed_total";
+const RECEIVED: &str = "ganglion_agreement_received_total";
+const SIGNED: &str = "ganglion_agreement_signed_total";
 const TIMEOUTS: &str = "ganglion_agreement_timeouts_total";
 const UIDS_LEFT_OUT: &str = "ganglion_uids_left_out";
 const SYNC_LEFT: &str = "ganglion_sync_epochs_left";
@@ -75,7 +75,7 @@ pub(super) fn begin() {
         counter!(DISAGREEMENTS, "by" => by).increment(0);
     }
     for step in SIGNED.map(Spoken::name) {
-        counter!(SAID, "step" => step).increment(0);
+        counter!(SIGNED, "step" => step).increment(0);
     }
     for step in TIMERS.map(timer_name) {
         counter!(TIMEOUTS, "step" => step).increment(0);
@@ -236,14 +236,26 @@ impl DriverMetrics {
     }
 
     /// A message of agreement arrived.
-    pub fn heard(&self, step: Spoken, rejected: Option<Rejection>) {
+    pub fn message_received(&self, step: Spoken, rejected: Option<Rejection>) {
         let result = rejected.map_or("accepted", Rejection::name);
-        counter!(HEARD, "step" => step.name(), "result" => result).increment(1);
+        counter!(RECEIVED, "step" => step.name(), "result" => result).increment(1);
+    }
+
+    /// Former name of [`Self::message_received`].
+    #[deprecated(note = "renamed to `message_received`")]
+    pub fn heard(&self, step: Spoken, rejected: Option<Rejection>) {
+        self.message_received(step, rejected);
     }
 
     /// This node signed something.
+    pub fn message_signed(&self, step: Spoken) {
+        counter!(SIGNED, "step" => step.name()).increment(1);
+    }
+
+    /// Former name of [`Self::message_signed`].
+    #[deprecated(note = "renamed to `message_signed`")]
     pub fn said(&self, step: Spoken) {
-        counter!(SAID, "step" => step.name()).increment(1);
+        self.message_signed(step);
     }
 
     /// A wait of agreement ran out.
@@ -262,12 +274,18 @@ impl DriverMetrics {
     }
 
     /// Catching up has come this far.
-    pub fn following(&self, following: &Following) {
+    pub fn syncing(&self, following: &SyncProgress) {
         let left = following.left();
         gauge!(SYNC_LEFT).set(float64(left));
         let rate = following.per_kilosecond.filter(|_| left > 0).unwrap_or(0);
         gauge!(SYNC_RATE).set(float64(rate) / 1_000.0);
         gauge!(SYNC_ETA).set(float64(following.eta_ms().unwrap_or(0)) / 1_000.0);
+    }
+
+    /// Former name of [`Self::syncing`].
+    #[deprecated(note = "renamed to `syncing`")]
+    pub fn following(&self, following: &SyncProgress) {
+        self.syncing(following);
     }
 
     /// A round of tasks was scored.

@@ -28,7 +28,7 @@ use self::text::Text;
 use crate::view::Snapshot;
 
 const BUILD_INFO: &str = "ganglion_build_info";
-const MAIL_LOST: &str = "ganglion_driver_mail_lost_total";
+const MESSAGES_LOST: &str = "ganglion_driver_mail_lost_total";
 
 /// From a disk's best to an epoch that barely closed.
 const SECONDS: [f64; 14] =
@@ -83,7 +83,7 @@ fn describe() {
 fn begin() {
     let commit = env!("GANGLION_COMMIT");
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION"), "commit" => commit).set(1.0);
-    counter!(MAIL_LOST).increment(0);
+    counter!(MESSAGES_LOST).increment(0);
     disk::begin();
     http::begin();
     driver::begin();

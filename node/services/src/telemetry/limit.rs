@@ -24,7 +24,7 @@ const BURST: u32 = 100;
 const REFILL: Duration = Duration::from_secs(1);
 
 /// How often is said what was withheld.
-const TELL: Duration = Duration::from_secs(60);
+const REPORT_EVERY: Duration = Duration::from_secs(60);
 
 /// One place in the code that logs.
 #[derive(Debug)]
@@ -80,8 +80,8 @@ impl<S: Subscriber> Layer<S> for Limit {
 
 impl Withheld {
     /// Says once a minute what was withheld, for as long as it is run.
-    pub async fn tell(self) {
-        let mut ticks = tokio::time::interval(TELL);
+    pub async fn report(self) {
+        let mut ticks = tokio::time::interval(REPORT_EVERY);
         let mut told = 0;
         loop {
             ticks.tick().await;
@@ -99,6 +99,12 @@ impl Withheld {
                 );
             }
         }
+    }
+
+    /// Former name of [`Self::report`].
+    #[deprecated(note = "renamed to `report`")]
+    pub async fn tell(self) {
+        self.report().await;
     }
 
     fn take(&self) -> Vec<(&'static Metadata<'static>, u64)> {

@@ -53,7 +53,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let task = task_name(&named);
     for (path, (_, text)) in paths.iter().zip(TEMPLATE) {
         let text = text.replace("__NAME__", &task);
-        files::write_whole(path, text.as_bytes(), Access::Shared, false)?;
+        files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
     let shown = dir.display().to_string();
     if global.json {

@@ -25,7 +25,7 @@ use crate::proof::{ProofFile, build};
 use crate::{files, manifest};
 
 /// A running node gives up a little earlier.
-const PATIENCE: Duration = Duration::from_secs(65);
+const WAIT_MAX: Duration = Duration::from_secs(65);
 
 /// Where an epoch is looked up.
 #[derive(Debug, Args)]
@@ -96,7 +96,7 @@ impl Stopped {
 /// Executing many epochs again takes longer than other answers.
 fn patient(client: &Client, path: &str) -> Result<Value, Failure> {
     let missing = "List the epochs with `ganglion epoch list`.";
-    client.get_value_within(path, PATIENCE).map_err(|error| match error.status() {
+    client.get_value_within(path, WAIT_MAX).map_err(|error| match error.status() {
         Some(504) => with_hint(
             error,
             504,

@@ -7,7 +7,7 @@ use clap::Subcommand;
 use comfy_table::Cell;
 #[cfg(feature = "substrate")]
 use ganglion_chain::AnchorError;
-use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, Standing};
+use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
 use crate::api::types::{RegistryPoint, RegistryView};
@@ -151,11 +151,11 @@ fn failed(error: &AnchorError) -> Failure {
 }
 
 /// A word for what follows for a member.
-const fn word(standing: Standing) -> &'static str {
+const fn word(standing: PermitStatus) -> &'static str {
     match standing {
-        Standing::Permitted => "permitted",
-        Standing::NotPermitted => "not permitted",
-        Standing::KeyUnproven => "key unproven",
+        PermitStatus::Permitted => "permitted",
+        PermitStatus::NotPermitted => "not permitted",
+        PermitStatus::KeyUnproven => "key unproven",
     }
 }
 

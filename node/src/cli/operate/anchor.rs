@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Subcommand;
 use comfy_table::Cell;
 
-use crate::anchors::{Board, FlightSeen};
+use crate::anchors::{AnchorStatus, FlightSeen};
 use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
@@ -99,16 +99,16 @@ fn show(
     global: &Global,
     api: &ApiArgs,
     value: serde_json::Value,
-    text: impl Fn(&Board) -> String,
+    text: impl Fn(&AnchorStatus) -> String,
 ) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let board: Board = api.client(global)?.typed(value)?;
+    let board: AnchorStatus = api.client(global)?.typed(value)?;
     output::print(&text(&board))
 }
 
-fn status(board: &Board) -> String {
+fn status(board: &AnchorStatus) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:11} {value}");
@@ -150,7 +150,7 @@ fn status(board: &Board) -> String {
     text
 }
 
-fn list(board: &Board) -> String {
+fn list(board: &AnchorStatus) -> String {
     let mut rows = Rows::new(&[">FIRST", ">LAST", "STATE", ">HEIGHT", "CUT", "TRANSACTION", "BY"]);
     for one in board.under_way.iter().rev().chain(&board.settled) {
         rows.add(cells(one));

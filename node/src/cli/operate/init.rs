@@ -89,8 +89,8 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
     files::create_private_dir(&data_dir)?;
     // Byte for byte as the user wrote it, comments included.
     let text = files::read_text(&manifest_path, u64::MAX)?;
-    files::write_whole(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
-    files::write_whole(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
+    files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
+    files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
 
     // What `run` will find, to be sure that it finds it.
     let again = ConfigArgs {

@@ -7,8 +7,8 @@ use clap::Args;
 use ganglion_persist::restart::{self, RestartError};
 use ganglion_persist::verify::{lagging, snapshot};
 use ganglion_storage::{
-    Contents, Holder, Keep, OpenError, Part, Reader, Recovered, Standing, Store, Workshop, inspect,
-    look,
+    Contents, Holder, Keep, OpenError, Part, Reader, Recovered, Repair, SigningStatus, Store,
+    inspect, look,
 };
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
@@ -89,11 +89,11 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     let dir = &config.data_dir;
     let diagnosis = diagnose(&config, &manifest, args)?;
     if !global.json {
-        tell(&diagnosis, args.dry_run)?;
+        report(&diagnosis, args.dry_run)?;
     }
     let mut kept = Vec::new();
     if !args.dry_run && !diagnosis.steps.is_empty() {
-        kept = mend(dir, &manifest, &diagnosis.steps)?;
+        kept = repair(dir, &manifest, &diagnosis.steps)?;
     }
     if global.json {
         output::print_json(&json!({
@@ -121,7 +121,7 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     }
 }
 
-fn tell(diagnosis: &Diagnosis, dry_run: bool) -> Result<(), Failure> {
+fn report(diagnosis: &Diagnosis, dry_run: bool) -> Result<(), Failure> {
     if diagnosis.findings.is_empty() {
         return output::print("Nothing is wrong with this node's data.\n");
     }
@@ -141,8 +141,8 @@ fn diagnose(
 ) -> Result<Diagnosis, Failure> {
     let (dir, subnet) = (&config.data_dir, *manifest.subnet_id().as_bytes());
     // What an interrupted repair left says nothing of the log.
-    if !args.dry_run && Workshop::has_repair(dir) {
-        Workshop::open(dir, subnet)
+    if !args.dry_run && Repair::has_repair(dir) {
+        Repair::open(dir, subnet)
             .and_then(|workshop| workshop.end_repair())
             .map_err(NodeError::from)?;
     }
@@ -176,8 +176,8 @@ fn parts(
 ) -> Result<(), Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let workshop = || match dry_run {
-        true => Ok(Workshop::look(&config.data_dir, subnet)),
-        false => Workshop::open(&config.data_dir, subnet).map_err(NodeError::from),
+        true => Ok(Repair::look(&config.data_dir, subnet)),
+        false => Repair::open(&config.data_dir, subnet).map_err(NodeError::from),
     };
     match open(&config.data_dir, subnet, dry_run) {
         Ok((reader, found)) => {
@@ -240,7 +240,7 @@ fn bad_snapshot(diagnosis: &mut Diagnosis, epoch: u64, what: &str) {
 /// Every payload of the certificate log, also those that a start does not read.
 fn log(
     config: &Config,
-    workshop: &Workshop,
+    workshop: &Repair,
     found: Option<&Recovered>,
     diagnosis: &mut Diagnosis,
 ) -> Result<(), Failure> {
@@ -268,7 +268,7 @@ fn log(
         Some((first, last)) => format!("epochs {first} to {last} are kept"),
         None => "no epoch of it can be kept".into(),
     };
-    mend_log(diagnosis, &damage.to_string(), &kept);
+    repair_log(diagnosis, &damage.to_string(), &kept);
     Ok(())
 }
 
@@ -277,10 +277,10 @@ fn torn(diagnosis: &mut Diagnosis, what: &str, seen: &Contents) {
         Ok(Some((first, last, _))) => format!("epochs {first} to {last} are kept"),
         _ => "no epoch of it can be kept".into(),
     };
-    mend_log(diagnosis, what, &kept);
+    repair_log(diagnosis, what, &kept);
 }
 
-fn mend_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
+fn repair_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
     diagnosis.found(
         format!("the certificate log: {what}"),
         format!(
@@ -297,7 +297,7 @@ fn mend_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
 /// What keeps a node silent needs no hand: it ends by itself, and only so is it safe.
 fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
     let mark = seen.watermark.as_ref().ok().copied().flatten();
-    if seen.standing.as_ref().is_some_and(Standing::is_retired) {
+    if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
         diagnosis.findings.push(Finding {
             what: "the signing history of this node was exported: its key may sign elsewhere"
                 .into(),
@@ -307,20 +307,20 @@ fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
         return;
     }
     match &seen.standing {
-        Some(Standing::MuteUnknown) => diagnosis.found(
+        Some(SigningStatus::MuteUnknown) => diagnosis.found(
             "the watermark is gone or damaged: how far this node signed is unknown",
             "nothing has to be done: it follows silently until one whole epoch has passed, and signs from \
              the next one on",
         ),
-        Some(Standing::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.ahead) => diagnosis.found(
+        Some(SigningStatus::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.ahead) => diagnosis.found(
             format!("this node is silent through epoch {epoch}: its data begins again after it signed"),
             "nothing has to be done: it signs from the epoch after it on",
         ),
-        Some(Standing::MuteThrough { epoch }) => diagnosis.found(
+        Some(SigningStatus::MuteThrough { epoch }) => diagnosis.found(
             format!("the agreement log of epoch {epoch} is not whole: what this node said there is unknown"),
             "nothing has to be done: it follows silently through that epoch, and signs from the next one on",
         ),
-        Some(Standing::Whole { .. }) | None => {}
+        Some(SigningStatus::Whole { .. }) | None => {}
     }
 }
 
@@ -360,20 +360,20 @@ fn forks(seen: &Contents, args: &RecoverArgs, diagnosis: &mut Diagnosis) -> Resu
 }
 
 /// Takes the steps and gives what was put aside.
-fn mend(dir: &Path, manifest: &Arc<Manifest>, steps: &[Step]) -> Result<Vec<String>, Failure> {
+fn repair(dir: &Path, manifest: &Arc<Manifest>, steps: &[Step]) -> Result<Vec<String>, Failure> {
     let subnet = *manifest.subnet_id().as_bytes();
     let mut kept = Vec::new();
     let mut rebuild = false;
     {
-        let workshop = Workshop::open(dir, subnet).map_err(NodeError::from)?;
+        let workshop = Repair::open(dir, subnet).map_err(NodeError::from)?;
         for step in steps {
             match step {
                 Step::SetAside(name) => {
-                    let aside = workshop.set_aside(name).map_err(NodeError::from)?;
+                    let aside = workshop.quarantine(name).map_err(NodeError::from)?;
                     kept.extend(aside.map(|path| path.display().to_string()));
                 }
                 Step::MendLog(keep) => {
-                    let aside = workshop.mend_log(*keep).map_err(NodeError::from)?.aside;
+                    let aside = workshop.repair_log(*keep).map_err(NodeError::from)?.aside;
                     kept.extend(aside.map(|path| path.display().to_string()));
                 }
                 Step::MarkAhead => workshop.mark_ahead().map_err(NodeError::from)?,
@@ -409,9 +409,9 @@ fn remake(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failur
                  from its peers. If they have the first epochs no more, set `checkpoint` in node.toml, or give \
                  it a backup (`ganglion db import`).",
             );
-            let workshop = Workshop::open(dir, subnet).map_err(NodeError::from)?;
-            let aside = workshop.mend_log(Keep::Nothing).map_err(NodeError::from)?.aside;
-            workshop.set_aside("state").map_err(NodeError::from)?;
+            let workshop = Repair::open(dir, subnet).map_err(NodeError::from)?;
+            let aside = workshop.repair_log(Keep::Nothing).map_err(NodeError::from)?.aside;
+            workshop.quarantine("state").map_err(NodeError::from)?;
             workshop.mark_ahead().map_err(NodeError::from)?;
             drop(workshop);
             open()?.map_err(NodeError::from)?;

@@ -54,7 +54,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         .enable_all()
         .build()
         .map_err(|source| node::NodeError::System { what: "no runtime", source })?;
-    runtime.spawn(withheld.tell());
+    runtime.spawn(withheld.report());
     if behaviour != Behaviour::Honest {
         tracing::warn!(%behaviour, "this node of a testnet is told to break the rules");
     }

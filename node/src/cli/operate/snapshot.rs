@@ -156,7 +156,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     };
     let parts = files.parts(header.epoch.get()).map_err(NodeError::from)?;
     let parts = parts.ok_or_else(|| refused(&BadSnapshot::Damaged))?;
-    files::write_whole(&args.out, &file::encode(&parts), Access::Shared, args.force)?;
+    files::write_atomic(&args.out, &file::encode(&parts), Access::Shared, args.force)?;
     if global.json {
         return output::print_json(&shown(header));
     }

@@ -16,7 +16,7 @@ use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::{Access, write_whole};
+use crate::files::{Access, write_atomic};
 use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Committee, Genesis, timetable};
 use crate::{models, units};
@@ -212,7 +212,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     }
     let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
     let path = args.out.unwrap_or_else(default);
-    write_whole(&path, text.as_bytes(), Access::Shared, args.force)?;
+    write_atomic(&path, text.as_bytes(), Access::Shared, args.force)?;
     let shown = path.display().to_string();
     // Checked as everybody else will read it, and written all the same: it is there to be edited.
     match manifest::parse(&shown, &text) {

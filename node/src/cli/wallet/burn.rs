@@ -20,7 +20,7 @@ pub(crate) fn run(
     let sender = Sender::new(global, &args.send)?;
     let consenter = Consenter::find(global, &args.hotkey, &args.consent, &args.send.password)?;
     let signer = sender.coldkey(&args.coldkey)?;
-    let max_price = args.max_price.unwrap_or_else(|| room_above(registration.burn_price_rao.0));
+    let max_price = args.max_price.unwrap_or_else(|| headroom(registration.burn_price_rao.0));
     output::note(&format!(
         "A registration costs {} units now; at most {max_price} will be paid.",
         units(registration.burn_price_rao)
@@ -51,6 +51,6 @@ pub(crate) fn run(
 }
 
 /// Half as much again: room for one registration by somebody else before.
-fn room_above(price: u64) -> Rao {
+fn headroom(price: u64) -> Rao {
     Rao::new(price.saturating_add(price.div_ceil(2)))
 }

@@ -5,7 +5,7 @@ use ganglion_types::{Operation, Role};
 use serde_json::json;
 
 use super::operation::{SendArgs, Sender};
-use super::role::{Seat, SeedArgs};
+use super::role::{RoleFlag, SeedArgs};
 use super::{balances, role};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
@@ -28,7 +28,7 @@ pub(crate) struct ServeArgs {
     hotkey: String,
     /// What it will do [default: what it does now]
     #[arg(long, value_enum)]
-    role: Option<Seat>,
+    role: Option<RoleFlag>,
     #[command(flatten)]
     seed: SeedArgs,
     #[command(flatten)]

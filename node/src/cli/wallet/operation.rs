@@ -184,7 +184,7 @@ impl<'a> Sender<'a> {
             return self.handed_in(name, &submitted);
         }
         let decision = wait(&self.client, &submitted, last)?;
-        self.tell(&told, name, &submitted, &decision, ending)
+        self.report(&told, name, &submitted, &decision, ending)
     }
 
     /// Nothing that would surely fail is sent unasked. One that waits for another may be meant to.
@@ -212,7 +212,7 @@ impl<'a> Sender<'a> {
         output::print(&format!("{}\n", submitted.id))
     }
 
-    fn tell(
+    fn report(
         &self,
         told: &str,
         name: &str,

@@ -15,7 +15,7 @@ use super::consent::ConsentArgs;
 use super::decision::{submit, wait};
 use super::hints::refusal;
 use super::operation::SendArgs;
-use super::role::{Seat, SeedArgs};
+use super::role::{RoleFlag, SeedArgs};
 use super::{burn, operation, role};
 use crate::api::types::{Metagraph, Registration, SubmittedOp};
 use crate::api::{ApiError, Client};
@@ -60,8 +60,8 @@ pub(crate) struct RegisterArgs {
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) coldkey: String,
     /// What the hotkey will do
-    #[arg(long, value_enum, default_value_t = Seat::Miner)]
-    pub(crate) role: Seat,
+    #[arg(long, value_enum, default_value_t = RoleFlag::Miner)]
+    pub(crate) role: RoleFlag,
     #[command(flatten)]
     pub(crate) seed: SeedArgs,
     /// Pay out of the coldkey's balance, in place of work
@@ -100,7 +100,7 @@ pub(crate) fn run(global: &Global, args: &RegisterArgs) -> Result<(), Failure> {
     let client = args.send.api.client(global)?;
     // A full or closed subnet is told before a person is asked for a password.
     let registration: Registration = client.get("/v1/registration")?;
-    require_room(&registration)?;
+    require_capacity(&registration)?;
     if args.burn {
         burn::run(global, args, &registration)
     } else {
@@ -198,7 +198,7 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
     ))
 }
 
-fn require_room(registration: &Registration) -> Result<(), Failure> {
+fn require_capacity(registration: &Registration) -> Result<(), Failure> {
     if !registration.allowed {
         let sentence = "the subnet takes no registrations: its parameters say so";
         return Err(Failure::check(Code::RULE_REGISTRATION_CLOSED, sentence));
@@ -244,7 +244,7 @@ impl Applicant<'_> {
                 Ok(submitted) => return Ok((submitted, found.holds_until)),
                 Err(error @ ApiError::Refused { status: 422, .. }) => {
                     registration = self.client.get("/v1/registration")?;
-                    require_room(&registration)?;
+                    require_capacity(&registration)?;
                     // Only the world may have changed between finding and sending.
                     let same = registration.prev == found.prev
                         && registration.difficulty == found.difficulty;
@@ -290,7 +290,7 @@ impl Applicant<'_> {
                 }
                 Search::Stopped(fresh) => {
                     registration = fresh?;
-                    require_room(&registration)?;
+                    require_capacity(&registration)?;
                 }
             }
         }

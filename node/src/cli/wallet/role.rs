@@ -7,18 +7,18 @@ use crate::keys::KeyPair;
 
 /// A role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Seat {
+pub(crate) enum RoleFlag {
     /// Runs a model and answers tasks
     Miner,
     /// Draws tasks, scores answers, sets weights; with stake, votes
     Validator,
 }
 
-impl From<Seat> for Role {
-    fn from(seat: Seat) -> Self {
+impl From<RoleFlag> for Role {
+    fn from(seat: RoleFlag) -> Self {
         match seat {
-            Seat::Miner => Self::Miner,
-            Seat::Validator => Self::Validator,
+            RoleFlag::Miner => Self::Miner,
+            RoleFlag::Validator => Self::Validator,
         }
     }
 }

@@ -236,7 +236,7 @@ fn judge_one(seen: &Observation, one: &Assertion, wanted: u64) -> Outcome {
         }
         of => reduce(&figures, of),
     };
-    let holds = |(figure, against)| one.comparison.holds(figure, against);
+    let holds = |(figure, against)| one.comparison.passes(figure, against);
     Outcome {
         name: one.name.clone(),
         metric: one.metric.name().into(),
@@ -355,7 +355,7 @@ impl<'s> Span<'s> {
             Metric::Missed => count(node.missed.range(self.epochs()).count()),
             Metric::Certified => count(node.held.range(self.epochs()).count()),
             Metric::Stake => {
-                let standings = self.seen.standings_at(self.last)?;
+                let standings = self.seen.validators_at(self.last)?;
                 standings.get(hotkey).map_or(0.0, |one| units(one.stake_rao.0))
             }
             Metric::WeightAge => self.weight_age(hotkey)?,
@@ -371,7 +371,7 @@ impl<'s> Span<'s> {
     fn dividends_per_stake(&self, hotkey: &str) -> Option<f64> {
         let mut stake = 0.0;
         for epoch in self.epochs() {
-            let standings = self.seen.standings_at(epoch)?;
+            let standings = self.seen.validators_at(epoch)?;
             let all: f64 = standings.values().map(|one| units(one.stake_rao.0)).sum();
             let own = standings.get(hotkey).map_or(0.0, |one| units(one.stake_rao.0));
             stake += if all > 0.0 { own / all } else { 0.0 };
@@ -383,7 +383,7 @@ impl<'s> Span<'s> {
     fn weight_age(&self, hotkey: &str) -> Option<f64> {
         let mut ages = 0.0;
         for epoch in self.epochs() {
-            let updated = self.seen.standings_at(epoch)?.get(hotkey).map(|one| one.last_update);
+            let updated = self.seen.validators_at(epoch)?.get(hotkey).map(|one| one.last_update);
             let age = epoch.saturating_sub(updated.unwrap_or(0));
             ages += f64::from(u32::try_from(age).unwrap_or(u32::MAX));
         }

@@ -4,7 +4,7 @@ use ganglion_api::types::Amount;
 
 use super::*;
 use crate::assertions::Epochs;
-use crate::observe::Standing;
+use crate::observe::ValidatorSummary;
 use crate::table::tests::observation;
 
 /// Four epochs of `v1`, which holds 3/4 of the stake and earns 2/3 of the dividends, and `v2`;
@@ -38,7 +38,7 @@ fn run() -> Observation {
             node.held.insert(epoch, detail.summary.clone());
         }
         seen.epochs.insert(epoch, detail);
-        let standing = |stake: u64, last_update| Standing {
+        let standing = |stake: u64, last_update| ValidatorSummary {
             stake_rao: Amount(stake * 1_000_000_000),
             last_update,
         };

@@ -102,7 +102,7 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
 fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), UpError> {
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
     let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
-    ganglion_base::files::write_whole(
+    ganglion_base::files::write_atomic(
         &layout.manifest(),
         text.as_bytes(),
         ganglion_base::files::Access::Shared,

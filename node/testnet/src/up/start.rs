@@ -19,7 +19,7 @@ pub(super) struct Start {
 }
 
 impl Start {
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const WAIT_MAX: Duration = Duration::from_secs(60);
 
     pub(super) fn new(seen: &Observation) -> Self {
         let names = |boot: bool| {
@@ -44,8 +44,8 @@ impl Start {
             |name: &&String| fleet.seen().node(name).is_some_and(|node| node.status.is_some());
         let silent = self.bootnodes.iter().find(|name| !answers(name));
         match silent {
-            Some(name) if since.elapsed() > Self::PATIENCE => {
-                let seconds = Self::PATIENCE.as_secs();
+            Some(name) if since.elapsed() > Self::WAIT_MAX => {
+                let seconds = Self::WAIT_MAX.as_secs();
                 Err(UpError::Silent { name: name.clone(), seconds })
             }
             Some(_) => Ok(()),

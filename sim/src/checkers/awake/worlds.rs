@@ -3,7 +3,7 @@
 use crate::host::home;
 
 /// Of a small world that is said to be within the fault bound.
-fn world(tricks: &[crate::plan::Trick]) -> crate::simulation::World {
+fn world(tricks: &[crate::plan::Trick]) -> crate::simulation::Simulation {
     use crate::plan::{EPOCHS, Mode, Plan};
     let mut plan = Plan::draw(1, Mode::Bounded, EPOCHS);
     plan.validators.truncate(4);
@@ -14,7 +14,7 @@ fn world(tricks: &[crate::plan::Trick]) -> crate::simulation::World {
         one.stake = 100;
         one.tricks = if at < 2 { tricks.to_vec() } else { Vec::new() };
     }
-    crate::simulation::World::new(plan, false)
+    crate::simulation::Simulation::new(plan, false)
 }
 
 /// A liar's own process stops once it hears what was signed with its key; it never does here.

@@ -91,7 +91,7 @@ impl TestHost {
         let epoch = match item.body() {
             Body::WeightCommit(commit) => {
                 let sealed = self.local.get(LOCAL_SEALED).expect("the row is not durable");
-                assert!(SealedRows::from_bytes(sealed).unwrap().holds(commit.epoch));
+                assert!(SealedRows::from_bytes(sealed).unwrap().contains(commit.epoch));
                 commit.epoch
             }
             Body::WeightReveal(reveal) => {

@@ -156,7 +156,7 @@ fn evidence_against_a_former_hotkey_falls_on_its_successor() {
     assert_eq!(outcome(&executed, &second), Outcome::Superseded { by: first.id() });
     let after = executed.into_state(CutId::new([1; 32]));
     assert_eq!(after.chain().slashed.get(), 20 * UNIT * 3_277 / 65_535);
-    assert_eq!((after.uid_of(&hotkey(40)), after.seat_behind(&hotkey(1))), (None, None));
+    assert_eq!((after.uid_of(&hotkey(40)), after.uid_behind(&hotkey(1))), (None, None));
     for number in [1, 40] {
         assert_eq!(refusal(&after, &subnet.double_vote(number, 2)), "already_slashed");
     }

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::testnet::deployment::{self, Handout};
+use crate::testnet::deployment::{self, DeploymentBundle};
 use crate::testnet::spec::{self, Flags, Spec};
 use crate::units;
 
@@ -42,7 +42,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         epoch_ms: args.epoch_length,
         learner: false,
     };
-    let handout = Handout {
+    let handout = DeploymentBundle {
         spec: Spec::load(args.file.as_deref(), &flags)?,
         dir: args.out,
         genesis_ms: deployment::genesis_in(args.genesis_in),

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_storage::{
-    Contents, Holder, OpenError, SCHEMA, Standing, certificate_log, inspect, look,
+    Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, look,
 };
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};
@@ -84,7 +84,7 @@ fn ask(config: &Config) -> Applied {
 }
 
 fn standing(seen: &Contents) -> (&'static str, String) {
-    if seen.standing.as_ref().is_some_and(Standing::is_retired) {
+    if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
         return ("retired", "signs nothing: its history was exported".into());
     }
     if let Ok(Some(mark)) = &seen.watermark
@@ -94,14 +94,14 @@ fn standing(seen: &Contents) -> (&'static str, String) {
         return ("mute", text);
     }
     match &seen.standing {
-        Some(Standing::Whole { .. }) => ("whole", "may sign".into()),
-        Some(Standing::MuteThrough { epoch }) => (
+        Some(SigningStatus::Whole { .. }) => ("whole", "may sign".into()),
+        Some(SigningStatus::MuteThrough { epoch }) => (
             "mute",
             format!(
                 "mute through epoch {epoch}: its own votes there are not whole; then it signs again"
             ),
         ),
-        Some(Standing::MuteUnknown) => (
+        Some(SigningStatus::MuteUnknown) => (
             "mute",
             "mute: its watermark is gone; it signs again once one whole epoch has passed".into(),
         ),

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_persist::verify::{Verified, Walk, verify};
-use ganglion_storage::{OpenError, Recovered, Standing, Store};
+use ganglion_storage::{OpenError, Recovered, SigningStatus, Store};
 use serde_json::json;
 
 use crate::cli::common::progress::ProgressLine;
@@ -101,14 +101,14 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
 fn signing(found: &Recovered) -> Option<Diagnostic> {
     let fault = |sentence: String| Some(Diagnostic::new(Code::VOTES_LOST, sentence));
     match (&found.standing, found.watermark) {
-        (Standing::Whole { .. }, _) => None,
+        (SigningStatus::Whole { .. }, _) => None,
         // Silent on purpose.
         (standing, _) if standing.is_retired() => None,
         (_, Some(mark)) if mark.ahead => None,
-        (Standing::MuteThrough { epoch }, _) => fault(format!(
+        (SigningStatus::MuteThrough { epoch }, _) => fault(format!(
             "agreement log, epoch {epoch}: it lacks votes that this node may have sent"
         )),
-        (Standing::MuteUnknown, _) => {
+        (SigningStatus::MuteUnknown, _) => {
             fault("watermark: it is gone, or both its slots are damaged".into())
         }
     }
