@@ -1,7 +1,8 @@
-//! Tells the program which commit it was built from: what `GANGLION_COMMIT` says, else what git says for a release
-//! build, else `unknown`. A debug build does not ask, or every commit would build it anew.
+//! Embeds the commit that the program was built from: `GANGLION_COMMIT` if set, otherwise the git
+//! commit for a release build, otherwise `unknown`. Debug builds skip git so that a commit does not
+//! trigger a rebuild.
 
-#![allow(clippy::print_stdout, reason = "that is how a build script speaks")]
+#![allow(clippy::print_stdout, reason = "build scripts instruct Cargo through stdout")]
 
 use std::process::Command;
 

@@ -1,5 +1,5 @@
-//! Payloads of round format 1 that are too large to travel in line: kept in memory by digest, fetched from the peer that named
-//! them, checked against the digest.
+//! Round format 1 payloads that are too large to send inline. They are kept in memory by digest,
+//! fetched from the peer that referenced them, and verified against the digest.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -39,7 +39,7 @@ struct Inner {
 #[derive(Debug, thiserror::Error)]
 pub enum BlobError {
     /// Over what a blob may have.
-    #[error("{size} bytes, over the limit of {limit}")]
+    #[error("blob of {size} bytes exceeds the limit of {limit}")]
     TooLarge {
         /// Size in bytes.
         size: u64,
@@ -47,7 +47,7 @@ pub enum BlobError {
         limit: usize,
     },
     /// The peer gave no or an unfit answer.
-    #[error("the peer does not give blob {digest}: {reason}")]
+    #[error("cannot fetch blob {digest} from the peer: {reason}")]
     NotGiven {
         /// Of the blob.
         digest: Digest,
@@ -55,7 +55,7 @@ pub enum BlobError {
         reason: String,
     },
     /// The bytes have another digest.
-    #[error("the peer gave other bytes than those of blob {digest}")]
+    #[error("the data from the peer does not match blob {digest}")]
     Forged {
         /// Of the blob.
         digest: Digest,
@@ -188,9 +188,9 @@ async fn fetch(
                 bytes.extend_from_slice(&part.bytes);
             }
             Some(proto::response::Response::Blob(part)) if !part.bytes.is_empty() => {
-                return Err(not_given("a part has another size than it must have".into()));
+                return Err(not_given("a part has the wrong size".into()));
             }
-            _ => return Err(not_given("it does not hold it".into())),
+            _ => return Err(not_given("the peer does not have it".into())),
         }
     }
     if Digest::new(*blake3::hash(&bytes).as_bytes()) == digest {

@@ -1,4 +1,4 @@
-//! From the network's events to the driver, and what is answered without it.
+//! Forwards network events to the driver and answers the requests that do not need it.
 
 use std::collections::VecDeque;
 use std::time::Duration;

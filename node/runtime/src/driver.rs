@@ -1,12 +1,12 @@
-//! The one thread that owns the participant.
+//! The single thread that owns the participant.
 //!
 //! ```text
 //!  network events ─┐
 //!  worker replies ─┼─► mailbox (8,192) ─► Runner ─► NodeHost ─► store, network, worker, view
 //!  HTTP, CLI ──────┘                        ▲ timers
 //! ```
-//! Disk writes happen here, so that what must be durable before a message is. Everything else the
-//! host does only hands over and never waits.
+//! Disk writes happen on this thread, so state is durable before any message that depends on it is
+//! sent. All other host operations hand work off and never block.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The participant's world in a real node: the store, the network, the worker, the view.
+//! Carries out the participant's effects in a real node, using the store, network, worker and view.
 
 mod partners;
 
@@ -40,7 +40,7 @@ const BUILT_AT_ONCE: usize = 4;
 /// Receipts remembered.
 const RECEIPTS: usize = 4_096;
 
-/// See the module's head.
+/// Carries out the participant's effects using the store, network, worker and view.
 #[derive(Debug)]
 pub struct NodeHost {
     keeper: StoreWriter,
@@ -170,7 +170,7 @@ impl NodeHost {
     pub fn into_rest(self) -> Rest {
         for (_, reply) in self.tickets {
             // Whoever asked may be gone.
-            let _ = reply.send(Err("the disk takes no writes for now".into()));
+            let _ = reply.send(Err("the disk is temporarily not writable".into()));
         }
         Rest {
             records: self.records,
@@ -253,9 +253,9 @@ impl NodeHost {
             match compaction.run() {
                 Ok(Removed { epochs: 0, .. }) => {}
                 Ok(Removed { epochs, before, after }) => {
-                    tracing::info!(target: LOG, epochs, before, after, "items left the certificate log");
+                    tracing::info!(target: LOG, epochs, before, after, "pruned items from the certificate log");
                 }
-                Err(error) => tracing::warn!(target: LOG, %error, "the items of old epochs stay"),
+                Err(error) => tracing::warn!(target: LOG, %error, "cannot prune the items of old epochs"),
             }
             compacting.store(false, Ordering::SeqCst);
         });
@@ -344,7 +344,7 @@ impl Host for NodeHost {
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
-            tracing::warn!(target: LOG, %error, ?channel, "a message of ours was not published");
+            tracing::warn!(target: LOG, %error, ?channel, "failed to publish a local message");
             if channel == Channel::Outputs && matches!(error, p2p::PublishError::TooLarge { .. }) {
                 rounds::events::on_answers_too_large(&self.view);
             }
@@ -354,7 +354,7 @@ impl Host for NodeHost {
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
         // It is one path of several: the peer that gave it to us has given it to others too.
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
-            tracing::debug!(target: LOG, %error, ?channel, "a message of another was not forwarded");
+            tracing::debug!(target: LOG, %error, ?channel, "failed to forward a peer's message");
         }
     }
 
@@ -375,7 +375,7 @@ impl Host for NodeHost {
                 self.asks.insert(request, id);
             }
             Err(error) => {
-                tracing::debug!(target: LOG, %error, %peer, "a request was not sent");
+                tracing::debug!(target: LOG, %error, %peer, "failed to send a request");
                 let response = Some(not_the_peers());
                 self.pending.push_back(Input::Response { id, from: peer, response });
             }
@@ -486,8 +486,7 @@ impl NodeHost {
     }
 
     fn show_frozen(&self, forks: Vec<Fork>) {
-        let reason = "an epoch has two certified cuts: this node is frozen and only answers; its \
-                      committee has to decide how the subnet goes on under a new id";
+        let reason = "an epoch has two certified cuts: this node is frozen and only serves requests; the committee must decide how to continue the subnet under a new id";
         for fork in &forks {
             let (epoch, first, second) =
                 (fork.first.0.epoch, fork.first.0.id(), fork.second.0.id());

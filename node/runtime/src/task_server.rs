@@ -1,7 +1,7 @@
-//! A miner's server for tasks from outside a round.
+//! A miner's server for external tasks, which are not part of a round.
 //!
-//! A request must be answered within seconds, and a model may take longer. Such a call is parked and
-//! answered with `PENDING`; the caller asks again with the same nonce until the result is there.
+//! A request must be answered within seconds, but a model may take longer. Such a call is parked and
+//! answered with `PENDING`; the caller polls with the same nonce until the result is ready.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

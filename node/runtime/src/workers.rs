@@ -1,4 +1,4 @@
-//! Which worker the node runs, and when it begins to.
+//! Selects the node's worker and decides when to start it.
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};

@@ -1,4 +1,4 @@
-//! A small subnet whose epochs a test closes, for what is counted of them.
+//! A small subnet whose epochs tests can close to check the resulting metrics.
 #![allow(missing_docs, reason = "test support")]
 
 use std::sync::Arc;

@@ -1,10 +1,12 @@
-//! Tells the subnet what this member reads of the chain that registers its participants (`docs/spec/registry.md`).
+//! Reads the chain that registers the subnet's participants and submits this member's observations
+//! (`docs/spec/registry.md`).
 //!
 //! ```text
-//! view ──certified epoch──► Observer ──newest──► a node of the chain
+//! view ──certified epoch──► RegistryWatcher ──newest──► a node of the chain
 //!                              └──► observation, and the snapshot of a few ──► driver
 //! ```
-//! Once per epoch, and nothing waits for it: a chain that is away leaves the last snapshot in force.
+//! It runs once per epoch and blocks nothing. If the chain is unreachable, the last snapshot stays in
+//! force.
 
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
@@ -104,7 +106,7 @@ impl RegistryWatcher {
 
     async fn observe(&mut self) {
         let read = tokio::time::timeout(READ_LIMIT, self.source.newest()).await;
-        let read = read.unwrap_or_else(|_| Err("the chain's node does not answer".into()));
+        let read = read.unwrap_or_else(|_| Err("the request to the chain's node timed out".into()));
         let registry = match read {
             Ok(registry) => registry,
             Err(error) => return self.failed(error),
@@ -126,7 +128,7 @@ impl RegistryWatcher {
                 counter!(DIFFERS).increment(1);
                 tracing::error!(
                     target: LOG, height = point.height, taken = %point.digest, read = %digest,
-                    "the subnet took another registry than this node reads at that block"
+                    "the registry that the subnet adopted differs from what this node reads at that block"
                 );
             }
         }
@@ -162,7 +164,7 @@ impl RegistryWatcher {
         let item = Item::sign(*state.subnet(), Body::RegistryOp(op), self.key.signing_key());
         if let Err(error) = self.submit.submit(item.to_bytes()).await {
             // An epoch that was certified meanwhile wants a word of its own, which comes.
-            tracing::debug!(target: LOG, %error, name, "an observation was not taken");
+            tracing::debug!(target: LOG, %error, name, "failed to submit a registry observation");
         }
     }
 
@@ -170,7 +172,7 @@ impl RegistryWatcher {
         counter!(READS, "result" => "failed").increment(1);
         let before = seen_now(&self.seen);
         if before.error.as_ref() != Some(&error) {
-            tracing::warn!(target: LOG, %error, "the chain that registers participants cannot be read");
+            tracing::warn!(target: LOG, %error, "cannot read the chain that registers participants");
         }
         self.show(Seen { error: Some(error), ..before });
     }
@@ -204,7 +206,8 @@ impl Source for RegistryReader {
 /// An address that is none, or a program that was built without the feature.
 #[cfg(feature = "substrate")]
 pub fn open(source: &ganglion_types::RegistrySource, rpc: &str) -> Result<Box<dyn Source>, String> {
-    let every = std::num::NonZeroU64::new(source.every).ok_or("every is 0")?;
+    let every =
+        std::num::NonZeroU64::new(source.every).ok_or("the registry's `every` must not be 0")?;
     let reader = RegistryReader::new(rpc, *source.genesis.as_bytes(), source.netuid, every);
     Ok(Box::new(reader.map_err(|error| error.to_string())?))
 }

@@ -1,4 +1,4 @@
-//! The store's reading half for the rest of the process, which changes when the store is opened anew.
+//! Shared read handle to the store, replaced when the store is reopened.
 
 use std::sync::{Arc, PoisonError, RwLock};
 

@@ -1,5 +1,5 @@
-//! Tasks from outside: asked of the best miners over the network, answers checked before they are
-//! shown.
+//! External tasks: sends them to the best miners over the network and verifies the answers before
+//! returning them.
 
 use std::time::{Duration, Instant};
 
@@ -65,7 +65,7 @@ pub struct TaskClient {
 pub enum TaskError {
     /// Nobody to ask.
     #[error(
-        "the subnet has no miner besides this node; ask through another node, or register one with `ganglion register`"
+        "the subnet has no miner other than this node; send the task through another node, or register a miner with `ganglion register`"
     )]
     NoMiners,
     /// Nobody answered.
@@ -203,7 +203,7 @@ impl TaskClient {
             match self.network.ask(miner, request, left + REASON_TIME).await.map(|one| one.response)
             {
                 Ok(Some(proto::response::Response::Task(answer))) => break answer,
-                Ok(_) => return Err("an answer of another kind".into()),
+                Ok(_) => return Err("unexpected response type".into()),
                 Err(p2p::RequestError::Refused { code: refused::PENDING, .. })
                     if !left.is_zero() =>
                 {
@@ -223,7 +223,7 @@ impl TaskClient {
             && body.request == request_digest(&self.me, nonce, &self.task, input)
             && body.output == Digest::new(*blake3::hash(&answer.output).as_bytes());
         if !bound || !receipt.verify() {
-            return Err("the receipt does not hold for this request and answer".into());
+            return Err("the receipt is not valid for this request and answer".into());
         }
         let not_json = || "the answer is not JSON".to_owned();
         let text = String::from_utf8(answer.output).map_err(|_| not_json())?;
@@ -252,7 +252,7 @@ impl TaskClient {
                 Ok(Some(proto::response::Response::Sample(sample))) if sample.count > 0 => {
                     return Ok(sample);
                 }
-                Ok(_) => reason = "an answer of another kind".into(),
+                Ok(_) => reason = "unexpected response type".into(),
                 Err(p2p::RequestError::Refused { reason: said, .. }) => reason = said,
                 Err(error) => reason = error.to_string(),
             }

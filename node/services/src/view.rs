@@ -1,4 +1,4 @@
-//! What the rest of the process may see of the driver: a snapshot, replaced as a whole.
+//! A snapshot of the driver's state for the rest of the process, replaced atomically.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,4 +1,4 @@
-//! The bundles that this node offers in the running round, and who may have them.
+//! Serves this node's bundles for the current round and controls which peers may fetch them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

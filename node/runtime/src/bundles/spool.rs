@@ -1,5 +1,5 @@
-//! Storage for the bodies of bundles: memory up to a budget, beyond it files without a name, which
-//! vanish with their bundle or with the process.
+//! Stores bundle bodies in memory up to a budget, then in unnamed files that are removed when the
+//! bundle is dropped or the process exits.
 
 use std::fs::File;
 use std::io;

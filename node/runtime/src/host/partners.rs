@@ -1,4 +1,4 @@
-//! Tells the network which peers always get a connection.
+//! Configures the peers for which the network always allows a connection.
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;

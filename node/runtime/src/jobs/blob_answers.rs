@@ -94,7 +94,7 @@ impl JobContext {
         };
         match tokio::time::timeout_at(fetching.deadline, bytes).await {
             Ok(bytes) => bytes.map_err(|error| error.to_string()),
-            Err(_) => Err("the answer was not given in time".into()),
+            Err(_) => Err("the answer was not served in time".into()),
         }
     }
 }
@@ -108,7 +108,7 @@ fn offered<'a>(
     let payload = response.outputs.get(at).filter(|payload| !payload.is_empty());
     let payload = payload.ok_or("no answer")?;
     if let Payload::Blob { size, .. } = payload {
-        *room = room.checked_sub(*size).ok_or("the answers are too long together")?;
+        *room = room.checked_sub(*size).ok_or("the answers exceed the total size limit")?;
     }
     Ok(payload)
 }

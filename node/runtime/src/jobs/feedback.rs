@@ -1,4 +1,4 @@
-//! Tells the worker how an epoch went.
+//! Sends the results of an epoch to the worker as feedback.
 
 use ganglion_subnet::Feedback;
 use ganglion_worker::protocol::{Feedback as WorkerFeedback, FieldRow};
@@ -14,7 +14,7 @@ impl JobContext {
         if let Some(told) = worker_feedback(feedback)
             && let Err(error) = worker.feedback(told).await
         {
-            tracing::debug!(target: LOG, %error, "the worker took no feedback");
+            tracing::debug!(target: LOG, %error, "failed to deliver feedback to the worker");
         }
     }
 }

@@ -209,8 +209,7 @@ impl JobContext {
             | Failure::Worker(WorkerError::Timeout { .. } | WorkerError::NotReady { .. })
                 if self.was_disturbed() =>
             {
-                let message = "answers were late because a task from outside crashed or blocked the \
-                               worker; its caller is throttled. See the node's log";
+                let message = "answers were late because an external task crashed or blocked the worker; its caller is throttled. See the node's log";
                 (Outcome::Late, Cause::Late, message.into())
             }
             Failure::Worker(WorkerError::NotReady { .. } | WorkerError::Stopped) => {
@@ -220,16 +219,14 @@ impl JobContext {
             Failure::Late | Failure::Worker(WorkerError::Timeout { .. }) => {
                 let time = show_seconds(self.schedule().commit);
                 let message = format!(
-                    "answers were late: the model has {time} for all tasks of all validators. Use a \
-                     faster model, or let it take more calls at once"
+                    "answers were late: the model has {time} for all tasks of all validators. Use a faster model, or let it handle more calls concurrently"
                 );
                 (Outcome::Late, Cause::Late, message)
             }
             Failure::Worker(WorkerError::TooLarge { bytes, bytes_max, .. }) => {
                 let size = show_bytes(bytes as u64);
                 let message = format!(
-                    "an answer was too large: {size} as JSON, and this subnet's max_output_bytes is \
-                     {bytes_max}. Return less"
+                    "an answer was too large: {size} as JSON, and this subnet's max_output_bytes is {bytes_max}. Return a smaller answer"
                 );
                 (Outcome::TooLarge, Cause::TooLarge, message)
             }

@@ -1,8 +1,7 @@
-//! From the participant's jobs to the worker's calls, and back.
+//! Runs the participant's jobs as worker calls and returns their results.
 //!
-//! One task takes jobs off a bounded queue and runs each on its own, so that a slow model holds up
-//! nothing else. Every job ends by the deadline that the schedule gives it, and writes what went wrong
-//! into the round report.
+//! One task takes jobs from a bounded queue and runs each separately, so a slow model blocks nothing
+//! else. Every job ends by its scheduled deadline and records failures in the round report.
 
 mod blob_answers;
 mod feedback;

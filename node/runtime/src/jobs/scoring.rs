@@ -123,8 +123,7 @@ impl JobContext {
             let finished = tasks - unfinished.len();
             let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
-                "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster \
-                 scorer, or let it take more calls at once"
+                "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"
             );
             self.problem(Cause::ScorerSlow, message);
         }
@@ -149,7 +148,8 @@ impl Scoring<'_> {
                 if let Some(error) = errors.first() {
                     round.miner_problem(&response.hotkey, (*error).clone());
                 } else if offered < response.outputs.len() {
-                    let message = "it left tasks unanswered; its own `ganglion rounds` says why";
+                    let message =
+                        "it left tasks unanswered; run `ganglion rounds` on that miner to see why";
                     round.miner_problem(&response.hotkey, message.into());
                 }
             });

@@ -1,4 +1,5 @@
-//! The driver's thread: runs the participant, and when the disk takes no writes waits and begins again.
+//! The driver thread. It runs the participant, suspends it while the disk is not writable, and then
+//! restarts it.
 //!
 //! ```text
 //!            ┌──────────────── running ◄───────────────────────────────┐
@@ -7,7 +8,7 @@
 //!        suspended ── every 2 s: can a file be written and synced? ──► reopening
 //!        signs nothing, reads are answered                             store closed, files renewed
 //! ```
-//! Any other failure ends the node: see `docs/spec/storage.md`, section 7.
+//! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -83,7 +84,7 @@ impl Drive {
                 match self.reopen(rest)? {
                     Ok(again) => break again,
                     Err((given_back, error)) => {
-                        tracing::warn!(target: LOG, %error, "the store cannot be opened again yet");
+                        tracing::warn!(target: LOG, %error, "cannot reopen the store yet");
                         rest = given_back;
                         // Whoever still reads gets to an end only where nobody else begins.
                         if !matches!(error, NodeError::Open(OpenError::Locked { .. })) {
@@ -113,7 +114,7 @@ impl Drive {
                 // Somebody still reads.
                 Err(NodeError::Open(OpenError::Locked { .. })) => {}
                 Err(error) => {
-                    tracing::warn!(target: LOG, %error, "the store cannot be read until the disk takes writes");
+                    tracing::warn!(target: LOG, %error, "the store cannot be read until the disk is writable");
                     return None;
                 }
             }
@@ -141,7 +142,7 @@ impl Drive {
                 Ok(()) => return Waited::Room,
                 Err(error) if told.elapsed() >= LOG_EVERY => {
                     told = Instant::now();
-                    tracing::warn!(target: LOG, %error, "still no room: nothing is signed");
+                    tracing::warn!(target: LOG, %error, "the disk is still not writable: signing remains suspended");
                 }
                 Err(_) => {}
             }
@@ -149,7 +150,10 @@ impl Drive {
     }
 
     /// Opens the store as at a start. Gives `rest` back if it is worth another try.
-    #[expect(clippy::type_complexity, reason = "what goes on, or what is tried again with")]
+    #[expect(
+        clippy::type_complexity,
+        reason = "either the resumed participant or the state for a retry"
+    )]
     fn reopen(
         &self,
         rest: Rest,
@@ -189,7 +193,7 @@ impl Drive {
         for peer in connected {
             host.push(Input::Connected(peer.hotkey));
         }
-        tracing::info!(target: LOG, "the disk takes writes again, and the store is open: going on");
+        tracing::info!(target: LOG, "the disk is writable again and the store is open: resuming");
         Ok(Ok((participant, host)))
     }
 }
@@ -204,7 +208,7 @@ fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, No
 /// Keeps some room back; without it a full disk also stops reads.
 pub(super) fn take_ballast(dir: &Path) {
     if let Err(error) = Repair::take_ballast(dir) {
-        tracing::warn!(target: LOG, %error, "no room could be kept back for reading on a full disk");
+        tracing::warn!(target: LOG, %error, "cannot reserve space for reading on a full disk");
     }
 }
 
@@ -223,14 +227,14 @@ fn may_pass(error: &NodeError) -> bool {
 fn suspend(rest: &Rest, reason: &str) {
     tracing::error!(
         target: LOG, reason,
-        "the disk takes no writes: nothing is signed until it does; reads are answered"
+        "the disk is not writable: signing is suspended until it is; reads are still served"
     );
     metrics::suspended(true);
     rest.view.update(|view| {
         view.storage = Some(reason.to_owned());
         view.suspensions = view.suspensions.saturating_add(1);
         view.signing = false;
-        view.signing_reason = "the disk takes no writes";
+        view.signing_reason = "the disk is not writable";
         view.deadline = None;
         view.round = None;
     });
@@ -247,7 +251,7 @@ fn decline(rest: &Rest, mail: DriverMessage) {
         }
         DriverMessage::Submit { reply, .. } => {
             // Whoever asked may be gone.
-            let _ = reply.send(Err("the disk of this node takes no writes for now".into()));
+            let _ = reply.send(Err("this node's disk is temporarily not writable".into()));
         }
         DriverMessage::Input(_) | DriverMessage::Response { .. } | DriverMessage::Stop => {}
     }

@@ -1,4 +1,4 @@
-//! Why a node ends other than as it was asked to, and what its operator can do.
+//! Errors that prevent a node from starting or make it stop, with their codes and hints.
 
 use std::io;
 use std::net::SocketAddr;
@@ -28,7 +28,9 @@ pub enum NodeError {
     #[error("{0}")]
     Join(#[from] JoinError),
     /// The signing history was given away.
-    #[error("the signing history of this node was exported: its key may sign elsewhere")]
+    #[error(
+        "cannot start: this node's slashing-protection data was exported, so its key may be signing elsewhere"
+    )]
     Retired,
     /// The network did not start.
     #[error("{0}")]
@@ -110,7 +112,7 @@ impl Diagnose for NodeError {
         match self {
             Self::Token(error) => error.hint(),
             Self::Open(OpenError::NoCopy { .. }) if self.code() != Code::DISK_FAILING => {
-                "Set TMPDIR to a directory with room for the copy, and run it again.".into()
+                "Set TMPDIR to a directory with enough free space for the copy, then run the command again.".into()
             }
             _ => self.code().hint().into(),
         }

@@ -1,4 +1,4 @@
-//! A node while it joins by a snapshot: it serves its API, so that everybody sees how far it is, and takes nothing.
+//! Runs a node while it joins from a snapshot. The API reports progress and rejects submissions.
 
 use std::collections::BTreeSet;
 use std::net::TcpListener;
@@ -26,7 +26,7 @@ use crate::snapshots::{Checkpoint, join};
 
 /// What a joining node answers to whoever wants more than to look.
 const NOT_YET: &str =
-    "this node is still joining by a snapshot; `ganglion status` shows how far it is";
+    "this node is still joining from a snapshot; `ganglion status` shows its progress";
 
 struct NotYet;
 
@@ -68,7 +68,8 @@ impl Joining<'_> {
         records: &mpsc::Sender<Item>,
         shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
     ) -> Result<Option<Begun>, NodeError> {
-        let system = |source| NodeError::System { what: "serving while joining", source };
+        let system =
+            |source| NodeError::System { what: "cannot serve the API while joining", source };
         let genesis = State::genesis(Arc::clone(self.manifest));
         let view = View::new(self.me, genesis.map_err(|_| JoinError::Manifest)?);
         view.update(|view| view.phase = "joining");
@@ -101,7 +102,7 @@ impl Joining<'_> {
 }
 
 fn network_ended() -> NodeError {
-    NodeError::Ended { task: "network", reason: "it stopped while the node joined".into() }
+    NodeError::Ended { task: "network", reason: "it stopped while the node was joining".into() }
 }
 
 fn context(

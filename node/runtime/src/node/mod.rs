@@ -1,4 +1,4 @@
-//! Puts a node together, runs it, and ends it in order.
+//! Assembles a node, runs it, and shuts it down in order.
 //!
 //! ```text
 //!                    ┌────────── driver (thread): participant, store ───────────┐
@@ -7,9 +7,9 @@
 //!        ▲  events 1,024                                  └─ child process ─┘      │
 //!        └───────────────── commands 512 ◄──── driver, jobs, HTTP ◄────────────────┘
 //! ```
-//! Beside them the task of `anchors`, which the view tells the newest epoch and which nothing waits for.
-//! If one of the tasks ends, the node stops and says which. Shutdown: HTTP, driver (after what it is
-//! doing), worker, network.
+//! The `anchors` task also runs; it gets the newest epoch from the view and never blocks the others. If
+//! one of the tasks ends, the node stops and reports which. Shutdown order: HTTP, driver (after its
+//! current step), worker, network.
 
 mod drive;
 mod error;
@@ -88,7 +88,7 @@ fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, Node
     match open() {
         Err(error) if error.is_rebuildable() => {
             let aside = quarantine(dir).map_err(|source| NodeError::System {
-                what: "putting the database aside",
+                what: "cannot quarantine the database",
                 source,
             })?;
             tracing::warn!(target: LOG, %error, aside = %aside.display(), "rebuilding from the certificate log");
@@ -269,13 +269,13 @@ fn checkpoint_for(config: &Config, found: &Found) -> Option<Checkpoint> {
     if restart::is_fresh(found) {
         return Some(checkpoint);
     }
-    tracing::info!(target: LOG, %checkpoint, "the checkpoint is not needed: this node has epochs to go on from");
+    tracing::info!(target: LOG, %checkpoint, "ignoring the checkpoint: this node can resume from its stored epochs");
     None
 }
 
 fn announce(dir: &Path, api: SocketAddr) {
     if let Err(error) = http::announce(dir, api) {
-        tracing::warn!(target: LOG, %error, "commands will not find the API by the data directory");
+        tracing::warn!(target: LOG, %error, "commands will not be able to find the API through the data directory");
     }
 }
 
@@ -324,7 +324,10 @@ impl Assembly {
                 // Whoever waits for it lives as long as the node.
                 let _ = ended.send(drive.run(participant, host));
             })
-            .map_err(|source| NodeError::System { what: "no thread for the driver", source })?;
+            .map_err(|source| NodeError::System {
+                what: "cannot start the driver thread",
+                source,
+            })?;
         let beside = self.beside.start();
         let (stop_serving, stopped) = oneshot::channel::<()>();
         let serving = tokio::spawn(http::serve(self.listener, self.context, async {
@@ -472,7 +475,7 @@ fn workers(config: &Config, manifest: &Manifest, view: &View) -> Result<Workers,
     let now = view.now();
     let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
     let program = std::env::current_exe().map_err(|source| NodeError::System {
-        what: "the program's own path is unknown",
+        what: "cannot determine the path of this executable",
         source,
     })?;
     let dir = config.data_dir.join("worker");

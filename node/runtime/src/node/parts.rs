@@ -1,4 +1,4 @@
-//! What a node is put together from.
+//! Builds the components of a node.
 
 use std::sync::Arc;
 
@@ -157,7 +157,7 @@ fn anchors(
         Ok(Some((anchors, task))) => (Some(anchors), Some(task)),
         Ok(None) => (None, None),
         Err(error) => {
-            tracing::error!(target: LOG, %error, "no epoch is anchored; everything else goes on");
+            tracing::error!(target: LOG, %error, "anchoring is disabled; the node continues without it");
             (None, None)
         }
     }
@@ -173,7 +173,7 @@ fn start_registry_watcher(
     let source = manifest.registry.as_ref()?;
     let Some(rpc) = &config.registry_rpc else {
         tracing::info!(
-            target: LOG, "registry_rpc is not set: this node follows what others read of the registry"
+            target: LOG, "registry_rpc is not set: this node relies on other members' observations of the registry"
         );
         return None;
     };
@@ -183,7 +183,7 @@ fn start_registry_watcher(
             Some(RegistryWatcher::new(source, view, submit, hotkey.clone()))
         }
         Err(error) => {
-            tracing::error!(target: LOG, %error, "the registry is not read; everything else goes on");
+            tracing::error!(target: LOG, %error, "cannot open the registry; the node continues without reading it");
             None
         }
     }

@@ -1,4 +1,4 @@
-//! What the HTTP server asks of driver, network and tasks.
+//! Gives the HTTP server access to the driver, the network and external tasks.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Joining by a snapshot over the network of a node: [`ganglion_persist::snapshots::join`] does it.
+//! Runs [`ganglion_persist::snapshots::join`] over the node's network to join from a snapshot.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,5 +1,5 @@
-//! Joining by a snapshot, and the cut that is trusted for it. What snapshots are is in
-//! [`ganglion_persist::snapshots`], whose names are here too.
+//! Joining from a snapshot at a trusted cut. Snapshots are defined in [`ganglion_persist::snapshots`],
+//! which this module re-exports.
 
 pub mod join;
 

@@ -1,4 +1,4 @@
-//! Chains outside of this node, by the settings that name them. Each is a feature of the build.
+//! Connects to the external chain named in the settings. Each chain is a Cargo feature.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ pub fn open(
         AnchorBackend::Evm(config) => on_evm(config),
         AnchorBackend::Substrate(config) => on_substrate(config, hotkey),
         AnchorBackend::None | AnchorBackend::Embedded => {
-            Err(StartError::Key("the settings name no chain".into()))
+            Err(StartError::Key("no chain is configured".into()))
         }
     }
 }
@@ -71,7 +71,10 @@ pub(crate) fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartE
             let text = ganglion_config::keys::read_secret(path)
                 .map_err(|error| StartError::Key(error.to_string()))?;
             let key = EvmKey::from_hex(&text).ok_or_else(|| {
-                StartError::Key(format!("{} holds no secp256k1 key in hexadecimal", path.display()))
+                StartError::Key(format!(
+                    "{} does not contain a hex-encoded secp256k1 key",
+                    path.display()
+                ))
             })?;
             Some(key)
         }
@@ -114,7 +117,6 @@ fn substrate(
 #[cfg(feature = "evm")]
 fn open_rpc(rpc: &str) -> Option<&'static str> {
     ganglion_chain::evm::is_open(rpc)?.then_some(
-        "the chain's node is asked without encryption and is not on this machine: anybody on the way can read and \
-         change what it says; give its address with https://",
+        "the connection to the remote chain node is not encrypted: anyone on the network path can read and change its responses; use an https:// address",
     )
 }

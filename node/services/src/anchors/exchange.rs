@@ -1,4 +1,5 @@
-//! Other nodes' logs of anchors: asked of one peer after the other, and kept, so that none can be written anew unseen.
+//! Fetches other nodes' anchor logs, one peer at a time, and stores them so that a rewritten log is
+//! detected.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -143,12 +144,12 @@ impl Books {
         let proof = [rewrite.one.to_bytes(), rewrite.other.to_bytes()].concat();
         let path = self.dir.join(format!("{witness}.rewrite"));
         if let Err(error) = files::write_atomic(&path, &proof, Access::Private, true) {
-            tracing::warn!(target: LOG, %error, "the proof of a log that was written anew is not kept");
+            tracing::warn!(target: LOG, %error, "cannot store the proof of a rewritten anchor log");
         }
         counter!(REWRITES).increment(1);
         tracing::error!(
             target: LOG, %witness, number = rewrite.one.number,
-            "a witness has written its log of anchors anew: `ganglion anchor witnesses` shows the proof"
+            "a witness has rewritten its anchor log: `ganglion anchor witnesses` shows the proof"
         );
         self.rewrites.insert(witness, proof);
     }
@@ -176,7 +177,7 @@ impl Exchange {
             let Some(peer) = self.next(before) else { continue };
             before = peer;
             if let Err(error) = self.visit(peer).await {
-                tracing::debug!(target: LOG, %peer, %error, "a witness's log was not read");
+                tracing::debug!(target: LOG, %peer, %error, "cannot read a witness's log");
             }
         }
     }
@@ -213,7 +214,9 @@ impl Exchange {
                     from = entries.last().map_or(from, |last| last.number);
                 }
                 Some(Taken::Differs) => return self.compare(peer, from).await,
-                Some(Taken::Odd) => return Err("not a chain of its own entries".into()),
+                Some(Taken::Odd) => {
+                    return Err("the entries do not form a chain signed by the witness".into());
+                }
                 _ => return Ok(()),
             }
         }
@@ -243,7 +246,7 @@ impl Exchange {
         }
         // What it shows is another log altogether. One that has only become shorter stays as it was seen.
         if strange && !shared {
-            tracing::warn!(target: LOG, witness = %peer, "a witness shows another log of anchors than before");
+            tracing::warn!(target: LOG, witness = %peer, "a witness's anchor log differs from the one it served before");
             self.with(peer, Copy::restart)?;
         }
         Ok(())
@@ -273,7 +276,7 @@ impl Exchange {
         let answer = self.network.ask(peer, request, TIMEOUT).await;
         let answer = answer.map_err(|error| error.to_string())?;
         let Some(proto::response::Response::Witness(told)) = answer.response else {
-            return Err("it tells no log".into());
+            return Err("the response contains no log".into());
         };
         let proto::Witness { count, entries } = told;
         // Each entry's signature is checked.
@@ -281,7 +284,7 @@ impl Exchange {
             let read = entries.iter().take(ENTRIES).map(|bytes| Entry::from_bytes(bytes));
             read.collect::<Option<Vec<_>>>()
         };
-        let entries = tokio::task::block_in_place(read).ok_or("an entry is none")?;
+        let entries = tokio::task::block_in_place(read).ok_or("invalid log entry")?;
         Ok((count, entries))
     }
 }

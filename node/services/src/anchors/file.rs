@@ -1,4 +1,4 @@
-//! A real file as the medium of anchors.
+//! File-backed storage for anchors.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};

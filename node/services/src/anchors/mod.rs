@@ -1,12 +1,12 @@
-//! Brings certified epochs to the chain that the operator chose. Nothing in the subnet waits for it.
+//! Publishes certified epochs to the chain that the operator configured. The subnet never waits for it.
 //!
 //! ```text
 //! view ──newest epoch (one value)──► task ──► Outbox ──► file, synced
 //! HTTP ──orders 8───────────────────►  │  ◄── carry_out ──► Anchor (embedded, evm, substrate)
-//!                                      └──► Board ──► HTTP, metrics
+//!                                      └──► AnchorStatus ──► HTTP, metrics
 //! ```
-//! The task owns the outbox. What it says is on the [`Board`]. A file that fails, or a chain that does, ends anchoring or
-//! delays it, and never the node.
+//! The task owns the outbox and publishes its state as [`AnchorStatus`]. A file or chain failure stops
+//! or delays anchoring, but never stops the node.
 
 pub mod chains;
 mod exchange;
@@ -107,7 +107,9 @@ impl Anchors {
         if let Some(shelf) = self.witness_logs() {
             let others = tokio::task::block_in_place(|| shelf.covering(epoch));
             let others = others.map_err(|error| {
-                AnchorError::Unreachable(Reason::new(format!("a copy of a log: {error}")))
+                AnchorError::Unreachable(Reason::new(format!(
+                    "cannot read the copy of a witness log: {error}"
+                )))
             })?;
             found.extend(others.iter().filter_map(Entry::found));
         }
@@ -175,7 +177,7 @@ impl Cuts for StoredCuts {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The files.
-    #[error("the files of anchors cannot be used: {0}")]
+    #[error("cannot use the anchor files: {0}")]
     File(#[from] std::io::Error),
     /// What is under way.
     #[error("{0}")]

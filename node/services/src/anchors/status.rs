@@ -1,4 +1,4 @@
-//! What is known of anchors, for HTTP, commands and metrics.
+//! Anchoring status for the HTTP API, commands and metrics.
 
 use ganglion_chain::outbox::{Flight, Notice, Outbox, TxStatus};
 use ganglion_chain::{Anchor, Medium, Survey};
@@ -26,48 +26,48 @@ pub(crate) const SHOWN: usize = 100;
 /// Anchors that the account should be able to pay, below which it is low.
 const LOW: u128 = 100;
 
-/// The state of anchors.
+/// Anchoring status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct AnchorStatus {
     /// The chain, such as `embedded:5…` or `evm:1:0x…`.
     pub chain: String,
-    /// Who anchors; none if the chain is only read.
+    /// The publishing account; absent if the chain is only read.
     pub publisher: Option<String>,
     /// Every epoch up to this one is anchored and final.
     pub done: u64,
     /// The newest certified epoch.
     pub certified: u64,
-    /// Place of this node among those who anchor, from 0.
+    /// This node's rank among the publishers, starting at 0.
     pub rank: u32,
-    /// Epochs with nothing under way: first and last.
+    /// First and last epoch that have no anchor in progress.
     pub queued: Option<(u64, u64)>,
-    /// What is under way.
+    /// Anchors in progress.
     pub under_way: Vec<FlightSeen>,
-    /// The last ones that are final, newest first.
+    /// The most recent final anchors, newest first.
     pub settled: Vec<FlightSeen>,
-    /// What an operator has to mend, if anything.
+    /// The problem that an operator must fix, if any.
     pub parked: Option<String>,
-    /// Whether anchors wait for money.
+    /// Whether anchoring is waiting for funds.
     pub held: bool,
-    /// The last failure, whoever mends it.
+    /// The last failure, whether or not it needs an operator.
     pub failure: Option<String>,
-    /// The last anchor that names other cuts than this node holds.
+    /// The last anchor whose cuts differ from this node's.
     pub stranger: Option<String>,
-    /// Height of the chain's newest block, when it was last asked.
+    /// Height of the chain's newest block, as of the last query.
     pub height: Option<u64>,
     /// Height of its newest final block.
     pub finalized: Option<u64>,
-    /// What the account holds, in the chain's smallest unit.
+    /// Account balance, in the chain's smallest unit.
     pub balance: Option<String>,
-    /// What one more anchor may cost, in the same unit.
+    /// Estimated cost of the next anchor, in the same unit.
     pub price: Option<String>,
-    /// What this node's anchors have cost, in the same unit: those that are final, since its file of anchors was begun.
+    /// Total cost of this node's final anchors since its anchor file was created, in the same unit.
     #[serde(default)]
     pub spent: String,
     /// Of that unit, once the chain was asked.
     #[serde(skip)]
     decimals: Option<u8>,
-    /// What the operator should know.
+    /// A warning for the operator, if any.
     pub warning: Option<String>,
 }
 
@@ -82,7 +82,7 @@ pub struct FlightSeen {
     pub first: u64,
     /// Last epoch.
     pub last: u64,
-    /// Its cut.
+    /// The anchored cut.
     pub cut: String,
     /// `unknown`, `prepared`, `pending`, `included` or `final`.
     pub state: String,
@@ -92,7 +92,7 @@ pub struct FlightSeen {
     pub height: Option<u64>,
     /// Hash of its transaction.
     pub transaction: Option<String>,
-    /// Somebody else, if it is not ours.
+    /// The publisher, if it is not this node.
     pub by: Option<String>,
 }
 
@@ -163,7 +163,7 @@ impl AnchorStatus {
             Notice::Undone(payload) => {
                 counter!(UNDONE).increment(1);
                 let (first, last) = (payload.first(), payload.last());
-                tracing::info!(target: LOG, %first, %last, "the block of an anchor is gone; it is tried again");
+                tracing::info!(target: LOG, %first, %last, "the block containing an anchor was reverted; retrying");
             }
             Notice::Settled(flight) => {
                 counter!(SETTLED).increment(1);
@@ -175,29 +175,29 @@ impl AnchorStatus {
             Notice::Failed(error) => {
                 counter!(FAILED, "reason" => error.kind()).increment(1);
                 self.failure = Some(error.to_string());
-                tracing::debug!(target: LOG, %error, "anchoring failed and is tried again");
+                tracing::debug!(target: LOG, %error, "anchoring failed; retrying");
             }
             Notice::Held(error) => {
                 counter!(FAILED, "reason" => error.kind()).increment(1);
                 self.failure = Some(error.to_string());
-                tracing::warn!(target: LOG, %error, "anchors wait for money; epochs go on");
+                tracing::warn!(target: LOG, %error, "anchoring is waiting for funds; epochs continue");
             }
-            Notice::Released => tracing::info!(target: LOG, "anchors are paid for again"),
+            Notice::Released => tracing::info!(target: LOG, "anchoring is funded again"),
             Notice::Parked(error) => {
                 counter!(FAILED, "reason" => error.kind()).increment(1);
                 self.failure = Some(error.to_string());
-                tracing::error!(target: LOG, %error, "anchoring is parked: mend it, then `ganglion anchor retry`");
+                tracing::error!(target: LOG, %error, "anchoring is parked: fix the cause, then run `ganglion anchor retry`");
             }
             Notice::Stranger(found) => {
                 counter!(STRANGERS).increment(1);
                 let text = format!(
-                    "{} anchored other cuts for the epochs {} to {}",
+                    "{} anchored different cuts for epochs {} to {}",
                     found.publisher,
                     found.payload.first(),
                     found.payload.last()
                 );
                 tracing::warn!(
-                    target: LOG, "{text}; without a certificate for them this is a claim and no more"
+                    target: LOG, "{text}; without a certificate for them this is only a claim"
                 );
                 self.stranger = Some(text);
             }
@@ -210,7 +210,7 @@ impl AnchorStatus {
         self.balance = survey.balance.map(|balance| balance.to_string());
         self.price = Some(survey.price.to_string());
         let low = survey.balance.filter(|balance| *balance < survey.price.saturating_mul(LOW));
-        let low = low.map(|_| format!("the account pays for fewer than {LOW} anchors more"));
+        let low = low.map(|_| format!("the account can pay for fewer than {LOW} more anchors"));
         let warning = survey.warning.as_ref().map(ToString::to_string).or(low);
         if let Some(warning) = warning.as_ref().filter(|text| self.warning.as_ref() != Some(text)) {
             tracing::warn!(target: LOG, "{warning}");

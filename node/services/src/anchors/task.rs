@@ -49,7 +49,7 @@ impl Opening {
         if let Some((first, last)) = outbox.leave_out(self.done)? {
             tracing::warn!(
                 target: LOG, %first, %last,
-                "this node joined anew and holds no cuts of these epochs: it does not anchor them"
+                "this node rejoined and has no cuts for these epochs: it will not anchor them"
             );
         }
         Ok(outbox)
@@ -89,7 +89,7 @@ pub(super) fn open(
     Ok((opening, outbox))
 }
 
-/// See the module's head.
+/// The task that owns the outbox and publishes anchors.
 #[derive(Debug)]
 pub struct Task {
     opening: Opening,
@@ -142,7 +142,7 @@ impl Task {
         let mut input = self.newest();
         loop {
             if let Err(error) = self.feed(input).await {
-                tracing::error!(target: LOG, %error, "the file of anchors failed; it is opened again in a while");
+                tracing::error!(target: LOG, %error, "the anchor file failed; it will be reopened after a delay");
                 self.tell(|board| board.failure = Some(error.to_string()));
                 self.reopen().await;
             }
@@ -214,7 +214,7 @@ impl Task {
                     }
                 }
                 Err(error) => {
-                    tracing::debug!(target: LOG, %error, "the file of anchors fails still")
+                    tracing::debug!(target: LOG, %error, "the anchor file is still failing")
                 }
             }
         }

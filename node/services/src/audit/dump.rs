@@ -1,4 +1,4 @@
-//! An epoch taken apart, as JSON: what `ganglion epoch export` writes and `diff` reads.
+//! The JSON dump of an epoch's rows, which `ganglion epoch export` writes and `diff` reads.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::ledger::stages::{
@@ -18,7 +18,7 @@ pub struct Dump {
     pub epoch: u64,
     /// Encoded cut, hex.
     pub cut: String,
-    /// Stages rising by number.
+    /// Stages in ascending order.
     pub stages: Vec<DumpStage>,
 }
 
@@ -26,9 +26,9 @@ pub struct Dump {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DumpStage {
-    /// Its name.
+    /// Name of the stage.
     pub name: String,
-    /// Key and value of each row, hex, rising by key.
+    /// Key and value of each row, hex, in ascending key order.
     pub rows: Vec<(String, String)>,
 }
 
@@ -39,10 +39,10 @@ pub enum DumpError {
     #[error("{0}")]
     Form(String),
     /// A cut that is none.
-    #[error("its cut cannot be read: {0}")]
+    #[error("cannot decode the dump's cut: {0}")]
     Cut(DecodeError),
     /// Rows that do not lead to the roots of the cut in it.
-    #[error("its rows do not lead to the {0} of the cut in it")]
+    #[error("the dump's rows do not match the {0} of its cut")]
     Roots(&'static str),
 }
 
@@ -79,28 +79,28 @@ impl Dump {
     pub fn read(&self) -> Result<(Cut, Vec<Stage>), DumpError> {
         let form = |what: &str| DumpError::Form(what.into());
         if self.schema != SCHEMA {
-            return Err(form("it is of another schema"));
+            return Err(form("unsupported dump schema"));
         }
-        let bytes = hex::decode(&self.cut).map_err(|_| form("its cut is no hexadecimal"))?;
+        let bytes = hex::decode(&self.cut).map_err(|_| form("the dump's cut is not valid hex"))?;
         let cut = Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).map_err(DumpError::Cut)?;
         if cut.epoch != Epoch::new(self.epoch) {
-            return Err(form("its cut is of another epoch"));
+            return Err(form("the dump's cut is for a different epoch"));
         }
         let mut stages = Vec::new();
         for stage in &self.stages {
             let number = stage_number(&stage.name)
-                .ok_or_else(|| DumpError::Form(format!("a stage {:?} is unknown", stage.name)))?;
+                .ok_or_else(|| DumpError::Form(format!("unknown stage {:?}", stage.name)))?;
             let row = |(key, value): &(String, String)| {
                 Some((hex::decode(key).ok()?, hex::decode(value).ok()?))
             };
             let rows: Option<Vec<_>> = stage.rows.iter().map(row).collect();
-            let rows = rows.ok_or_else(|| form("a row is no hexadecimal"))?;
+            let rows = rows.ok_or_else(|| form("a row is not valid hex"))?;
             stages.push(Stage { number, rows });
         }
         if stages.is_sorted_by(|a, b| a.number < b.number) {
             Ok((cut, stages))
         } else {
-            Err(form("its stages are out of order"))
+            Err(form("the dump's stages are out of order"))
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Looks behind the roots of an epoch: recomputes it, takes it apart, compares it with another's.
+//! Audits an epoch: recomputes it, exports the rows behind its roots, and compares them with another
+//! node's.
 //!
 //! ```text
 //! store ──bundles──► Replay ──state, result──► stages ──► Dump (file, API) ──compare──► first difference

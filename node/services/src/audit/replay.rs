@@ -1,4 +1,4 @@
-//! Executes stored epochs again.
+//! Re-executes stored epochs.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub enum AuditError {
     #[error("{0}")]
     Store(#[from] StoreError),
     /// Bytes in the store cannot be read.
-    #[error("epoch {epoch} in the store cannot be read: {source}")]
+    #[error("cannot read epoch {epoch} from the store: {source}")]
     Stored {
         /// The epoch.
         epoch: Epoch,
@@ -38,7 +38,7 @@ pub enum AuditError {
         source: DecodeError,
     },
     /// Not decided here.
-    #[error("epoch {epoch} is not decided here; this node has epochs up to {last}")]
+    #[error("epoch {epoch} is not decided on this node, which has epochs up to {last}")]
     NotHere {
         /// The epoch.
         epoch: Epoch,
@@ -46,7 +46,7 @@ pub enum AuditError {
         last: Epoch,
     },
     /// Nothing here leads to the state before it: its items or a snapshot are missing.
-    #[error("epoch {epoch} cannot be executed here: {}", missing(*oldest))]
+    #[error("cannot replay epoch {epoch} on this node: {}", missing(*oldest))]
     Pruned {
         /// The epoch.
         epoch: Epoch,
@@ -54,10 +54,10 @@ pub enum AuditError {
         oldest: Option<Epoch>,
     },
     /// The manifest makes no genesis.
-    #[error("the manifest makes no subnet")]
+    #[error("the manifest does not define a valid subnet")]
     Manifest,
     /// The items of a cut cannot be executed on the state before.
-    #[error("epoch {epoch} cannot be executed: {source}")]
+    #[error("cannot execute epoch {epoch}: {source}")]
     Execute {
         /// The epoch.
         epoch: Epoch,
@@ -65,7 +65,7 @@ pub enum AuditError {
         source: ExecuteError,
     },
     /// A stored epoch is not what its committee signed.
-    #[error("epoch {epoch} in the store is not what its committee signed: {what}")]
+    #[error("stored epoch {epoch} is not what its committee signed: {what}")]
     Unsigned {
         /// The epoch.
         epoch: Epoch,
@@ -73,7 +73,7 @@ pub enum AuditError {
         what: String,
     },
     /// An epoch on the way gives another result than it was certified with.
-    #[error("epoch {epoch} executes to another result than it was certified with")]
+    #[error("the result of executing epoch {epoch} differs from the certified result")]
     Diverged {
         /// The epoch.
         epoch: Epoch,
@@ -83,9 +83,9 @@ pub enum AuditError {
 fn missing(oldest: Option<Epoch>) -> String {
     match oldest {
         Some(oldest) => format!(
-            "the items up to it, or a snapshot before it, are not kept; the oldest epoch that can be is {oldest}"
+            "the items up to that epoch, or an earlier snapshot, are not stored; the oldest epoch that can be replayed is {oldest}"
         ),
-        None => "no snapshot here leads on to the items that are kept".into(),
+        None => "no local snapshot connects to the stored items".into(),
     }
 }
 
@@ -224,15 +224,18 @@ impl<'a> Replay<'a> {
         let unsigned = |what: &str| AuditError::Unsigned { epoch, what: what.into() };
         if cut.epoch != epoch || cut.prev != self.state.head() || cut.subnet != *self.state.subnet()
         {
-            return Err(unsigned("the cut does not follow on the one before"));
+            return Err(unsigned("the cut does not extend the previous cut"));
         }
         if bundle.certificate.cut != cut.id() {
             return Err(unsigned("the certificate is for another cut"));
         }
         if !bundle.items.iter().all(ganglion_types::Item::verify) {
-            return Err(unsigned("the signature of an item does not hold"));
+            return Err(unsigned("an item has an invalid signature"));
         }
-        let committee = self.committee.as_ref().ok_or_else(|| unsigned("nobody could sign it"))?;
+        let committee = self
+            .committee
+            .as_ref()
+            .ok_or_else(|| unsigned("there is no committee that could have signed it"))?;
         verify_certificate(&bundle.certificate, &cut.subnet, epoch, committee)
             .map_err(|error| unsigned(&error.to_string()))
     }
@@ -251,7 +254,7 @@ fn snapshot_state(
             Ok(Some(loaded.state))
         }
         _ => {
-            tracing::warn!(target: LOG, epoch, "a snapshot here does not hold");
+            tracing::warn!(target: LOG, epoch, "a local snapshot is invalid");
             Ok(None)
         }
     }

@@ -1,4 +1,4 @@
-//! Verdicts in the words of the API.
+//! Converts audit results to API types.
 
 use ganglion_api::types::{ReplayReport, RootReport, RowReport, StageReport};
 

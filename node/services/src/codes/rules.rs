@@ -1,4 +1,4 @@
-//! The codes of the ledger's rules. A rule without a code does not compile.
+//! Error codes for ledger rule violations. A rule without a code does not compile.
 
 use ganglion_consensus::ledger::{Failure, Inadmissible};
 

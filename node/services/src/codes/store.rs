@@ -1,4 +1,4 @@
-//! The codes of what storage says.
+//! Error codes for storage errors.
 
 use std::io;
 

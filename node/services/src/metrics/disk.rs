@@ -1,4 +1,4 @@
-//! The room that a data directory takes, and how much is left.
+//! Metrics for the size of the data directory and the free disk space.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -58,12 +58,14 @@ fn measure(dir: &Path) {
             }
             gauge!(QUARANTINED).set(float(sizes.set_aside));
         }
-        Err(error) => tracing::debug!(target: LOG, %error, "the data directory cannot be measured"),
+        Err(error) => {
+            tracing::debug!(target: LOG, %error, "cannot measure the size of the data directory")
+        }
     }
     match fs4::available_space(dir) {
         Ok(bytes) => gauge!(FREE).set(float64(bytes)),
         Err(error) => {
-            tracing::debug!(target: LOG, %error, "the free room of the disk is not known")
+            tracing::debug!(target: LOG, %error, "cannot determine the free disk space")
         }
     }
 }

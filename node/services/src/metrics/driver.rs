@@ -1,4 +1,4 @@
-//! What the driver counts.
+//! Metrics recorded by the driver.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};

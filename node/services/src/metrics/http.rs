@@ -1,4 +1,4 @@
-//! What is asked over HTTP: requests, refusals, tasks from outside.
+//! Metrics for HTTP requests, error responses and external tasks.
 
 use std::time::{Duration, Instant};
 

@@ -1,8 +1,8 @@
-//! What this process counts, through the `metrics` facade. The [`table`] tells what each metric means, and
-//! `docs/METRICS.md` is made from it.
+//! The metrics of this process, recorded through the `metrics` facade. The [`table`] describes each
+//! metric, and `docs/METRICS.md` is generated from it.
 //!
-//! Every name begins with `ganglion_`, units are base units, counters end in `_total`. No key and no
-//! peer is ever a label: only names of fixed sets, and uids up to a bound.
+//! Every name begins with `ganglion_`, units are base units, and counters end in `_total`. Keys and
+//! peer ids are never labels: label values come from fixed sets, or are uids up to a limit.
 
 mod disk;
 mod driver;

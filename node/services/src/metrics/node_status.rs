@@ -1,4 +1,4 @@
-//! Where the node stands: looked at whenever somebody asks for metrics, so that it is never old.
+//! Node status metrics, sampled at each scrape so that they are never stale.
 
 use ganglion_consensus::ledger::Participant;
 use ganglion_types::Role;

@@ -1,4 +1,4 @@
-//! `docs/METRICS.md`, from the table.
+//! Generates `docs/METRICS.md` from the metrics table.
 
 use std::fmt::Write as _;
 
@@ -7,16 +7,17 @@ use super::table::{Label, Metric, SECTIONS, Values};
 const HEAD: &str = "\
 # Metrics
 
-`GET /metrics` of every node, in the Prometheus text format. All names begin with `ganglion_`; units are base units
-(seconds, bytes, rao); counters end in `_total` and begin at 0 with the process, except where said. No hotkey and no
-peer id is a label, and every label has a bound. Histograms come as `_bucket`, `_sum` and `_count`.
+Every node serves `GET /metrics` in the Prometheus text format. All names begin with `ganglion_`, and units are base units
+(seconds, bytes, rao). Counters end in `_total` and start at 0 with the process unless noted. Hotkeys and peer ids are
+never labels, and every label has a bounded set of values. Histograms are exported as `_bucket`, `_sum` and `_count`.
 
-The column *since* says when a metric shows for the first time. Troubles that alerts ask for are there as 0 from the start, so
-that the first one is an increase; other values of a label come with their first event.
+The *since* column shows when a metric first appears. Failure series that alerts depend on are exported as 0 from the start,
+so that the first failure registers as an increase. Other label values appear with their first event.
 
-Made from the table in `node/services/src/metrics/table` by `GANGLION_REFERENCE=1 cargo test --workspace --lib metrics::page`; the same test compares both.
+This page is generated from the table in `node/services/src/metrics/table`, and a test checks that it is current.
+Regenerate it with `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference`.
 
-[OPERATING.md](OPERATING.md#watching) says how to watch them: scrape configurations, alerts with runbooks and dashboards are in `deploy/`.
+[OPERATING.md](OPERATING.md#monitoring) explains monitoring. Scrape configurations, alerts with runbooks, and dashboards are in `deploy/`.
 ";
 
 /// The whole page.
@@ -72,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_is_what_the_table_says() {
+    fn the_metrics_reference_is_current() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/METRICS.md");
         let wanted = page();
         if std::env::var_os("GANGLION_REFERENCE").is_some() {
@@ -82,8 +83,8 @@ mod tests {
         let differs = found.lines().zip(wanted.lines()).find(|(found, wanted)| found != wanted);
         assert!(
             found == wanted,
-            "docs/METRICS.md is not what the table says, first at {differs:?}; write it anew with\n\
-             GANGLION_REFERENCE=1 cargo test --workspace --lib metrics::page"
+            "docs/METRICS.md is out of date, first at {differs:?}; regenerate it with\n\
+             GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference"
         );
     }
 

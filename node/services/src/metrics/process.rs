@@ -1,4 +1,4 @@
-//! What the kernel and the runtime tell of this process. Read when somebody asks for metrics.
+//! Process metrics from the kernel and the async runtime, sampled at each scrape.
 
 use std::fs;
 use std::path::Path;

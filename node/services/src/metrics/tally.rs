@@ -1,4 +1,5 @@
-//! What an epoch's items came to, counted when it is stored and told when it is known how it was closed.
+//! Counts the outcomes of an epoch's items when the epoch is stored, and reports them once it is known
+//! how the epoch was closed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,3 +1,5 @@
+//! Checks the metrics table against the sources and the exporter's output.
+
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs;

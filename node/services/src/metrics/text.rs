@@ -1,4 +1,4 @@
-//! The text format, for what does not go through the facade.
+//! Writes the Prometheus text format for metrics that bypass the facade.
 
 use std::fmt::Write as _;
 

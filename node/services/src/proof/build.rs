@@ -1,4 +1,4 @@
-//! Puts a proof together from what a node has stored.
+//! Builds a proof from a node's stored data.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::codes::store::of_the_store;
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
     /// Not decided here, or before the checkpoint.
-    #[error("epoch {epoch} cannot be proven here: this node has epochs {first} to {last}")]
+    #[error("cannot prove epoch {epoch}: this node has epochs {first} to {last}")]
     NotHere {
         /// The epoch.
         epoch: Epoch,
@@ -32,7 +32,7 @@ pub enum BuildError {
     },
     /// Before the first epoch here.
     #[error(
-        "the cut of epoch {from} is not here: this node began with a snapshot of epoch {first}"
+        "the cut of epoch {from} is not stored: this node started from a snapshot of epoch {first}"
     )]
     TooEarly {
         /// The checkpoint.
@@ -47,7 +47,7 @@ pub enum BuildError {
         epoch: Epoch,
     },
     /// Its rows were pruned.
-    #[error("the rows of epoch {epoch} are not kept here any more")]
+    #[error("the rows of epoch {epoch} are no longer stored on this node")]
     Pruned {
         /// The epoch.
         epoch: Epoch,
@@ -64,7 +64,7 @@ pub enum BuildError {
     #[error("{0}")]
     Store(#[from] StoreError),
     /// Bytes in the store cannot be read.
-    #[error("epoch {epoch} in the store cannot be read: {source}")]
+    #[error("cannot read epoch {epoch} from the store: {source}")]
     Stored {
         /// The epoch.
         epoch: Epoch,

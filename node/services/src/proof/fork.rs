@@ -1,4 +1,5 @@
-//! Two certified cuts of one epoch, found in a proof that somebody else made.
+//! Detects a fork, meaning two certified cuts of one epoch, by comparing a third party's proof with the
+//! store.
 
 use std::sync::Arc;
 
@@ -14,10 +15,12 @@ use super::build::{Committees, stored};
 #[derive(Debug, thiserror::Error)]
 pub enum ForkError {
     /// Of another subnet.
-    #[error("the proof is of another subnet")]
+    #[error("the proof is for a different subnet")]
     Subnet,
     /// Nothing in it is about an epoch that is here.
-    #[error("none of the proof's epochs is here, which has {first} to {last}")]
+    #[error(
+        "none of the proof's epochs is stored on this node, which has epochs {first} to {last}"
+    )]
     NotHere {
         /// The first epoch here.
         first: Epoch,
@@ -25,11 +28,11 @@ pub enum ForkError {
         last: Epoch,
     },
     /// One history.
-    #[error("every cut of the proof is the one that is here: there is no fork")]
+    #[error("every cut in the proof matches this node's: there is no fork")]
     Same,
     /// A claim.
     #[error(
-        "the proof has another cut of epoch {epoch}, and no certificate of those who closed it here"
+        "the proof has a different cut for epoch {epoch}, but no certificate from the committee that closed it on this node"
     )]
     Unproven {
         /// The first epoch with another cut.

@@ -1,6 +1,7 @@
-//! Proof files: one row of one epoch, for anybody, with no node and no keys (`docs/spec/proofs.md`).
+//! Proof files, which let anyone verify one row of one epoch without a node or keys
+//! (`docs/spec/proofs.md`).
 //!
-//! Read [`check`] first: bytes and a checkpoint in, what is proven or one [`Refusal`] out.
+//! Start with [`check`]: it takes bytes and a checkpoint, and returns the proven row or a [`Refusal`].
 
 mod build;
 mod fork;
@@ -24,22 +25,22 @@ pub const FILE_BYTES_MAX: usize = 64 << 20;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// Too long to be read.
-    #[error("the file has more than {FILE_BYTES_MAX} bytes")]
+    #[error("the file is larger than {FILE_BYTES_MAX} bytes")]
     Size,
     /// Not JSON, or not of this form.
-    #[error("the file has another form: {0}")]
+    #[error("malformed proof file: {0}")]
     Json(String),
     /// Another format.
-    #[error("the file is of the schema {0:?}, not {SCHEMA:?}")]
+    #[error("unsupported proof schema {0:?}: expected {SCHEMA:?}")]
     Schema(String),
     /// Too many epochs.
-    #[error("the file has {links} epochs, at most {LINKS_MAX} are read")]
+    #[error("the file has {links} epochs; the limit is {LINKS_MAX}")]
     Bounds {
         /// How many it has.
         links: usize,
     },
     /// Something that should be lower-case hexadecimal of some length.
-    #[error("{field} is no lower-case hexadecimal of the right length")]
+    #[error("invalid {field}: expected lowercase hex of the correct length")]
     Hex {
         /// Where it stands.
         field: String,
@@ -53,7 +54,7 @@ pub enum Refusal {
         source: DecodeError,
     },
     /// The cut in the file is not the one that it says it starts from.
-    #[error("the cut of the checkpoint has another id or epoch than the file says")]
+    #[error("the checkpoint's cut does not match the id or epoch stated in the file")]
     CheckpointCut,
     /// It is read, and does not prove what it says.
     #[error("{0}")]
@@ -195,7 +196,7 @@ fn only_objects(file: &serde_json::Value) -> Result<(), Refusal> {
     let parts = [file, &file["checkpoint"], &file["claim"]].into_iter().chain(links);
     match parts.into_iter().all(serde_json::Value::is_object) {
         true => Ok(()),
-        false => Err(Refusal::Json("a list where an object should be".into())),
+        false => Err(Refusal::Json("expected an object, found a list".into())),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The causes of lost score, and those that can be told from the node's state at any moment.
+//! The causes of lost score, and detection of those that follow from the node's current state.
 
 use ganglion_api::rounds::RoundProblem;
 use ganglion_worker::{WorkerHandle, WorkerState};

@@ -1,4 +1,4 @@
-//! What the driver adds to the round report, and what it tells the worker about rounds.
+//! Records driver events in the round report and notifies the worker of rounds.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! No kind of line fills a disk: each place in the code that logs has a rate of its own.
+//! Rate-limits logging per call site, so that no log message can fill the disk.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -89,13 +89,13 @@ impl Withheld {
             if lines > 0 {
                 told += lines;
                 counter!(WITHHELD).increment(u64::try_from(lines).unwrap_or(u64::MAX));
-                tracing::warn!(target: LOG, lines, "not logged, as nobody took what was written");
+                tracing::warn!(target: LOG, lines, "log lines dropped because the log output was blocked");
             }
             for (metadata, lines) in self.take() {
                 let (file, line) = (metadata.file().unwrap_or("?"), metadata.line().unwrap_or(0));
                 tracing::warn!(
                     target: LOG, lines,
-                    "not logged, as there were too many of one kind ({file}:{line})"
+                    "log lines dropped by the rate limit ({file}:{line})"
                 );
             }
         }

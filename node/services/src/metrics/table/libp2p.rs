@@ -1,4 +1,4 @@
-//! What libp2p counts by itself, as far as a node shows it: what is not here, and every label that is not, stays out.
+//! The libp2p metrics that a node exports. Metrics and labels not listed here are omitted.
 
 use super::network::TOPIC;
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
@@ -12,14 +12,18 @@ const CHURN: &[&str] = &["Dc", "BadScore", "Prune", "Unsub", "Excess"];
 
 pub(super) const LIBP2P: Section = Section {
     title: "libp2p",
-    text: "What libp2p counts by itself, under its own names for labels. It changes with libp2p; alerts ask for the metrics above.",
+    text: "Metrics that libp2p records itself, with its own label names. They can change between libp2p versions; the alerts use the metrics above.",
     metrics: &[
-        counter("ganglion_libp2p_swarm_dial_attempt_total", Unit::Of("dials"), "Dials begun")
-            .since(Since::Event),
+        counter(
+            "ganglion_libp2p_swarm_dial_attempt_total",
+            Unit::Of("dials"),
+            "Dial attempts started",
+        )
+        .since(Since::Event),
         counter(
             "ganglion_libp2p_swarm_outgoing_connection_error_total",
             Unit::Of("dials"),
-            "Dials that failed, by whether the peer was known before",
+            "Failed dial attempts, by whether the peer was already known",
         )
         .by(&[
             words("peer", &["Known", "Unknown"]),
@@ -41,14 +45,14 @@ pub(super) const LIBP2P: Section = Section {
         counter(
             "ganglion_libp2p_swarm_connections_incoming_total",
             Unit::Of("connections"),
-            "Connections that others began",
+            "Incoming connection attempts",
         )
         .by(&[PROTOCOLS])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_swarm_connections_incoming_error_total",
             Unit::Of("connections"),
-            "Connections that others began and that failed",
+            "Failed incoming connection attempts",
         )
         .by(&[
             words(
@@ -68,20 +72,20 @@ pub(super) const LIBP2P: Section = Section {
         counter(
             "ganglion_libp2p_swarm_connections_established_total",
             Unit::Of("connections"),
-            "Connections established, by who began them",
+            "Connections established, by initiator",
         )
         .by(&[words("role", &["Dialer", "Listener"]), PROTOCOLS])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_swarm_listener_error_total",
             Unit::Of("errors"),
-            "Errors of listeners",
+            "Listener errors",
         )
         .since(Since::Event),
         counter(
             "ganglion_libp2p_bandwidth_bytes_total",
             Unit::Bytes,
-            "Bytes of streams, without encryption and framing",
+            "Stream bytes, excluding encryption and framing",
         )
         .by(&[words("direction", &["Inbound", "Outbound"]), PROTOCOLS])
         .since(Since::Event),
@@ -94,25 +98,25 @@ pub(super) const LIBP2P: Section = Section {
         histogram(
             "ganglion_libp2p_kad_query_result_num_requests",
             Unit::Of("requests"),
-            "Requests of a Kademlia query",
+            "Requests per Kademlia query",
         )
         .by(&[words("type", QUERIES)]),
         histogram(
             "ganglion_libp2p_kad_query_result_num_success",
             Unit::Of("requests"),
-            "Requests of a Kademlia query that succeeded",
+            "Successful requests per Kademlia query",
         )
         .by(&[words("type", QUERIES)]),
         histogram(
             "ganglion_libp2p_kad_query_result_num_failure",
             Unit::Of("requests"),
-            "Requests of a Kademlia query that failed",
+            "Failed requests per Kademlia query",
         )
         .by(&[words("type", QUERIES)]),
         counter(
             "ganglion_libp2p_kad_inbound_requests_total",
             Unit::Of("requests"),
-            "Kademlia requests of peers",
+            "Kademlia requests received from peers",
         )
         .by(&[words(
             "request",
@@ -122,25 +126,25 @@ pub(super) const LIBP2P: Section = Section {
         counter(
             "ganglion_libp2p_identify_received_total",
             Unit::Of("messages"),
-            "Times a peer said who it is",
+            "Identify messages received",
         )
         .since(Since::Event),
         counter(
             "ganglion_libp2p_identify_sent_total",
             Unit::Of("messages"),
-            "Times this node said who it is",
+            "Identify messages sent",
         )
         .since(Since::Event),
         counter(
             "ganglion_libp2p_identify_pushed_total",
             Unit::Of("messages"),
-            "Times this node said unasked that its addresses changed",
+            "Identify messages pushed after this node's addresses changed",
         )
         .since(Since::Event),
-        counter("ganglion_libp2p_identify_errors_total", Unit::Of("errors"), "Times that failed")
+        counter("ganglion_libp2p_identify_errors_total", Unit::Of("errors"), "Identify errors")
             .since(Since::Event),
-        histogram("ganglion_libp2p_ping_rtt_seconds", Unit::Seconds, "Round trips of pings"),
-        counter("ganglion_libp2p_ping_failure_total", Unit::Of("pings"), "Pings that failed")
+        histogram("ganglion_libp2p_ping_rtt_seconds", Unit::Seconds, "Ping round-trip time"),
+        counter("ganglion_libp2p_ping_failure_total", Unit::Of("pings"), "Failed pings")
             .by(&[words("reason", &["Timeout", "Unsupported", "Other"])])
             .since(Since::Event),
         gauge(
@@ -153,62 +157,62 @@ pub(super) const LIBP2P: Section = Section {
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_recv_counts_unfiltered_total",
             Unit::Of("messages"),
-            "Messages received, copies included",
+            "Messages received, including duplicates",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_recv_counts_total",
             Unit::Of("messages"),
-            "Messages received, copies not included",
+            "Messages received, excluding duplicates",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_recv_bytes_total",
             Unit::Bytes,
-            "Bytes of messages received, copies not included",
+            "Bytes of messages received, excluding duplicates",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_recv_bytes_unfiltered_total",
             Unit::Of("bytes"),
-            "Bytes of messages received, copies included",
+            "Bytes of messages received, including duplicates",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_sent_counts_total",
             Unit::Of("messages"),
-            "Messages sent, once for each peer",
+            "Messages sent, counted once per peer",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_msg_published_total",
             Unit::Of("messages"),
-            "Own messages published",
+            "Messages published by this node",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_topic_iwant_msgs_total",
             Unit::Of("requests"),
-            "Messages asked for that peers said they have",
+            "Messages requested after a peer advertised them",
         )
         .by(&[TOPIC])
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_memcache_misses_total",
             Unit::Of("messages"),
-            "Messages that were forgotten before their verdict came",
+            "Messages evicted from the cache before their validation finished",
         )
         .since(Since::Event),
         counter(
             "ganglion_libp2p_gossipsub_scoring_penalties_total",
             Unit::Of("penalties"),
-            "Penalties given to peers",
+            "Penalties applied to peers",
         )
         .by(&[words(
             "penalty",
@@ -218,7 +222,7 @@ pub(super) const LIBP2P: Section = Section {
         counter(
             "ganglion_libp2p_gossipsub_mesh_peer_inclusion_events_total",
             Unit::Of("peers"),
-            "Peers taken into a mesh",
+            "Peers added to a mesh",
         )
         .by(&[TOPIC, words("reason", INCLUSIONS)])
         .since(Since::Event),
@@ -232,7 +236,7 @@ pub(super) const LIBP2P: Section = Section {
         histogram(
             "ganglion_libp2p_gossipsub_score_per_mesh",
             Unit::Of("points"),
-            "Scores of the peers in a mesh, looked at every heartbeat",
+            "Scores of mesh peers, sampled at every heartbeat",
         )
         .by(&[TOPIC]),
     ],

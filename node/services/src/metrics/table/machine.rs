@@ -1,4 +1,4 @@
-//! The node itself: its standing, its disk, its worker, its interface, its process.
+//! Metrics for the node's status, disk, worker, HTTP API and process.
 
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
 use crate::rounds::{Cause, Outcome};
@@ -14,22 +14,26 @@ pub(super) const NODE: Section = Section {
     title: "Node",
     text: "",
     metrics: &[
-        gauge("ganglion_build_info", Unit::Flag, "Always 1; the labels say what runs").by(&[
+        gauge("ganglion_build_info", Unit::Flag, "Always 1; the labels identify the build").by(&[
             at_most("version", 1, "the program's version"),
             at_most("commit", 1, "the commit of a release build, else `unknown`"),
         ]),
-        gauge("ganglion_ready", Unit::Flag, "1 while the node does its part; /readyz says why not"),
+        gauge(
+            "ganglion_ready",
+            Unit::Flag,
+            "1 while the node is ready; otherwise /readyz gives the reason",
+        ),
         gauge("ganglion_role", Unit::Flag, "1 for the role of this node, 0 for the others")
             .by(&[words("role", &["validator", "miner", "observer"])]),
         counter(
             "ganglion_driver_mail_lost_total",
             Unit::Of("events"),
-            "Events lost because the driver's mailbox was full: above 0 the machine is overloaded",
+            "Events dropped because the driver's mailbox was full; above 0 the machine is overloaded",
         ),
         counter(
             "ganglion_log_lines_withheld_total",
             Unit::Of("lines"),
-            "Lines that were not logged, as there were too many of one kind or nobody took them",
+            "Log lines dropped by the rate limit or because the log output was blocked",
         ),
     ],
 };
@@ -41,14 +45,14 @@ pub(super) const STORE: Section = Section {
         gauge(
             "ganglion_store_suspended",
             Unit::Flag,
-            "1 while the disk takes no writes (full, over quota, read-only) and so nothing is signed; /readyz says why",
+            "1 while signing is suspended because the disk is not writable (full, over quota, read-only); /readyz gives the reason",
         ),
         counter(
             "ganglion_store_suspensions_total",
             Unit::Of("times"),
-            "Times since the start that the disk began to take no writes",
+            "Times the disk became unwritable since the node started",
         ),
-        gauge("ganglion_store_bytes", Unit::Bytes, "Room that a part of the data directory takes")
+        gauge("ganglion_store_bytes", Unit::Bytes, "Disk space used by each part of the data directory")
             .by(&[words(
                 "part",
                 &[
@@ -70,16 +74,16 @@ pub(super) const STORE: Section = Section {
                     "strays",
                 ],
             )])
-            .note("Looked at every 15 s, as the two that follow. [spec/storage.md](spec/storage.md) says what each part is."),
+            .note("Sampled every 15 s, like the next two metrics. [spec/storage.md](spec/storage.md) describes each part."),
         gauge(
             "ganglion_store_free_bytes",
             Unit::Bytes,
-            "Room left for this node on the file system of the data directory",
+            "Disk space available to this node on the file system of the data directory",
         ),
         gauge(
             "ganglion_store_set_aside",
             Unit::Of("parts"),
-            "Damaged parts that were put aside and still lie in the data directory",
+            "Damaged parts that were quarantined and are still in the data directory",
         ),
         histogram(
             "ganglion_store_commit_seconds",
@@ -101,13 +105,13 @@ pub(super) const WORKER: Section = Section {
         histogram(
             "ganglion_worker_call_seconds",
             Unit::Seconds,
-            "Time from asking the worker to its reply or the call's failure, queue included",
+            "Time from calling the worker to its reply or the call's failure, including queueing",
         )
         .by(&[METHOD]),
         counter(
             "ganglion_worker_calls_total",
             Unit::Of("calls"),
-            "Calls to the worker; late are replies nobody waited for any more",
+            "Calls to the worker; late counts replies that arrived after the caller stopped waiting",
         )
         .by(&[
             METHOD,
@@ -131,21 +135,21 @@ pub(super) const WORKER: Section = Section {
         counter(
             "ganglion_worker_restarts_total",
             Unit::Of("times"),
-            "Times the worker went down and was scheduled to start again",
+            "Times the worker went down and was scheduled to restart",
         ),
         counter(
             "ganglion_round_tasks_total",
             Unit::Of("tasks"),
-            "Tasks of rounds that this miner received, by what became of them",
+            "Round tasks that this miner received, by outcome",
         )
         .by(&[words("result", &Outcome::NAMES)]),
         counter(
             "ganglion_round_problems_total",
             Unit::Of("rounds"),
-            "Rounds in which this node lost score or could not give any, by cause",
+            "Rounds in which this node lost score or could not score miners, by cause",
         )
         .by(&[words("cause", Cause::NAMES)])
-        .note("`ganglion rounds` explains each."),
+        .note("`ganglion rounds` explains each cause."),
         counter(
             "ganglion_bundle_bytes_total",
             Unit::Bytes,
@@ -163,7 +167,7 @@ pub(super) const HTTP: Section = Section {
         Unit::Of("requests"),
         "HTTP requests answered",
     )
-    .by(&[ROUTE, at_most("status", 32, "the status code of the answer")])],
+    .by(&[ROUTE, at_most("status", 32, "the status code of the response")])],
 };
 
 pub(super) const PROCESS: Section = Section {
@@ -175,7 +179,7 @@ pub(super) const PROCESS: Section = Section {
         counter(
             "ganglion_http_rejected_total",
             Unit::Of("requests"),
-            "Requests answered with an error, by its code; a node that is not ready is no error",
+            "Error responses, by error code; a not-ready response does not count",
         )
         .by(&[words(
             "reason",
@@ -196,21 +200,21 @@ pub(super) const PROCESS: Section = Section {
         gauge(
             "ganglion_http_answering",
             Unit::Of("requests"),
-            "Requests being answered, the one for metrics included",
+            "Requests in progress, including the metrics request itself",
         ),
-        counter("ganglion_tasks_total", Unit::Of("tasks"), "Tasks from outside, by their end")
+        counter("ganglion_tasks_total", Unit::Of("tasks"), "External tasks, by outcome")
             .by(&[words("result", &["answered", "unanswered", "no_miners"])]),
         histogram(
             "ganglion_task_seconds",
             Unit::Seconds,
-            "Time from a task from outside to its answers, or to the end of waiting",
+            "Time from receiving an external task to its answers or its timeout",
         ),
         gauge("ganglion_process_resident_memory_bytes", Unit::Bytes, "Resident memory")
             .since(LINUX),
         gauge(
             "ganglion_process_memory_limit_bytes",
             Unit::Bytes,
-            "The least of what the control groups of the process may hold and what the machine has",
+            "The lower of the process's cgroup memory limit and the machine's memory",
         )
         .since(LINUX),
         counter(
@@ -224,14 +228,14 @@ pub(super) const PROCESS: Section = Section {
         gauge(
             "ganglion_runtime_workers",
             Unit::Of("threads"),
-            "Threads that run the tasks of network and HTTP",
+            "Runtime threads that run the network and HTTP tasks",
         ),
-        gauge("ganglion_runtime_tasks", Unit::Of("tasks"), "Tasks of the runtime that live"),
+        gauge("ganglion_runtime_tasks", Unit::Of("tasks"), "Live tasks in the async runtime"),
         counter(
             "ganglion_runtime_busy_seconds_total",
             Unit::Seconds,
-            "Time that these threads were busy, all together",
+            "Total busy time of the runtime threads",
         )
-        .note("Its rate through the number of threads is how busy they are."),
+        .note("Divide its rate by the number of threads to get their utilization."),
     ],
 };

@@ -1,7 +1,8 @@
-//! Every metric of a node, in one table: what the exporter tells about each, and what `docs/METRICS.md` is made from.
+//! The table of all node metrics, which is the source of the exporter's help text and of
+//! `docs/METRICS.md`.
 //!
-//! A metric that is not here may not be counted, and one that is here is counted somewhere: tests compare the table
-//! with the sources and with a running node.
+//! Every recorded metric must be listed here, and every listed metric must be recorded somewhere. Tests
+//! compare the table with the sources and with a running node.
 
 mod libp2p;
 mod machine;

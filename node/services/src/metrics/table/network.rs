@@ -1,4 +1,4 @@
-//! What `ganglion-p2p` counts.
+//! Metrics recorded by `ganglion-p2p`.
 
 use super::{Label, Section, Since, Unit, counter, gauge, words};
 
@@ -40,12 +40,12 @@ pub(super) const NETWORK: Section = Section {
             Unit::Of("peers"),
             "Peers with at least one connection",
         ),
-        gauge("ganglion_p2p_peers", Unit::Of("peers"), "Connected peers by who dialed and over what")
+        gauge("ganglion_p2p_peers", Unit::Of("peers"), "Connected peers, by direction and transport")
             .by(&[words("direction", &["in", "out"]), words("transport", &["tcp", "quic", "relay"])]),
         gauge(
             "ganglion_p2p_mesh_peers",
             Unit::Of("peers"),
-            "Peers in the gossip mesh of a topic; 4 to 12 where there are as many",
+            "Peers in the gossip mesh of a topic; 4 to 12 if enough peers are available",
         )
         .by(&[TOPIC]),
         gauge(
@@ -56,34 +56,34 @@ pub(super) const NETWORK: Section = Section {
         gauge(
             "ganglion_p2p_peer_score_lowest",
             Unit::Of("points"),
-            "The lowest gossip score of a connected peer; 0 without any",
+            "The lowest gossip score of a connected peer; 0 without peers",
         )
-        .note("[spec/network.md](spec/network.md) has what each score means."),
+        .note("[spec/network.md](spec/network.md) explains the scores."),
         gauge(
             "ganglion_p2p_reach",
             Unit::Flag,
-            "Whether others can connect to this node: 1 for the state that holds, 0 for the others",
+            "Whether peers can connect to this node: 1 for the current state, 0 for the others",
         )
         .by(&[words("state", &["unknown", "public", "behind_nat"])]),
         gauge(
             "ganglion_p2p_relay_slots",
             Unit::Of("slots"),
-            "Relays through which this node is reached, at most 2",
+            "Relays through which this node is reachable, at most 2",
         ),
         gauge(
             "ganglion_p2p_relay_slots_served",
             Unit::Of("slots"),
-            "Peers that are reached through this node, at most 64",
+            "Peers that use this node as their relay, at most 64",
         ),
         gauge(
             "ganglion_p2p_relay_circuits",
             Unit::Of("circuits"),
-            "Connections between peers that this node carries, at most 24",
+            "Connections that this node relays between peers, at most 24",
         ),
         counter(
             "ganglion_p2p_relay_requests_total",
             Unit::Of("requests"),
-            "Slots and circuits that peers asked this node for",
+            "Relay reservations and circuits that peers requested from this node",
         )
         .by(&[
             words("kind", &["reservation", "circuit"]),
@@ -92,14 +92,14 @@ pub(super) const NETWORK: Section = Section {
         counter(
             "ganglion_p2p_hole_punches_total",
             Unit::Of("tries"),
-            "Tries to replace a connection through a relay by a direct one",
+            "Attempts to replace a relayed connection with a direct one",
         )
         .by(&[words("result", &["direct", "failed"])]),
-        gauge("ganglion_p2p_records", Unit::Of("records"), "Signed peer records held"),
+        gauge("ganglion_p2p_records", Unit::Of("records"), "Signed peer records stored"),
         counter(
             "ganglion_p2p_records_refused_total",
             Unit::Of("records"),
-            "Peer records that were not taken",
+            "Peer records rejected",
         )
         .by(&[words(
             "reason",
@@ -120,7 +120,7 @@ pub(super) const NETWORK: Section = Section {
         counter(
             "ganglion_p2p_gossip_messages_total",
             Unit::Of("messages"),
-            "Gossip received, copies not counted, as validated; expired got no verdict in 4 s, flood came over its sender's rate",
+            "Gossip messages received, excluding duplicates, by validation result; expired means not validated within 4 s, flood means over the sender's rate limit",
         )
         .by(&[
             TOPIC,
@@ -132,7 +132,7 @@ pub(super) const NETWORK: Section = Section {
         counter(
             "ganglion_p2p_gossip_published_total",
             Unit::Of("messages"),
-            "Own gossip messages; no_peers means that nobody listened for 5 s",
+            "Gossip messages published by this node; no_peers means that no peer was subscribed for 5 s",
         )
         .by(&[
             TOPIC,
@@ -141,15 +141,15 @@ pub(super) const NETWORK: Section = Section {
         counter(
             "ganglion_p2p_gossip_slow_total",
             Unit::Of("times"),
-            "Times a peer was too slow for its gossip",
+            "Times a peer was too slow to receive gossip",
         ),
         counter(
             "ganglion_p2p_bytes_total",
             Unit::Bytes,
-            "Bytes of TCP connections, encryption included",
+            "Bytes on TCP connections, including encryption overhead",
         )
         .by(&[words("direction", &["in", "out"])]),
-        counter("ganglion_p2p_requests_total", Unit::Of("requests"), "Requests sent, by their end")
+        counter("ganglion_p2p_requests_total", Unit::Of("requests"), "Requests sent, by outcome")
             .by(&[
                 REQUEST,
                 words(
@@ -169,14 +169,14 @@ pub(super) const NETWORK: Section = Section {
         counter(
             "ganglion_p2p_served_total",
             Unit::Of("requests"),
-            "Requests received; expired got no answer in 8 s, and the kind is unread if the request itself was bad",
+            "Requests received; expired means not answered within 8 s, and the kind is unread if the request was malformed",
         )
         .by(&[REQUEST, words("result", &["answered", "refused", "expired", "oversize"])])
         .since(Since::Event),
         counter(
             "ganglion_p2p_connections_total",
             Unit::Of("connections"),
-            "Connections and attempts, and why this node ended one",
+            "Connections and connection attempts, including this node's reasons for closing them",
         )
         .by(&[words(
             "result",
@@ -197,14 +197,14 @@ pub(super) const NETWORK: Section = Section {
                 "restarted",
             ],
         )]),
-        counter("ganglion_p2p_faults_total", Unit::Of("faults"), "Faults charged to peers").by(&[
+        counter("ganglion_p2p_faults_total", Unit::Of("faults"), "Faults attributed to peers").by(&[
             words("fault", &["malformed", "oversize", "invalid", "flood", "unhelpful"]),
         ]),
         counter("ganglion_p2p_bans_total", Unit::Of("peers"), "Peers banned for ten minutes"),
         counter(
             "ganglion_p2p_events_dropped_total",
             Unit::Of("events"),
-            "Events that the node was too slow to take",
+            "Network events dropped because the node was too slow to process them",
         ),
     ],
 };

@@ -1,4 +1,4 @@
-//! Epochs, agreement, rewards, anchors.
+//! Metrics for epochs, agreement, rewards, the registry and anchors.
 
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
 
@@ -61,12 +61,12 @@ pub(super) const EPOCHS: Section = Section {
         gauge(
             "ganglion_epoch_certified_timestamp_seconds",
             Unit::Time,
-            "When the last certified epoch was closed, by the clocks of its committee",
+            "When the last certified epoch was closed, according to its committee's clocks",
         ),
         gauge(
             "ganglion_epoch_length_seconds",
             Unit::Seconds,
-            "Length of an epoch by the rules in force",
+            "Epoch length under the current rules",
         ),
         gauge(
             "ganglion_epoch_phase",
@@ -80,12 +80,12 @@ pub(super) const EPOCHS: Section = Section {
         histogram(
             "ganglion_epoch_certify_seconds",
             Unit::Seconds,
-            "Time from this node's deadline to its decision; epochs that were fetched do not count",
+            "Time from this node's deadline to its decision, excluding fetched epochs",
         ),
         counter(
             "ganglion_epochs_certified_total",
             Unit::Of("epochs"),
-            "Epochs certified or fetched since the start",
+            "Epochs certified or fetched since the node started",
         ),
         counter(
             "ganglion_epochs_missed_total",
@@ -95,7 +95,7 @@ pub(super) const EPOCHS: Section = Section {
         gauge(
             "ganglion_sync_epochs_left",
             Unit::Of("epochs"),
-            "Epochs still to be fetched, as far as peers claim; 0 when nobody is further",
+            "Epochs still to be fetched, according to peers; 0 when no peer is ahead",
         ),
         gauge(
             "ganglion_sync_epochs_per_second",
@@ -112,7 +112,7 @@ pub(super) const EPOCHS: Section = Section {
         counter(
             "ganglion_sync_epochs_total",
             Unit::Of("epochs"),
-            "Epochs fetched and verified since the start",
+            "Epochs fetched and verified since the node started",
         ),
         gauge("ganglion_cut_items", Unit::Of("items"), "Items in the last cut").since(Since::Epoch),
         gauge("ganglion_cut_lists", Unit::Of("lists"), "Inclusion lists that the last cut cites")
@@ -125,7 +125,7 @@ pub(super) const EPOCHS: Section = Section {
         counter(
             "ganglion_items_total",
             Unit::Of("items"),
-            "Items that arrived, by kind, and by the arrival check that refused them",
+            "Items received, by kind and by the arrival check that rejected them, if any",
         )
         .by(&[KINDS, RESULTS])
         .since(Since::Event),
@@ -139,35 +139,35 @@ pub(super) const AGREEMENT: Section = Section {
         gauge(
             "ganglion_agreement_round",
             Unit::Of("round"),
-            "Round of agreement at the present height; 0 is the first",
+            "Agreement round at the current height, starting at 0",
         )
         .since(Since::Event),
         counter(
             "ganglion_agreement_rounds_total",
             Unit::Of("rounds"),
-            "Rounds begun; about one per epoch in a healthy subnet",
+            "Agreement rounds started; about one per epoch in a healthy subnet",
         ),
         gauge(
             "ganglion_stake_online_ratio",
             Unit::Ratio,
-            "Part of the committee's stake whose lists came in the last epoch; at 2/3 or less nothing certifies",
+            "Share of the committee's stake whose lists arrived in the last epoch; at 2/3 or less no epoch can be certified",
         )
         .since(Since::Epoch),
-        gauge("ganglion_stake_total_rao", Unit::Rao, "Stake of the committee"),
+        gauge("ganglion_stake_total_rao", Unit::Rao, "Total stake of the committee"),
         gauge(
             "ganglion_stake_to_certify_rao",
             Unit::Rao,
-            "The least stake that is more than 2/3 of it",
+            "Minimum stake that exceeds 2/3 of the committee's stake",
         ),
         gauge(
             "ganglion_stake_to_halt_rao",
             Unit::Rao,
-            "The least stake whose absence halts the subnet",
+            "Minimum stake whose absence halts the subnet",
         ),
         gauge(
             "ganglion_signing",
             Unit::Flag,
-            "1 while this node has a seat in the committee and signs; /v1/status says why not",
+            "1 while this node is a committee member and is signing; otherwise /v1/status gives the reason",
         ),
         counter(
             "ganglion_agreement_signed_total",
@@ -178,7 +178,7 @@ pub(super) const AGREEMENT: Section = Section {
         counter(
             "ganglion_agreement_received_total",
             Unit::Of("messages"),
-            "Messages of agreement that arrived, by gossip or from a peer directly, and by the check that refused them",
+            "Agreement messages received by gossip or directly from a peer, by the check that rejected them, if any",
         )
         .by(&[
             words(
@@ -191,18 +191,17 @@ pub(super) const AGREEMENT: Section = Section {
         counter(
             "ganglion_agreement_timeouts_total",
             Unit::Of("waits"),
-            "Waits of agreement that ran out; at rebroadcast, what may have been lost is said again",
+            "Agreement timeouts that expired; at rebroadcast, messages that may have been lost are sent again",
         )
         .by(&[words("step", &["propose", "prevote", "precommit", "rebroadcast"])]),
         counter(
             "ganglion_root_disagreements_total",
             Unit::Of("times"),
-            "Times another result than this node's own was shown",
+            "Times this node saw a result that differs from its own",
         )
         .by(&[words("by", &["proposed", "certified", "claimed"])])
         .note(
-            "`proposed`: a proposed cut states other roots, and this node votes nil. `certified`: a certified one does; the node \
-             compares it with its peers row by row and stops with exit code 4. `claimed`: a peer says that it holds another cut; no proof.",
+            "`proposed`: a proposed cut has different roots, and this node votes nil. `certified`: a certified cut has different roots; the node compares it with its peers row by row and stops with exit code 4. `claimed`: a peer claims, without proof, to have a different cut.",
         ),
         gauge(
             "ganglion_forks",
@@ -212,19 +211,19 @@ pub(super) const AGREEMENT: Section = Section {
         counter(
             "ganglion_equivocations_total",
             Unit::Of("offences"),
-            "Evidence of two statements where one may be made that took effect in an epoch decided here; fetched epochs do not count",
+            "Equivocation evidence that took effect in an epoch decided on this node, excluding fetched epochs",
         )
         .by(&[words("kind", &["vote", "proposal", "weights", "weight_commit"])]),
-        counter("ganglion_slashed_rao_total", Unit::Rao, "Taken for equivocation since genesis")
+        counter("ganglion_slashed_rao_total", Unit::Rao, "Stake slashed for equivocation since genesis")
             .since(Since::Epoch),
         gauge(
             "ganglion_clock_offset_seconds",
             Unit::Seconds,
-            "This node's clock less the committee's, at the deadline of the last epoch decided here",
+            "This node's clock minus the committee's, at the deadline of the last epoch decided on this node",
         )
         .since(Since::Where("first epoch decided here"))
         .note(
-            "A cut states the stake-weighted median of the clocks behind its lists, and deadlines fall together whatever clocks say.",
+            "A cut records the stake-weighted median of the clocks behind its lists; deadlines stay aligned even if clocks differ.",
         ),
     ],
 };
@@ -233,9 +232,9 @@ pub(super) const REWARDS: Section = Section {
     title: "Rewards",
     text: "",
     metrics: &[
-        counter("ganglion_emission_rao_total", Unit::Rao, "Paid out by the subnet since genesis")
+        counter("ganglion_emission_rao_total", Unit::Rao, "Total paid out by the subnet since genesis")
             .since(Since::Epoch),
-        gauge("ganglion_participants", Unit::Of("uids"), "Uids held, by role")
+        gauge("ganglion_participants", Unit::Of("uids"), "Registered uids, by role")
             .by(&[words("role", &["validator", "miner"])])
             .since(Since::Epoch),
         gauge("ganglion_uid_incentive", Unit::Ratio, "Incentive in the last epoch")
@@ -250,35 +249,35 @@ pub(super) const REWARDS: Section = Section {
         gauge(
             "ganglion_uid_validator_trust",
             Unit::Ratio,
-            "Part of a validator's weight that clipping left in the last epoch",
+            "Share of a validator's weight that remained after clipping in the last epoch",
         )
         .by(UID)
         .since(Since::Epoch),
-        gauge("ganglion_uid_stake_rao", Unit::Rao, "Stake behind the uid")
+        gauge("ganglion_uid_stake_rao", Unit::Rao, "Stake of the uid")
             .by(UID)
             .since(Since::Epoch),
         gauge(
             "ganglion_uid_weight_age_epochs",
             Unit::Of("epochs"),
-            "Epochs since a validator's last row of weights, or its registration; 0 for a miner",
+            "Epochs since a validator's last weight vector or its registration; 0 for a miner",
         )
         .by(UID)
         .since(Since::Epoch),
         gauge(
             "ganglion_uids_left_out",
             Unit::Of("uids"),
-            "Uids without metrics of their own, past the bound",
+            "Uids above the limit, which have no per-uid metrics",
         )
         .since(Since::Epoch),
         gauge(
             "ganglion_activity_cutoff_epochs",
             Unit::Of("epochs"),
-            "Age from which on a row of weights does not count any more",
+            "Age at which a weight vector stops counting",
         ),
         counter(
             "ganglion_reveals_total",
             Unit::Of("rows"),
-            "Hidden rows of weights by what became of them; expired were never shown, or their signer lost its uid",
+            "Commit-reveal weight vectors, by outcome; expired means never revealed, or the signer lost its uid",
         )
         .by(&[words(
             "result",
@@ -287,18 +286,18 @@ pub(super) const REWARDS: Section = Section {
         gauge(
             "ganglion_own_uid",
             Unit::Of("uid"),
-            "This node's own uid; -1 without one",
+            "This node's uid; -1 if it is not registered",
         ),
-        gauge("ganglion_own_stake_rao", Unit::Rao, "Stake behind its uid"),
+        gauge("ganglion_own_stake_rao", Unit::Rao, "Stake of this node's uid"),
         gauge(
             "ganglion_own_weight_age_epochs",
             Unit::Of("epochs"),
-            "Epochs since its last row of weights, for a validator; 0 otherwise",
+            "Epochs since this node's last weight vector if it is a validator; 0 otherwise",
         ),
         counter(
             "ganglion_own_paid_rao_total",
             Unit::Rao,
-            "Paid for its uid in the epochs since the start, delegators included",
+            "Rewards paid for this node's uid since the node started, including its delegators' share",
         ),
         counter(
             "ganglion_tasks_scored_total",
@@ -308,7 +307,7 @@ pub(super) const REWARDS: Section = Section {
         counter(
             "ganglion_rounds_void_total",
             Unit::Of("rounds"),
-            "Rounds in which no average moved: too few miners answered, or the scorer gave no score",
+            "Rounds in which no average score changed: too few miners answered, or the scorer returned no score",
         )
         .note("See [spec/tasks.md](spec/tasks.md#4-scores)."),
     ],
@@ -316,32 +315,32 @@ pub(super) const REWARDS: Section = Section {
 
 pub(super) const REGISTRY: Section = Section {
     title: "Registry of another chain",
-    text: "In subnets whose participants another chain registers ([spec/registry.md](spec/registry.md)). Counters are there in others too, and stay 0.",
+    text: "These apply to subnets whose participants are registered on another chain ([spec/registry.md](spec/registry.md)). In other subnets the counters exist and stay 0.",
     metrics: &[
         gauge(
             "ganglion_registry_height",
             Unit::Of("block"),
-            "Block of the newest snapshot that this node read, and of the one that the subnet took",
+            "Block height of the newest snapshot that this node read, and of the one that the subnet adopted",
         )
         .by(&[words("of", &["read", "taken"])])
         .since(Since::Where("where `registry_rpc` is set")),
         counter(
             "ganglion_registry_reads_total",
             Unit::Of("readings"),
-            "Readings of the registry by how they ended",
+            "Registry reads, by outcome",
         )
         .by(&[words("result", &["read", "failed"])]),
         counter(
             "ganglion_registry_differs_total",
             Unit::Of("snapshots"),
-            "Snapshots that the subnet took and this node reads otherwise at the same block",
+            "Snapshots adopted by the subnet that differ from what this node read at the same block",
         ),
     ],
 };
 
 pub(super) const ANCHORS: Section = Section {
     title: "Anchors",
-    text: "[ANCHORS.md](ANCHORS.md) says what they are. Counters are there without anchors too, and stay 0.",
+    text: "[ANCHORS.md](ANCHORS.md) describes anchors. Without anchoring the counters exist and stay 0.",
     metrics: &[
         gauge(
             "ganglion_anchor_lag_epochs",
@@ -349,24 +348,29 @@ pub(super) const ANCHORS: Section = Section {
             "Certified epochs whose anchor is not final",
         )
         .since(ANCHORED),
-        gauge("ganglion_anchor_pending", Unit::Of("anchors"), "Anchors under way").since(ANCHORED),
+        gauge("ganglion_anchor_pending", Unit::Of("anchors"), "Anchors in progress")
+            .since(ANCHORED),
         counter(
             "ganglion_anchor_settled_total",
             Unit::Of("anchors"),
-            "Anchors that became final, others' that this node found included",
+            "Anchors that became final, including those of other publishers that this node found",
         ),
-        counter("ganglion_anchor_epochs_total", Unit::Of("epochs"), "Epochs that they speak about"),
+        counter(
+            "ganglion_anchor_epochs_total",
+            Unit::Of("epochs"),
+            "Epochs covered by final anchors",
+        ),
         counter(
             "ganglion_anchor_transactions_total",
             Unit::Of("transactions"),
-            "Transactions signed for anchors, replacements included",
+            "Transactions signed for anchors, including replacements",
         ),
         counter(
             "ganglion_anchor_undone_total",
             Unit::Of("anchors"),
-            "Anchors whose block was undone; they come again",
+            "Anchors whose block was reverted; they are retried",
         ),
-        counter("ganglion_anchor_failed_total", Unit::Of("failures"), "Failures of anchoring")
+        counter("ganglion_anchor_failed_total", Unit::Of("failures"), "Anchoring failures")
             .by(&[words(
                 "reason",
                 &[
@@ -386,34 +390,34 @@ pub(super) const ANCHORS: Section = Section {
             .since(Since::Event),
         gauge("ganglion_anchor_parked", Unit::Flag, "1 while anchoring waits for an operator")
             .since(ANCHORED),
-        gauge("ganglion_anchor_held", Unit::Flag, "1 while anchoring waits for money")
+        gauge("ganglion_anchor_held", Unit::Flag, "1 while anchoring waits for funds")
             .since(ANCHORED),
         counter(
             "ganglion_anchor_strangers_total",
             Unit::Of("anchors"),
-            "Anchors found that name other cuts than this node holds",
+            "Anchors found whose cuts differ from this node's",
         ),
         gauge(
             "ganglion_anchor_witnesses",
             Unit::Of("nodes"),
-            "Other nodes whose logs of anchors are kept here",
+            "Other nodes whose anchor logs this node stores",
         )
         .since(Since::Where("with a log of its own")),
         counter(
             "ganglion_anchor_rewrites_total",
             Unit::Of("nodes"),
-            "Witnesses proven to have written their log anew",
+            "Witnesses proven to have rewritten their log",
         ),
         gauge(
             "ganglion_anchor_fees_units",
             Unit::Of("units of the chain"),
-            "What this node's final anchors have cost since its file of anchors was begun",
+            "Total cost of this node's final anchors since its anchor file was created",
         )
         .since(Since::Where("on a chain with money")),
         gauge(
             "ganglion_anchor_balance_units",
             Unit::Of("units of the chain"),
-            "What the paying account holds; looked at once a minute",
+            "Balance of the paying account, sampled once a minute",
         )
         .since(Since::Where("on a chain with money")),
     ],
