@@ -1,5 +1,5 @@
-//! Decoders of files and of what workers write, as the node calls them. For the targets in `fuzz/`
-//! only.
+//! Entry points for the fuzz targets in `fuzz/`: the node's decoders for files and worker output, and
+//! its HTTP router. Not for other use.
 
 use std::path::Path;
 

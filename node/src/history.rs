@@ -1,11 +1,12 @@
-//! A hotkey's signing history as a file: how far it signed in one subnet, and what only its node knows, so that another
-//! machine goes on after it.
+//! File format of a hotkey's signing history (slashing-protection data). It records how far the key has
+//! signed in one subnet, and the node's private state, so that another machine can continue safely.
 //!
 //! ```text
 //! {"schema": "ganglion/signing-history/1", "subnet", "hotkey", "epoch", "round", "step", "locked", "valid",
 //!  "item_numbers_reserved", "local", "checksum", "signature"}
 //! ```
-//! `checksum` = tagged hash over every other field, `signature` = the hotkey's over it: see `docs/spec/storage.md`, section 7.
+//! `checksum` is a tagged hash of the fields before it, and `signature` is the hotkey's signature of that
+//! hash. See `docs/spec/storage.md`, section 7.
 
 use std::collections::BTreeMap;
 
@@ -73,19 +74,19 @@ impl Value {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryError {
     /// It is no such file.
-    #[error("the file is no signing history: {0}")]
+    #[error("invalid signing history file: {0}")]
     Form(String),
     /// Written by a newer release.
-    #[error("the file is a {0:?}, which this release does not know")]
+    #[error("unsupported signing history format {0:?}: this release cannot read it")]
     Newer(String),
     /// A byte was changed.
-    #[error("the checksum of the file does not hold")]
+    #[error("the checksum of the signing history does not match its contents")]
     Checksum,
     /// Somebody else wrote it.
     #[error("the file is not signed by its hotkey")]
     Signature,
     /// Another subnet's.
-    #[error("the history is of subnet {found}, this node is of {expected}")]
+    #[error("the history is for subnet {found}, but this node is in subnet {expected}")]
     Subnet {
         /// In the file.
         found: String,
@@ -93,7 +94,7 @@ pub enum HistoryError {
         expected: SubnetId,
     },
     /// Another key's.
-    #[error("the history is of hotkey {found}, this node signs with {expected}")]
+    #[error("the history is for hotkey {found}, but this node signs with {expected}")]
     Hotkey {
         /// In the file.
         found: String,
@@ -208,7 +209,7 @@ impl HistoryFile {
         }
         let read = |value: &Option<Value>| {
             let read = value.as_ref().map(|value| {
-                value.read().ok_or_else(|| HistoryError::Form("a cut id does not hold".into()))
+                value.read().ok_or_else(|| HistoryError::Form("malformed cut id".into()))
             });
             read.transpose()
         };

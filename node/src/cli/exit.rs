@@ -1,4 +1,4 @@
-//! How a command ends: exit codes, and what is printed on failure.
+//! Exit codes, and the error type that commands return.
 
 pub use ganglion_base::exit::{Exit, Failure};
 
@@ -6,6 +6,6 @@ use crate::diagnostics::Code;
 
 /// The failure of a command that the system gives no random bytes.
 pub(super) fn no_randomness(error: getrandom::Error) -> Failure {
-    let sentence = format!("the operating system gives no random bytes: {error}");
+    let sentence = format!("cannot get random bytes from the operating system: {error}");
     Failure::environment(Code::NO_RANDOMNESS, sentence)
 }

@@ -1,4 +1,4 @@
-//! Data goes to standard output, everything else to standard error.
+//! Command output. Data goes to standard output, everything else to standard error.
 
 use std::io::{self, Write as _};
 

@@ -1,4 +1,4 @@
-//! What the commands that ask a node have in common.
+//! Shared by the commands that query a node: API flags, key arguments and table formatting.
 
 use std::path::PathBuf;
 
@@ -18,14 +18,13 @@ use crate::keys::KeyKind;
 /// Which node to ask.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ApiArgs {
-    /// API of the node to ask, such as 127.0.0.1:7880 [default: that of --node]
+    /// API address of the node, such as 127.0.0.1:7880 [default: the address of --node]
     #[arg(long, value_name = "URL", env = "GANGLION_API_URL", hide_env_values = true)]
     api: Option<String>,
-    /// Name of a node of this machine: its configuration tells where its API is
+    /// Name of a local node; the API address is read from its configuration
     #[arg(long, value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
     node: String,
-    /// File with the token of that API, for what changes the node's state [default: found where the node
-    /// is one of this machine]
+    /// File with the API token, required to change the node's state [default: the local node's token]
     #[arg(long, value_name = "FILE", env = "GANGLION_API_TOKEN_FILE")]
     api_token_file: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! Epochs as times, as far as their length tells.
+//! Estimates when an epoch begins or ends, from the nominal epoch length.
 
 use crate::api::Client;
 use crate::api::types::Status;

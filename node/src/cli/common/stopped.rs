@@ -1,4 +1,4 @@
-//! A node that does not run, for the commands that work on its files.
+//! Flags that select a stopped node, for commands that work on its files.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ pub(crate) struct NodeArgs {
     /// Name of the node: its data is in HOME/nodes/NAME
     #[arg(long, value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
     node: String,
-    /// Directory of the node's data, in place of HOME/nodes/NAME
+    /// Directory of the node's data, instead of HOME/nodes/NAME
     #[arg(long, value_name = "DIR", env = "GANGLION_DATA_DIR")]
     data_dir: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! `ganglion new`.
+//! `ganglion new`: creates a subnet project from the template.
 
 use std::path::{Path, PathBuf};
 

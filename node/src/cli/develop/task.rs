@@ -1,4 +1,4 @@
-//! `ganglion task`.
+//! `ganglion task`: sends external tasks to miners through a node's API.
 
 use std::io::Read as _;
 use std::path::PathBuf;
@@ -27,13 +27,13 @@ const SHOWN_CHARS: usize = 400;
 /// What the node may take longer than the miners.
 const MARGIN: Duration = Duration::from_secs(5);
 
-/// Give tasks to the subnet's miners.
+/// Send tasks to the subnet's miners.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TaskCommand {
     /// Send a task to well-ranked miners and show their answers
     #[command(after_help = "\
 The node sends the task over the network to the best miners by incentive; each answer comes with the
-miner's signature over request and answer. Nobody's reward changes by it.
+miner's signature over request and answer. External tasks do not affect rewards.
 
 Examples:
   ganglion task submit --sample                    a sample of the subnet's task
@@ -57,7 +57,7 @@ pub(crate) struct SubmitArgs {
     /// random one unless its number is given
     #[arg(long, value_name = "NUMBER", num_args = 0..=1)]
     sample: Option<Option<usize>>,
-    /// How many of the best miners to ask, 1 to 16
+    /// Number of top-ranked miners to ask, 1 to 16
     #[arg(long, value_name = "COUNT", default_value_t = 1,
         value_parser = clap::value_parser!(u16).range(1..=16))]
     miners: u16,
@@ -111,9 +111,8 @@ fn input(args: &SubmitArgs) -> Result<Value, Failure> {
 fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Failure> {
     let bytes = input.to_string().len();
     if bytes > INPUT_BYTES {
-        let sentence = format!(
-            "the task has {bytes} bytes; one from outside a round has at most {INPUT_BYTES}"
-        );
+        let sentence =
+            format!("the task has {bytes} bytes; the limit for an external task is {INPUT_BYTES}");
         return Err(Failure::input(Code::TASK_FORM, sentence).with_hint("Send a smaller task."));
     }
     let call = TaskCall {
@@ -242,7 +241,7 @@ fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<
         output::note(&format!("uid {} did not answer: {}", failure.uid, failure.reason));
     }
     if answers.answers.is_empty() {
-        return Err(Failure::check(Code::NOBODY_ANSWERED, "nobody answered"));
+        return Err(Failure::check(Code::NOBODY_ANSWERED, "no miner answered"));
     }
     output::print(&rows.render())
 }

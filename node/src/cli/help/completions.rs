@@ -1,4 +1,4 @@
-//! `ganglion completions`.
+//! `ganglion completions`: generates shell completion scripts.
 
 use clap::CommandFactory as _;
 use clap_complete::Shell;

@@ -1,4 +1,4 @@
-//! `ganglion explain`.
+//! `ganglion explain`: prints the meaning and the hint of error codes.
 
 use std::ffi::OsStr;
 use std::fmt::Write as _;
@@ -11,17 +11,17 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// Say what the code of an error means, and what to do.
+/// Explain an error code and suggest a fix.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Every error prints its code in brackets, and docs/ERRORS.md lists all. Without a code this prints
-every code with what it means.
+Every error prints its code in brackets, and docs/ERRORS.md lists them all. Without a code, this
+command prints every code and its meaning.
 
 Examples:
   ganglion explain data-locked
   ganglion explain --json | jq -r '.codes[].code'")]
 pub(crate) struct ExplainArgs {
-    /// The code, as an error prints it or as the API writes it
+    /// The error code, as printed by a command or returned by the API
     #[arg(value_parser = Named, hide_possible_values = true)]
     code: Option<Code>,
 }
@@ -147,9 +147,21 @@ mod tests {
         program.build();
         let mut texts: Vec<(String, String)> =
             Code::all().map(|code| (code.name().into(), code.hint().into())).collect();
-        for part in
-            ["src", "base/src", "packs/src", "../storage/src", "../persist/src", "../p2p/src"]
-        {
+        for part in [
+            "src",
+            "api/src",
+            "base/src",
+            "config/src",
+            "http/src",
+            "packs/src",
+            "runtime/src",
+            "services/src",
+            "testnet/src",
+            "worker/src",
+            "../storage/src",
+            "../persist/src",
+            "../p2p/src",
+        ] {
             sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(part), &mut texts);
         }
         let (mut seen, mut bad) = (0, Vec::new());

@@ -1,4 +1,4 @@
-//! `ganglion keys history`.
+//! `ganglion keys history`: moves a hotkey's signing history (slashing-protection data) between machines.
 
 use std::path::PathBuf;
 
@@ -17,35 +17,35 @@ use crate::history::{FILE_BYTES_MAX, HistoryFile, LOCAL, Local};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 
-/// How far a hotkey has signed.
+/// Export, import or reinstate a hotkey's signing history.
 #[derive(Debug, Subcommand)]
 pub(crate) enum HistoryCommand {
-    /// Write how far a stopped node has signed, and keep it from signing on
+    /// Export a stopped node's signing history, and disable signing on that node
     #[command(after_help = "\
-The file says up to which epoch, round and step the hotkey signed in its subnet, and which item
-numbers it reserved; the hotkey signs it. From then on this node refuses to run, so that the key
-signs on one machine only. The file holds no key, but the weights that the node has committed to
-and not shown yet: without them the other machine could not open that commit, and an epoch's
-dividends would be lost.
+The file records the last epoch, round and step that the hotkey signed in its subnet, and the item
+numbers it reserved. It is signed by the hotkey. After the export this node refuses to run, so that
+the key signs on one machine only. The file contains no key. It does contain weights that the node
+has committed but not yet revealed: without them the new machine could not reveal that commit and
+would lose an epoch's dividends.
 
 Moving a key:
-  ganglion keys history export --node v1 > v1.history       here, the node being stopped
-  ganglion keys import --name v1 --mnemonic-file words      there, and `ganglion init`
-  ganglion keys history import --node v1 v1.history         there, before the first start")]
+  ganglion keys history export --node v1 > v1.history       old machine, with the node stopped
+  ganglion keys import --name v1 --mnemonic-file words      new machine, then `ganglion init`
+  ganglion keys history import --node v1 v1.history         new machine, before the first start")]
     Export(ExportArgs),
-    /// Take over how far a key has signed elsewhere; the node signs nothing at or below it
+    /// Import a signing history; the node signs nothing at or below its watermark
     #[command(after_help = "\
-The node must be stopped, and have that hotkey. It follows the subnet from the start and signs
-from the epoch after the one in the file. A history older than what this key signed here is
-refused. What another key signed in this directory counts for that key alone.
+The node must be stopped and use the same hotkey. It syncs as soon as it starts, and signs from the
+epoch after the one in the file. A history older than this key's local history is refused. Each key
+used in a data directory has its own history.
 
 Example:
   ganglion keys history import --node v1 v1.history")]
     Import(ImportArgs),
-    /// Let a node sign again whose history was exported
+    /// Re-enable signing on a node whose history was exported
     #[command(after_help = "\
-Only for a key that was not started elsewhere: two machines that sign with one key contradict each
-other, and lose stake for it.
+Use this only if the key was never started elsewhere: two machines that sign with one key
+equivocate, and the validator is slashed.
 
 Example:
   ganglion keys history reinstate --node v1 --yes")]
@@ -60,7 +60,7 @@ pub(crate) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
-    /// The file
+    /// The exported signing history
     file: PathBuf,
     #[command(flatten)]
     node: NodeArgs,
@@ -70,7 +70,7 @@ pub(crate) struct ImportArgs {
 pub(crate) struct ReinstateArgs {
     #[command(flatten)]
     node: NodeArgs,
-    /// The key signs nowhere else
+    /// Confirm that no other machine signs with this key
     #[arg(long)]
     yes: bool,
 }
@@ -86,7 +86,7 @@ pub(crate) fn run(global: &Global, command: &HistoryCommand) -> Result<(), Failu
 fn unknown() -> Failure {
     Failure::check(
         Code::WATERMARK_UNKNOWN,
-        "the watermark of this node is gone or damaged: how far it signed is unknown",
+        "cannot tell how far this node has signed: its watermark is missing or damaged",
     )
 }
 
@@ -113,12 +113,12 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     history.retire().map_err(NodeError::from)?;
     output::print_json(&json!(file))?;
     output::note(&format!(
-        "Node {} signs no more: its key may sign elsewhere, after epoch {}.",
+        "Signing is disabled on node {}. Its key may sign elsewhere, after epoch {}.",
         config.data_dir.display(),
         watermark.epoch
     ));
     output::note(&format!(
-        "  help: Should it sign here after all: ganglion keys history reinstate {} --yes",
+        "  help: To re-enable signing here: ganglion keys history reinstate {} --yes",
         args.node.flag()
     ));
     Ok(())
@@ -146,14 +146,14 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     history.adopt(&given, &local).map_err(|error| refused(error, &args.node))?;
     let now = history.watermark().unwrap_or(given);
     if history.is_retired() {
-        let sentence = "the key was given away here, and the file is no later than that: this node signs nothing";
+        let sentence = "signing remains disabled: the file is not newer than the history exported from this node";
         return Err(Failure::check(Code::RETIRED, sentence).with_hint(format!(
-            "Export the history on the machine that has the key now, and import that. If the key signs \
-             nowhere: ganglion keys history reinstate {} --yes",
+            "Export the history on the machine that has the key now, and import that. If no other \
+             machine signs with the key: ganglion keys history reinstate {} --yes",
             args.node.flag()
         )));
     }
-    report(global, &now, "It signs nothing up to that epoch, and goes on after it.")
+    report(global, &now, "The node resumes signing after that epoch.")
 }
 
 fn refused(error: AdoptError, node: &NodeArgs) -> Failure {
@@ -163,7 +163,7 @@ fn refused(error: AdoptError, node: &NodeArgs) -> Failure {
         AdoptError::Unknown => unknown(),
         AdoptError::NotLater { .. } => {
             Failure::input(Code::HISTORY_NOT_LATER, sentence).with_hint(format!(
-                "There is nothing to take over: start the node with `ganglion run {}`. If this file \
+                "There is nothing to import: start the node with `ganglion run {}`. If this file \
                  should be the newer one, export it again from the machine that signed last.",
                 node.flag()
             ))
@@ -176,19 +176,19 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
     let mut history = open(&config, manifest.subnet_id())?;
     if !history.is_retired() {
         history.watermark().ok_or_else(unknown)?;
-        let sentence = "the history of this node was not exported: it may sign";
+        let sentence = "nothing to reinstate: the history of this node was not exported";
         return Err(Failure::input(Code::HISTORY_KEPT, sentence)
-            .with_hint(format!("Start it with `ganglion run {}`.", args.node.flag())));
+            .with_hint(format!("Start the node with `ganglion run {}`.", args.node.flag())));
     }
     if !args.yes {
         return Err(Failure::input(
             Code::REINSTATE_UNSURE,
-            "the key may sign elsewhere: two machines with one key lose stake",
+            "reinstating requires --yes: if another machine signs with this key, its stake is slashed",
         ));
     }
     history.reinstate().map_err(NodeError::from)?;
     let now = history.watermark().ok_or_else(unknown)?;
-    report(global, &now, "It may sign again, after that epoch.")
+    report(global, &now, "The node may sign again after that epoch.")
 }
 
 fn report(global: &Global, watermark: &Watermark, meaning: &str) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! `ganglion keys`.
+//! `ganglion keys`: creates, imports, shows and exports key files.
 
 pub(crate) mod history;
 
@@ -19,10 +19,10 @@ use crate::keys::{
     WordCount, peer_id, read_secret,
 };
 
-/// Create, import and look at hotkeys and coldkeys.
+/// Create, import and inspect hotkeys and coldkeys.
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeysCommand {
-    /// Make a new key from a fresh phrase
+    /// Create a key from a new recovery phrase
     #[command(after_help = "\
 The phrase is shown once, on standard error. It is the only copy besides the key file.
 
@@ -31,7 +31,7 @@ Examples:
   ganglion keys new --role coldkey --name treasury --words 24
   ganglion keys new --name test --no-password       for experiments: stored unencrypted")]
     New(NewArgs),
-    /// Make a key file from a phrase, a secret seed or a development account
+    /// Create a key file from a phrase, a secret seed or a development account
     #[command(after_help = "\
 The same phrase gives the same ed25519 account in Substrate's tools.
 
@@ -46,22 +46,22 @@ Examples:
     List,
     /// Print the tail of a validator's task-seed chain, for the manifest or for registering
     #[command(after_help = "\
-A validator shows one element of this chain per epoch, walking backwards from the tail, so that
-nobody can foresee its tasks and everybody can check them later. The chain depends on nothing but
-the hotkey and the index. Raise the index when a chain is used up after 65,536 epochs.")]
+A validator reveals one element of this chain per epoch, going backwards from the tail, so its tasks
+cannot be predicted but can be verified later. The chain depends only on the hotkey and the index.
+Increase the index when a chain is used up, after 65,536 epochs.")]
     SeedTail(SeedTailArgs),
     /// Print a key's secret seed, to back it up or to use it in Substrate's tools
     Export(ExportArgs),
-    /// How far a node's hotkey has signed, for moving it to another machine
+    /// Move a hotkey's signing history (slashing-protection data) to another machine
     #[command(subcommand)]
     History(HistoryCommand),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Role {
-    /// Signs work, on a running node
+    /// Signs messages on a running node
     Hotkey,
-    /// Owns stake and balance, off the node
+    /// Owns stake and balance; keep it off the node
     Coldkey,
 }
 
@@ -76,10 +76,10 @@ impl From<Role> for KeyKind {
 
 #[derive(Debug, Args)]
 struct FileArgs {
-    /// What the key is for
+    /// Kind of key
     #[arg(long, value_enum, default_value_t = Role::Hotkey)]
     role: Role,
-    /// Its name: the file is HOME/keys/{hotkeys,coldkeys}/NAME.json
+    /// Name of the key: the file is HOME/keys/{hotkeys,coldkeys}/NAME.json
     #[arg(long, value_name = "NAME")]
     name: String,
     /// Replace an existing key of that name
@@ -133,7 +133,7 @@ impl FreshPasswordArgs {
 pub(crate) struct NewArgs {
     #[command(flatten)]
     file: FileArgs,
-    /// Words of the phrase, 12 or 24
+    /// Number of words in the phrase, 12 or 24
     #[arg(long, default_value = "12", value_parser = ["12", "24"])]
     words: String,
 }
@@ -142,14 +142,14 @@ pub(crate) struct NewArgs {
 pub(crate) struct ImportArgs {
     #[command(flatten)]
     file: FileArgs,
-    /// File with a phrase or a 0x seed, both with //hard//steps and ///passphrase if there are any;
+    /// File with a phrase or a 0x seed, optionally followed by //hard//steps and ///passphrase;
     /// - for standard input
     #[arg(long, value_name = "FILE", required_unless_present = "uri", conflicts_with = "uri")]
     mnemonic_file: Option<PathBuf>,
     /// Account of the public development phrase, such as //Alice
     #[arg(long, value_name = "URI")]
     uri: Option<String>,
-    /// Allow an account that everybody can sign with
+    /// Allow a development account, whose secret is public
     #[arg(long)]
     dev: bool,
 }
@@ -158,7 +158,7 @@ pub(crate) struct ImportArgs {
 pub(crate) struct NamedArgs {
     /// Name of a key, or path of its file
     name: String,
-    /// Which of two keys of that name [default: all]
+    /// Kind of key, if a hotkey and a coldkey share the name [default: all]
     #[arg(long, value_enum)]
     role: Option<Role>,
 }
@@ -167,7 +167,7 @@ pub(crate) struct NamedArgs {
 pub(crate) struct SeedTailArgs {
     /// Name of a hotkey, or path of its file
     name: String,
-    /// Which chain of this hotkey
+    /// Index of the task-seed chain
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
     index: u32,
     #[command(flatten)]
@@ -178,7 +178,7 @@ pub(crate) struct SeedTailArgs {
 pub(crate) struct ExportArgs {
     /// Name of a key, or path of its file
     name: String,
-    /// What the key is for
+    /// Kind of key
     #[arg(long, value_enum, default_value_t = Role::Hotkey)]
     role: Role,
     #[command(flatten)]
@@ -206,8 +206,8 @@ fn new(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     // Shown before it is written: a phrase that was lost with the terminal must leave no key behind
     // that somebody might put stake on.
     output::note(&format!(
-        "The phrase of {} '{}'. It is shown only now. Whoever has it has the key: write it down on\n\
-         paper and keep it apart from this machine.\n\n  {}\n",
+        "Recovery phrase of {} '{}'. It is shown only once. Anyone who has it controls the key: write it\n\
+         down on paper and keep it away from this machine.\n\n  {}\n",
         KeyKind::from(args.file.role),
         args.file.name,
         phrase.words().as_str()
@@ -301,7 +301,7 @@ fn list(global: &Global) -> Result<(), Failure> {
     }
     if keys.is_empty() {
         output::note(&format!("No keys in {}.", home.keys().display()));
-        output::note("  help: Make one with `ganglion keys new --name NAME`.");
+        output::note("  help: Create one with `ganglion keys new --name NAME`.");
     }
     let mut text = String::new();
     for key in keys {
@@ -344,7 +344,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let kind = args.role.into();
     let path = global.home().read_key(kind, &args.name)?.0;
     let pair = KeyFile::load(&path, kind, &args.password.source())?;
-    output::note("Whoever sees this seed has the key.");
+    output::note("Anyone who sees this seed controls the key.");
     let seed = zeroize::Zeroizing::new(hex::encode(pair.seed().as_slice()));
     let line = zeroize::Zeroizing::new(format!("0x{}\n", seed.as_str()));
     output::print(&line)

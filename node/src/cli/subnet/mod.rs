@@ -1,4 +1,4 @@
-//! `ganglion subnet`.
+//! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
 mod revise;
 mod revisions;
@@ -21,10 +21,10 @@ use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Committee, Genesis, timetable};
 use crate::{models, units};
 
-/// Manifests, and the parameters of a running subnet.
+/// Write and check manifests; show and revise a running subnet's parameters.
 #[derive(Debug, Subcommand)]
 pub(crate) enum SubnetCommand {
-    /// Write a manifest with every setting and what it does
+    /// Write a manifest with every setting and its description
     #[command(after_help = "\
 A task that is not built in gets round format 2, limits of 64 KiB and an empty [task.params].
 --answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
@@ -35,33 +35,34 @@ Examples:
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m")]
     New(Box<NewArgs>),
-    /// Check a manifest and show what it means: times, stake, rules
+    /// Check a manifest and show its schedule, stake and rules
     #[command(after_help = "\
-A bad manifest gets the line, the rule and the cure of every problem, and exit code 2.")]
+For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.")]
     Show(FileArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
     /// Print one participant's table for a manifest
     #[command(after_help = "\
-Everybody who takes part from the beginning runs this and sends the output to whoever writes the
-manifest. It holds no secret.
+Each genesis participant runs this and sends the output to the manifest's author. The output
+contains no secrets.
 
 Examples:
   ganglion subnet entry --role validator --hotkey v1 --coldkey treasury --stake 28
   ganglion subnet entry --role miner --hotkey m1 --coldkey 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxY...")]
     Entry(EntryArgs),
-    /// Show a running subnet's parameters, each with who may change it
+    /// Show a running subnet's parameters and who can change each
     #[command(after_help = "\
 Examples:
   ganglion subnet parameters
   ganglion subnet parameters --changed --json")]
     Parameters(revisions::ParametersArgs),
-    /// Propose new parameters of a running subnet
+    /// Propose new parameters for a running subnet
     #[command(after_help = "\
-The owner alone changes what belongs to the market: kappa, bonds, weights, registrations. Whatever
-touches committee, stake, emission or time needs approvals by coldkeys whose validators hold more
-than 2/3 of the committee's stake, and holds revision_delay epochs after that at the earliest. To
-propose is to approve. `ganglion subnet parameters` says which is which.
+The owner can change market parameters alone: kappa, bonds, weights, registrations. Changes to the
+committee, stake, emission or timing, and all changes in a subnet without an owner, need approval by
+coldkeys whose validators hold more than 2/3 of the committee's stake. They take effect at least
+revision_delay epochs after that. Proposing counts as approving. `ganglion subnet parameters` shows
+who can change each parameter.
 
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
@@ -74,7 +75,7 @@ Examples:
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
     Revise(revise::ReviseArgs),
-    /// Show the revisions that wait, with the stake behind them
+    /// Show pending revisions and the stake that has approved them
     #[command(after_help = "\
 Examples:
   ganglion subnet revisions
@@ -96,10 +97,10 @@ pub(crate) struct FileArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct NewArgs {
-    /// What people call the subnet
+    /// Name of the subnet
     #[arg(long)]
     name: String,
-    /// Where to write it; - for standard output [default: NAME.toml]
+    /// Output file; - for standard output [default: NAME.toml]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     /// Replace an existing file
@@ -119,7 +120,7 @@ pub(crate) struct NewArgs {
     /// may be given more than once
     #[arg(long, value_name = "FILE")]
     participants: Vec<PathBuf>,
-    /// Address of the coldkey that receives the owner part
+    /// Address of the coldkey that receives the owner's share of the emission
     #[arg(long, value_name = "ADDRESS")]
     owner: Option<Coldkey>,
     /// The task type: a built-in one, or any name of a-z, 0-9 and -
@@ -134,7 +135,7 @@ pub(crate) struct NewArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum RoleArg {
-    /// Sets tasks, scores, votes
+    /// Creates tasks, scores answers and votes
     Validator,
     /// Runs a model
     Miner,
@@ -142,7 +143,7 @@ enum RoleArg {
 
 #[derive(Debug, Args)]
 pub(crate) struct EntryArgs {
-    /// What it does
+    /// Role of the participant
     #[arg(long, value_enum)]
     role: RoleArg,
     /// Name of its hotkey, or path of the file
@@ -154,7 +155,7 @@ pub(crate) struct EntryArgs {
     /// Stake of a validator, in units
     #[arg(long, value_name = "UNITS", required_if_eq("role", "validator"))]
     stake: Option<Rao>,
-    /// Which task-seed chain of the hotkey
+    /// Index of the hotkey's task-seed chain
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
     index: u32,
     #[command(flatten)]
@@ -223,7 +224,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         })),
         Ok(manifest) => output::print(&format!("{shown}\n{}\n", manifest.subnet_id())),
         Err(_) if manifest.participants.is_empty() => {
-            output::note(&format!("{shown} is written and has no participants yet."));
+            output::note(&format!("Wrote {shown}; it has no participants yet."));
             output::note(&format!(
                 "  help: Add the tables that `ganglion subnet entry` prints, then check it with \
                  `ganglion subnet show {shown}`."
@@ -231,7 +232,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
             Ok(())
         }
         Err(problems) => {
-            output::note(&format!("{shown} is written and needs editing:"));
+            output::note(&format!("Wrote {shown}; it needs editing:"));
             Err(problems.into())
         }
     }
@@ -276,7 +277,10 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
             }
         }
         RoleArg::Miner if args.stake.is_some() => {
-            return Err(Failure::input(Code::MINER_STAKE, "a miner has no stake"));
+            return Err(Failure::input(
+                Code::MINER_STAKE,
+                "--stake is for validators: a miner has no stake",
+            ));
         }
         RoleArg::Miner => {
             let hotkey = file.address().parse().map_err(|error| {
@@ -328,7 +332,7 @@ fn show_head(text: &mut String, manifest: &Manifest) {
     let _ = writeln!(text, "genesis    {} ({when})", units::show_time(manifest.genesis_time));
     let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
     let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
-    let owner = manifest.owner.map_or("nobody".into(), |owner| owner.to_string());
+    let owner = manifest.owner.map_or("none".into(), |owner| owner.to_string());
     let _ = writeln!(text, "owner      {owner}");
     if let Some(parent) = manifest.parent {
         let _ = writeln!(text, "restarts   from cut {parent}");

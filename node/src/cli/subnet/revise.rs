@@ -1,4 +1,4 @@
-//! `ganglion subnet revise` and `approve`: how a subnet changes its own parameters.
+//! `ganglion subnet revise` and `approve`: proposing and approving parameter changes.
 
 use std::fmt::Write as _;
 
@@ -15,10 +15,10 @@ use crate::cli::wallet::operation::{ColdkeyArgs, Ending, Sender};
 use crate::cli::{Global, output};
 use crate::parameters;
 
-/// Propose new parameters of the subnet.
+/// Propose new parameters for the subnet.
 #[derive(Debug, Args)]
 pub(crate) struct ReviseArgs {
-    /// What changes, with the names and units of the manifest, such as kappa=40000
+    /// Parameters to change, with the names and units of the manifest, such as kappa=40000
     #[arg(
         required_unless_present = "task_params",
         conflicts_with = "task_params",
@@ -27,7 +27,7 @@ pub(crate) struct ReviseArgs {
     changes: Vec<String>,
     #[command(flatten)]
     task_params: TaskParamsArgs,
-    /// First epoch they hold in [default: the earliest there is]
+    /// Epoch in which the changes take effect [default: the earliest allowed]
     #[arg(long, value_name = "EPOCH")]
     effective: Option<u64>,
     #[command(flatten)]
@@ -37,7 +37,7 @@ pub(crate) struct ReviseArgs {
 /// Approve a proposed revision.
 #[derive(Debug, Args)]
 pub(crate) struct ApproveArgs {
-    /// Its number, see `ganglion subnet revisions`
+    /// Number of the revision; see `ganglion subnet revisions`
     id: u64,
     #[command(flatten)]
     sign: ColdkeyArgs,
@@ -60,7 +60,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let earliest = before.epoch.saturating_add(delay);
     let effective = args.effective.map_or(earliest, |epoch| epoch.max(earliest));
     if args.effective.is_some_and(|epoch| epoch < earliest) {
-        output::note(&format!("Note: epoch {earliest} is the earliest; asking for that."));
+        output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
     output::note(&who_decides(&changes, &before, &signer.coldkey, alone));
     let effective = Epoch::new(effective);
@@ -103,8 +103,13 @@ fn who_decides(changes: &[Change], state: &Revisions, signer: &str, alone: bool)
         .map(|one| one.name)
         .collect();
     let mut text = match names.is_empty() {
-        true => "The owner would decide this alone; from anybody else it".to_owned(),
-        false => format!("{} {} the committee's: this", names.join(", "), verb(names.len())),
+        true if state.owner.is_none() => "The subnet has no owner, so this revision".to_owned(),
+        true => "Only the owner can decide this alone; your revision".to_owned(),
+        false => format!(
+            "{} {} decided by the committee: this revision",
+            names.join(", "),
+            verb(names.len())
+        ),
     };
     let own = state.approvers.iter().find(|one| one.coldkey == signer);
     let own = own.map_or(Amount(0), |one| one.stake_rao);
@@ -118,7 +123,7 @@ fn who_decides(changes: &[Change], state: &Revisions, signer: &str, alone: bool)
     let others: Vec<&Approver> =
         state.approvers.iter().filter(|one| one.coldkey != signer).take(8).collect();
     if own < state.needed_rao && !others.is_empty() {
-        text.push_str(" Who else may approve:");
+        text.push_str(" Other eligible voters:");
         for one in others {
             let _ = write!(text, "\n  {} with {} units", one.coldkey, units(one.stake_rao));
         }
@@ -134,17 +139,17 @@ const fn verb(names: usize) -> &'static str {
 fn told(revision: Option<&RevisionRow>, state: &Revisions) -> Ending {
     let Some(one) = revision else {
         return balances::said(
-            "It no longer waits: `ganglion subnet parameters` shows what is in force.",
+            "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
             "revision",
             json!(null),
         );
     };
     let text = match one.decided_at {
         Some(_) => {
-            format!("Revision {} is decided and holds from epoch {} on.", one.id, one.effective)
+            format!("Revision {} is decided and takes effect in epoch {}.", one.id, one.effective)
         }
         None => format!(
-            "Revision {} waits: {} of the {} units it needs stand behind it. Others approve it with \
+            "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
              `ganglion subnet approve {} --coldkey NAME`, until epoch {}.",
             one.id,
             units(one.support_rao),

@@ -1,4 +1,4 @@
-//! `ganglion subnet parameters` and `revisions`: what is in force, and what is to change.
+//! `ganglion subnet parameters` and `revisions`: the current parameters and pending revisions.
 
 use std::fmt::Write as _;
 
@@ -17,14 +17,14 @@ use crate::cli::{Global, output};
 /// Show a running subnet's parameters.
 #[derive(Debug, Args)]
 pub(crate) struct ParametersArgs {
-    /// Show those only that are no longer what the subnet began with
+    /// Show only parameters that have changed since genesis
     #[arg(long)]
     changed: bool,
     #[command(flatten)]
     api: ApiArgs,
 }
 
-/// Show the revisions that wait.
+/// Show pending revisions.
 #[derive(Debug, Args)]
 pub(crate) struct RevisionsArgs {
     #[command(flatten)]
@@ -65,12 +65,15 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         describe(&mut text, one, &all, pace);
     }
     if all.revisions.is_empty() {
-        text.push_str("No revision waits.\n");
+        text.push_str("No revisions are pending.\n");
     }
-    let owner = all.owner.as_deref().unwrap_or("nobody");
+    let owner = all.owner.as_ref().map_or_else(
+        || "The subnet has no owner".to_owned(),
+        |owner| format!("The owner is {owner}"),
+    );
     let _ = writeln!(
         text,
-        "\nThe owner is {owner}. The committee decides with {} of its {} units:",
+        "\n{owner}. The committee decides with {} of its {} units:",
         units(all.needed_rao),
         units(all.committee_rao)
     );
@@ -110,10 +113,10 @@ fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
     let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", one.proposed_at);
     if let Some(epoch) = one.decided_at {
         let _ = writeln!(text, "  decided    in epoch {epoch}");
-        let _ = writeln!(text, "  holds      from {}", pace.from(one.effective));
+        let _ = writeln!(text, "  effective  from {}", pace.from(one.effective));
         return;
     }
-    let _ = writeln!(text, "  meant for  epoch {} at the earliest", one.effective);
+    let _ = writeln!(text, "  effective  epoch {} at the earliest", one.effective);
     let _ = writeln!(
         text,
         "  approved   with {} of the {} units it needs",
@@ -128,5 +131,5 @@ fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {
             units(approver.stake_rao)
         );
     }
-    let _ = writeln!(text, "  lapses     at the end of {}", pace.end_of(one.lapses_at));
+    let _ = writeln!(text, "  expires    at the end of {}", pace.end_of(one.lapses_at));
 }

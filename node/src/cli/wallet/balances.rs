@@ -1,4 +1,4 @@
-//! What an account has after an operation.
+//! Reports an account's balance and stake after an operation.
 
 use serde_json::{Map, Value, json};
 
@@ -25,7 +25,7 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
     });
     if let Some(hotkey) = hotkey {
         let staked = account.staked(hotkey);
-        text.push_str(&format!(" At stake there: {} units.", units(staked)));
+        text.push_str(&format!(" Staked on this hotkey: {} units.", units(staked)));
         figures["staked_rao"] = json!(staked);
         for (name, verb, queue) in [
             ("entering_rao", "enters stake", &account.entering),
@@ -35,12 +35,12 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
             figures[name] = json!(waiting.map_or(Amount(0), |one| one.amount_rao));
             if let Some(one) = waiting {
                 let (amount, when) = (units(one.amount_rao), pace.end_of(one.moved_by));
-                text.push_str(&format!(" {amount} more {verb} until {when}."));
+                text.push_str(&format!(" {amount} more {verb} by the end of {when}."));
             }
         }
         if let Some(last) = account.unbonding.iter().rfind(|one| one.hotkey == hotkey) {
             let (amount, when) = (units(last.amount_rao), pace.end_of(last.release_epoch));
-            text.push_str(&format!(" {amount} units are balance again after {when}."));
+            text.push_str(&format!(" {amount} units return to the balance after {when}."));
         }
     }
     let mut json = Map::new();
@@ -57,7 +57,7 @@ fn closed(coldkey: &str) -> Ending {
         "unbonding_rao": Amount(0),
     });
     said(
-        "The balance is 0 units, so the account is gone until somebody sends it some.",
+        "The balance is 0 units, so the account is removed until it receives a transfer.",
         "account",
         figures,
     )

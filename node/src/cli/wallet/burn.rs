@@ -1,4 +1,4 @@
-//! `ganglion register --burn`: a uid paid out of a balance.
+//! `ganglion register --burn`: registration paid from the coldkey's balance.
 
 use ganglion_types::{Operation, Rao, Role};
 

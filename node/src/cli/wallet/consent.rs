@@ -1,4 +1,4 @@
-//! The word of a hotkey that it belongs to a coldkey, given on this machine.
+//! A hotkey's signed consent to being owned by a coldkey. The hotkey must be on this machine.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Submits an operation and waits until a cut holds it.
+//! Submits an operation and waits until a cut includes it.
 
 use std::time::{Duration, Instant};
 
@@ -38,7 +38,7 @@ pub(crate) fn wait(
 ) -> Result<Decision, Failure> {
     let id = &submitted.id;
     output::note(&format!(
-        "Taken and gossiped as {id}; waiting for the cut of epoch {}",
+        "Accepted and gossiped as {id}; waiting for the cut of epoch {}",
         submitted.epoch
     ));
     let mut line = ProgressLine::new();
@@ -70,7 +70,7 @@ pub(crate) fn wait(
                 line.show(&waiting(&status, submitted, &op));
             }
             Err(error) if error.is_transient() && answered.elapsed() < AWAY_MAX => {
-                line.show("the node does not answer; waiting for it");
+                line.show("the node is not responding; waiting for it");
             }
             Err(error) => return Err(error.into()),
         }
@@ -90,22 +90,24 @@ fn waiting(status: &Status, submitted: &SubmittedOp, op: &OpStatus) -> String {
     match (&op.outcome, status.closing.saturating_sub(submitted.epoch)) {
         (Some(reason), _) => format!("{where_now}; {reason}"),
         (None, 0) => where_now,
-        (None, missed) => format!("{where_now}; {missed} cuts went without it"),
+        (None, missed) => format!("{where_now}; not included in the last {missed} cuts"),
     }
 }
 
 fn expired(op: OpStatus, valid_until: u64) -> Failure {
     let reason = op.outcome.map_or_else(String::new, |outcome| format!(": {outcome}"));
-    let sentence = format!("no cut up to epoch {valid_until} took the operation{reason}");
+    let sentence =
+        format!("the operation expired: no cut up to epoch {valid_until} included it{reason}");
     Failure::check(Code::OPERATION_EXPIRED, sentence)
 }
 
 fn standstill(id: &str, closing: u64) -> Failure {
-    let sentence =
-        format!("epoch {closing} is not certified for a long time, so the operation waits");
+    let sentence = format!(
+        "the operation is still pending: epoch {closing} has stalled without a certificate"
+    );
     Failure::check(Code::EPOCH_STALLED, sentence).with_hint(format!(
         "See `ganglion status`: validators with more than two thirds of the stake must be online. The \
-         operation stays; ask for {id} at /v1/ops later."
+         operation remains queued; check /v1/ops/{id} later."
     ))
 }
 
@@ -116,8 +118,8 @@ impl Decision {
             "done" => Ok(()),
             "unknown" => Err(Failure::check(
                 Code::OUTCOME_UNKNOWN,
-                "a cut holds the operation, but the node was restarted and no longer knows what \
-                 became of it",
+                "the operation's outcome is unknown: a cut includes it, but the node has restarted \
+                 since",
             )),
             reason => Err(Failure::check(Code::NOT_DONE, reason)),
         }

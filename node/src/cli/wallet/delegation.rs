@@ -1,4 +1,4 @@
-//! `ganglion delegate`, `undelegate` and `take`: stake behind somebody else's validator.
+//! `ganglion delegate`, `undelegate` and `take`: stake delegated to another owner's validator.
 
 use clap::Args;
 use ganglion_types::{Operation, Rao};
@@ -12,12 +12,12 @@ use crate::cli::Global;
 use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
 
-/// Put balance at stake behind somebody else's validator.
+/// Delegate stake to a validator.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Of what it earns by validating its owner keeps the take (`ganglion metagraph --long`); the rest is
-paid by stake, yours to your balance, every epoch. It becomes stake at the end of an epoch, in
-turn as with `ganglion stake`. If the validator is slashed, so is what stands behind it.
+The validator's owner keeps a share of its dividends, the take (`ganglion metagraph --long`). The
+rest is split by stake, and your part is paid to your balance every epoch. The amount becomes stake
+at the end of an epoch, queued as with `ganglion stake`. Slashing also applies to delegated stake.
 
 Examples:
   ganglion delegate 10 --hotkey 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury
@@ -27,11 +27,11 @@ pub(crate) struct DelegateArgs {
     stake: StakeMove,
 }
 
-/// Take delegated stake back.
+/// Withdraw delegated stake.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-It leaves stake at the end of an epoch and becomes balance unbonding_epochs later. A rest below
-min_balance leaves with it (`ganglion subnet parameters` shows both).
+The amount leaves stake at the end of an epoch and returns to the balance unbonding_epochs later. A
+remainder below min_balance is withdrawn too (`ganglion subnet parameters` shows both values).
 
 Examples:
   ganglion undelegate 4 --hotkey 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
@@ -40,11 +40,11 @@ pub(crate) struct UndelegateArgs {
     stake: StakeMove,
 }
 
-/// Set the share that a validator's owner keeps of what delegated stake earns.
+/// Set the share of delegators' earnings that a validator's owner keeps.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-At most 18 %, which is also what a hotkey begins with. It may be lowered at any time, and raised
-once in 600 epochs.
+The maximum, and the initial value, is 18 %. The take can be lowered at any time, and raised once
+every 600 epochs.
 
 Examples:
   ganglion take 9% --hotkey v1 --coldkey treasury
@@ -53,7 +53,7 @@ pub(crate) struct TakeArgs {
     /// The share, in percent
     #[arg(value_name = "PERCENT", value_parser = parse_percent)]
     take: u16,
-    /// A hotkey of the coldkey: an address, or the name of a key here
+    /// Hotkey owned by the coldkey: an address, or the name of a local key
     #[arg(long, value_name = "ADDRESS")]
     hotkey: String,
     #[command(flatten)]
@@ -74,7 +74,8 @@ pub(crate) fn take(global: &Global, args: &TakeArgs) -> Result<(), Failure> {
     let signer = sender.coldkey(&args.sign.coldkey)?;
     let operation = Operation::SetTake { hotkey, take: args.take };
     sender.send(&signer, operation, |_| {
-        let text = format!("Its owner keeps {} from the next epoch on.", percent(args.take));
+        let text =
+            format!("The validator's owner keeps {} from the next epoch on.", percent(args.take));
         Ok(balances::said(text, "take", json!(args.take)))
     })
 }

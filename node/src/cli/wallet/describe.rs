@@ -1,4 +1,4 @@
-//! Operations in words.
+//! Human-readable descriptions of operations.
 
 use ganglion_types::{Canonical as _, Change, Epoch, Operation, Parameter};
 

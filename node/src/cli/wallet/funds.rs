@@ -1,4 +1,4 @@
-//! `ganglion stake`, `unstake` and `transfer`: what an owner does with its units.
+//! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
 use ganglion_types::{Hotkey, Operation, Rao};
@@ -12,20 +12,20 @@ use crate::cli::exit::Failure;
 /// How much stake moves, on which hotkey, and who signs for it.
 #[derive(Debug, Args)]
 pub(crate) struct StakeMove {
-    /// How much, in units
+    /// Amount, in units
     pub(crate) amount: Rao,
-    /// Hotkey that holds the stake: an address, or the name of a key here
+    /// Hotkey that holds the stake: an address, or the name of a local key
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) hotkey: String,
     #[command(flatten)]
     pub(crate) sign: ColdkeyArgs,
 }
 
-/// Move balance of a coldkey to stake on one of its validators.
+/// Stake part of a coldkey's balance on one of its validators.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-What is staked leaves the balance at once and becomes stake at the end of an epoch. If more waits
-than a tenth of the committee's stake, each epoch takes its part of everybody's.
+The amount leaves the balance immediately and becomes stake at the end of an epoch. If more than a
+tenth of the committee's stake is queued, each epoch moves a proportional part of every request.
 
 Examples:
   ganglion stake 12.5 --hotkey v1 --coldkey treasury
@@ -38,8 +38,9 @@ pub(crate) struct StakeArgs {
 /// Move stake back to the balance of its coldkey.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-It leaves stake at the end of an epoch, in turn as with `ganglion stake`, and becomes balance
-unbonding_epochs later (`ganglion subnet parameters`). `ganglion wallet` shows what waits.
+The amount leaves stake at the end of an epoch, queued as with `ganglion stake`, and returns to the
+balance unbonding_epochs later (`ganglion subnet parameters`). `ganglion wallet` shows pending
+amounts.
 
 Examples:
   ganglion unstake 2 --hotkey v1 --coldkey treasury")]
@@ -54,9 +55,9 @@ pub(crate) struct UnstakeArgs {
 Examples:
   ganglion transfer 3 --to 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
 pub(crate) struct TransferArgs {
-    /// How much, in units
+    /// Amount, in units
     amount: Rao,
-    /// Receiver: an address, or the name of a coldkey here
+    /// Recipient: an address, or the name of a local coldkey
     #[arg(long, value_name = "ADDRESS")]
     to: String,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! What to do about a rule that says no to an operation.
+//! Turns a failed operation check into an error with a hint.
 
 use crate::api::types::OpCheck;
 use crate::cli::common::pace::Pace;
@@ -7,8 +7,12 @@ use crate::diagnostics::Code;
 
 /// What a check says, as a failure with its next step.
 pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
-    let would = if check.admissible { "it would fail" } else { "it would be refused" };
-    let message = check.message.as_deref().unwrap_or("the node gives no reason");
+    let would = if check.admissible {
+        "the operation would fail"
+    } else {
+        "the operation would be refused"
+    };
+    let message = check.message.as_deref().unwrap_or("the node gave no reason");
     let code = Code::of_rule(check.rule.as_deref().unwrap_or_default());
     // Of a rule that only the node knows, its word counts.
     let hint = match &check.cure {
@@ -17,7 +21,7 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
     };
     let hint = match check.passes_from_epoch {
         Some(epoch) => {
-            format!("It passes from {}, if nothing else changes. {hint}", pace.from(epoch))
+            format!("The check passes from {}, if nothing else changes. {hint}", pace.from(epoch))
         }
         None => hint.to_owned(),
     };

@@ -1,4 +1,4 @@
-//! `ganglion serve` and `deregister`: what a hotkey says of its own uid.
+//! `ganglion serve` and `deregister`: operations that a hotkey signs for its own uid.
 
 use clap::Args;
 use ganglion_types::{Operation, Role};
@@ -11,11 +11,11 @@ use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::keys::KeyPair;
 
-/// Change what a hotkey does, or give a validator a new task-seed chain.
+/// Change a hotkey's role, or give a validator a new task-seed chain.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A task-seed chain lasts 65,536 epochs; the next one has the next index. A validator that becomes a
-miner keeps its stake, which counts for nothing then, and loses its permit, weights and bonds.
+miner keeps its stake, which no longer counts, and loses its permit, weights and bonds.
 Restart its node with the worker that the new role needs.
 
 Examples:
@@ -23,10 +23,10 @@ Examples:
   ganglion serve --hotkey m1 --role validator
   ganglion serve --hotkey v1 --role miner --dry-run")]
 pub(crate) struct ServeArgs {
-    /// Hotkey that signs and holds a uid: a name here, or the path of its file
+    /// Hotkey that signs and holds a uid: the name of a local key, or the path of its file
     #[arg(long, value_name = "NAME")]
     hotkey: String,
-    /// What it will do [default: what it does now]
+    /// New role [default: the current role]
     #[arg(long, value_enum)]
     role: Option<RoleFlag>,
     #[command(flatten)]
@@ -35,17 +35,17 @@ pub(crate) struct ServeArgs {
     send: SendArgs,
 }
 
-/// Give a uid back. Its stake is released after the unbonding time.
+/// Give up a uid. Its stake is released after the unbonding time.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-All stake behind the uid, its owner's and delegated, becomes balance unbonding_epochs later. Whoever
-registers next may take the uid. A uid is held for four epochs at least.
+All stake on the uid, the owner's and delegated, returns to its balances unbonding_epochs later. The
+next registration may reuse the uid. A uid must be held for at least four epochs.
 
 Examples:
   ganglion deregister --hotkey m1 --dry-run
   ganglion deregister --hotkey m1")]
 pub(crate) struct DeregisterArgs {
-    /// Hotkey that signs and holds the uid: a name here, or the path of its file
+    /// Hotkey that signs and holds the uid: the name of a local key, or the path of its file
     #[arg(long, value_name = "NAME")]
     hotkey: String,
     #[command(flatten)]
@@ -64,8 +64,10 @@ pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
     };
     sender.send_sealed(&signer, draft, seal, |_| {
         let next = match role {
-            Role::Validator => "Its tasks come from that chain from the next epoch on.",
-            Role::Miner => "It may answer tasks from the next epoch on.",
+            Role::Validator => {
+                "The validator's tasks come from this seed chain from the next epoch on."
+            }
+            Role::Miner => "The miner can answer tasks from the next epoch on.",
         };
         Ok(balances::said(next, "role", json!(role.name())))
     })

@@ -1,12 +1,12 @@
-//! The way of an operation: asked about, signed, handed in, waited for, told.
+//! The steps shared by all operations: check, sign, submit, wait and report.
 //!
 //! ```text
-//! draft ──/v1/ops/check──► would it succeed? ──no──► refusal with its cure (--force goes on)
-//!                            │ yes          └─ --dry-run: told, and nothing is signed
+//! draft ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
+//!                            │ yes          └─ --dry-run: reported, and nothing is signed
 //!                            ▼
 //!          key unlocked ──► seal, sign ──/v1/ops──► wait for the cut ──► outcome, new figures
 //! ```
-//! No nonce is used up for what would surely fail, and no password is asked for in vain.
+//! Checking first avoids spending a nonce, or prompting for a password, on an operation that would fail.
 
 use std::path::PathBuf;
 
@@ -38,16 +38,16 @@ const VALID_EPOCHS: u64 = 16;
 pub(crate) struct SendArgs {
     #[command(flatten)]
     pub(crate) api: ApiArgs,
-    /// Say whether it would succeed, else which rule fails and when it will pass; sign nothing
+    /// Check the operation without signing it; show which rule fails, if any, and when it will pass
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// Send it even if it would surely fail, which uses up its number
+    /// Send the operation even if the check fails; this uses up its nonce
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) force: bool,
     /// Do not wait for the cut
     #[arg(long)]
     pub(crate) no_wait: bool,
-    /// Number of this operation of its signer [default: the next one]
+    /// Nonce of the operation [default: the signer's next nonce]
     #[arg(long, value_name = "NUMBER")]
     nonce: Option<u64>,
     #[command(flatten)]
@@ -57,7 +57,7 @@ pub(crate) struct SendArgs {
 /// How an operation of a coldkey is sent.
 #[derive(Debug, Args)]
 pub(crate) struct ColdkeyArgs {
-    /// Coldkey that signs: a name here, or the path of its file
+    /// Coldkey that signs: the name of a local key, or the path of its file
     #[arg(long, value_name = "NAME", default_value = "default")]
     pub(crate) coldkey: String,
     #[command(flatten)]
@@ -102,8 +102,9 @@ impl<'a> Sender<'a> {
     pub(crate) fn new(global: &'a Global, args: &'a SendArgs) -> Result<Self, Failure> {
         let client = args.api.client(global)?;
         let status: Status = client.get("/v1/status")?;
-        let subnet = SubnetId::from_hex(&status.subnet)
-            .ok_or_else(|| Failure::environment(Code::NODE_ANSWER, "the node gave no subnet id"))?;
+        let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
+            Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
+        })?;
         Ok(Self { global, args, client, status, subnet })
     }
 
@@ -126,7 +127,7 @@ impl<'a> Sender<'a> {
         let nonce = self.args.nonce.or(account.next_nonce).ok_or_else(|| {
             Failure::check(
                 Code::NONCES_TAKEN,
-                "the account has sent as many operations as may wait at a time",
+                "the account has reached its limit of pending operations",
             )
         })?;
         Ok(Signer { kind: KeyKind::Coldkey, path, public, nonce, coldkey })
@@ -199,7 +200,7 @@ impl<'a> Sender<'a> {
         let failure = refusal(check, self.pace());
         if self.args.force {
             output::note(failure.render().trim_end());
-            output::note("Sent all the same, as --force says.");
+            output::note("Sending anyway because of --force.");
             return Ok(());
         }
         Err(failure)
@@ -252,8 +253,8 @@ impl<'a> Sender<'a> {
             }))?;
         } else {
             let verdict = match check.succeeds {
-                true => format!("it would be done in epoch {}", check.epoch),
-                false => "it would not be done".into(),
+                true => format!("it would succeed in epoch {}", check.epoch),
+                false => "it would fail".into(),
             };
             output::print(&format!(
                 "would sign   {told}\nas           {address}\nnonce        {}\n\

@@ -1,4 +1,4 @@
-//! `ganglion register`, by work; [`super::burn`] is the other way.
+//! `ganglion register` by proof of work. [`super::burn`] handles paid registration.
 
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -34,18 +34,18 @@ const REFRESH: Duration = Duration::from_secs(1);
 /// Answers that may come too late before somebody else's luck is no longer the reason.
 const ATTEMPTS_MAX: u32 = 8;
 
-/// Take a uid in the subnet of a running node, paid by proof of work or out of a balance.
+/// Register a hotkey in a running node's subnet, by proof of work or by paying from a balance.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The work is bound to a recent cut, the hotkey, the coldkey and the role. When a newer cut is there
-before it is found, it begins anew; nothing is lost by that. The registration is gossiped, decided
-in the cut of the epoch being closed, and live in the next one. In a full subnet it replaces the
-participant that earned least, as long as there is one that may be replaced.
+The work is bound to a recent cut, the hotkey, the coldkey and the role. If a newer cut arrives
+first, the search restarts; this does not lower the chance of success. The registration is gossiped,
+decided in the cut of the epoch being closed, and active from the next epoch. In a full subnet it
+replaces the replaceable participant that earned least, if there is one.
 
-With --burn the coldkey pays and signs, so its file has to be here, and the hotkey says here that
-it belongs to it. The price rises with each registration and halves each epoch.
+With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
+on this machine. The price rises with each registration and halves each epoch.
 
-A validator's stake comes after: `ganglion stake AMOUNT --hotkey V --coldkey C`.
+Stake on a validator afterwards: `ganglion stake AMOUNT --hotkey V --coldkey C`.
 
 Examples:
   ganglion register --hotkey m1 --coldkey treasury --role miner
@@ -53,24 +53,24 @@ Examples:
   ganglion register --hotkey v5 --coldkey treasury --role validator --password-file pw.txt
   ganglion register --burn --max-price 0.5 --hotkey m1 --coldkey treasury --dry-run")]
 pub(crate) struct RegisterArgs {
-    /// Hotkey that takes the uid, and signs the work: a name here, or the path of its file
+    /// Hotkey to register, which signs the work: the name of a local key, or the path of its file
     #[arg(long, value_name = "NAME")]
     pub(crate) hotkey: String,
-    /// Coldkey that owns it and is paid: an address, or the name of a key here
+    /// Coldkey that owns the hotkey and receives its rewards: an address, or the name of a local key
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) coldkey: String,
-    /// What the hotkey will do
+    /// Role of the hotkey
     #[arg(long, value_enum, default_value_t = RoleFlag::Miner)]
     pub(crate) role: RoleFlag,
     #[command(flatten)]
     pub(crate) seed: SeedArgs,
-    /// Pay out of the coldkey's balance, in place of work
+    /// Pay from the coldkey's balance instead of doing proof of work
     #[arg(long)]
     burn: bool,
-    /// The most to pay, in units [default: half as much again as the price now]
+    /// Maximum price, in units [default: 1.5 times the current price]
     #[arg(long, value_name = "UNITS", requires = "burn")]
     pub(crate) max_price: Option<Rao>,
-    /// Threads that work [default: all cores]
+    /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
     threads: Option<NonZeroUsize>,
     #[command(flatten)]
@@ -200,13 +200,13 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
 
 fn require_capacity(registration: &Registration) -> Result<(), Failure> {
     if !registration.allowed {
-        let sentence = "the subnet takes no registrations: its parameters say so";
+        let sentence = "the subnet takes no registrations: registration_allowed is false";
         return Err(Failure::check(Code::RULE_REGISTRATION_CLOSED, sentence));
     }
     if registration.free == 0 && registration.replaces.is_none() {
         let sentence = "the subnet is full: every uid is held by the committee or the owner";
         return Err(Failure::check(Code::RULE_FULL, sentence).with_hint(
-            "Wait until one is given back, or choose a subnet with a higher max_allowed_uids.",
+            "Wait until a participant deregisters, or choose a subnet with a higher max_allowed_uids.",
         ));
     }
     Ok(())
@@ -251,14 +251,18 @@ impl Applicant<'_> {
                     if same {
                         return Err(error.into());
                     }
-                    output::note("The subnet went on in the meantime: working anew.");
+                    output::note(
+                        "The cut or the difficulty has changed; restarting the proof of work.",
+                    );
                 }
                 Err(error) => return Err(error.into()),
             }
         }
         Err(Failure::check(
             Code::WORK_OVERTAKEN,
-            format!("{ATTEMPTS_MAX} times a newer cut came before the work was taken"),
+            format!(
+                "registration failed {ATTEMPTS_MAX} times: a newer cut arrived before the work was accepted"
+            ),
         ))
     }
 
@@ -313,7 +317,7 @@ fn bound_to(registration: &Registration) -> Result<(SubnetId, CutId), Failure> {
     let subnet = SubnetId::from_hex(&registration.subnet);
     let prev = CutId::from_hex(&registration.prev);
     subnet.zip(prev).ok_or_else(|| {
-        let sentence = "the node gave a subnet or cut id that is none";
+        let sentence = "the node sent an invalid subnet or cut id";
         Failure::environment(Code::NODE_ANSWER, sentence)
     })
 }

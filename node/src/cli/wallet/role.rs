@@ -1,4 +1,4 @@
-//! What a hotkey does in a subnet, as flags say it.
+//! The `--role` and `--seed-index` flags.
 
 use clap::{Args, ValueEnum};
 use ganglion_types::{Digest, Role};
@@ -10,7 +10,7 @@ use crate::keys::KeyPair;
 pub(crate) enum RoleFlag {
     /// Runs a model and answers tasks
     Miner,
-    /// Draws tasks, scores answers, sets weights; with stake, votes
+    /// Creates tasks, scores answers and sets weights; votes if it has stake
     Validator,
 }
 
@@ -26,7 +26,7 @@ impl From<RoleFlag> for Role {
 /// Which task-seed chain of a validator's hotkey.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct SeedArgs {
-    /// Which task-seed chain of a validator's hotkey
+    /// Index of the validator's task-seed chain
     #[arg(long, value_name = "INDEX", default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
     seed_index: u32,
 }

@@ -1,4 +1,4 @@
-//! `ganglion rotate`.
+//! `ganglion rotate`: replaces the hotkey of a uid.
 
 use clap::Args;
 use ganglion_types::{Operation, Role};
@@ -12,23 +12,22 @@ use crate::cli::Global;
 use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
 
-/// Give a uid a new hotkey; stake, weights and all else stay.
+/// Replace a uid's hotkey, keeping its stake, weights and other state.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The new hotkey says here, on this machine, that it belongs to the coldkey; its file has to be here
-too. Evidence against the old one still reaches the stake behind the uid. Once
-unbonding_epochs have passed (`ganglion subnet parameters`), the old one may take part again, and
-the uid may change its hotkey again.
+The new hotkey signs its consent to the coldkey, so its key file must be on this machine too.
+Evidence against the old hotkey can still slash the uid's stake. After unbonding_epochs
+(`ganglion subnet parameters`), the old hotkey can register again and the uid can rotate again.
 
 Examples:
   ganglion keys new --role hotkey --name v1b
   ganglion rotate --from v1 --to v1b --coldkey treasury --dry-run
   ganglion rotate --from v1 --to v1b --coldkey treasury")]
 pub(crate) struct RotateArgs {
-    /// The present hotkey: an address, or the name of a key here
+    /// The current hotkey: an address, or the name of a local key
     #[arg(long, value_name = "ADDRESS")]
     from: String,
-    /// The next hotkey: a name here, or the path of its file
+    /// The new hotkey: the name of a local key, or the path of its file
     #[arg(long, value_name = "NAME")]
     to: String,
     #[command(flatten)]
@@ -53,16 +52,16 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
     sender.send_sealed(&signer, draft, seal, |sender| {
         let graph: Metagraph = sender.client.get("/v1/metagraph")?;
         let row = graph.rows.iter().find(|row| row.hotkey == to.to_string());
-        let uid = row.map_or_else(|| "Its uid".into(), |row| format!("Uid {}", row.uid));
+        let uid = row.map_or_else(|| "The uid".into(), |row| format!("Uid {}", row.uid));
         let is_validator = row.is_some_and(|row| row.role == Role::Validator.name());
         let mut text = format!(
-            "{uid} is that of {to} now. Start its node with the new hotkey: `ganglion init` with \
+            "{uid} now belongs to {to}. Start its node with the new hotkey: `ganglion init` with \
              --hotkey {}.",
             args.to
         );
         if is_validator {
             text.push_str(&format!(
-                " Its task seeds come from another chain too: `ganglion serve --hotkey {} --role \
+                " The validator also needs a new task-seed chain: `ganglion serve --hotkey {} --role \
                  validator`.",
                 args.to
             ));

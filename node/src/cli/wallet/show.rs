@@ -1,4 +1,4 @@
-//! `ganglion wallet`.
+//! `ganglion wallet`: shows a coldkey's balance, stake and pending amounts.
 
 use clap::Args;
 use comfy_table::Cell;
@@ -11,25 +11,25 @@ use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
-/// All that a coldkey owns, and what it waits for.
+/// Show a coldkey's balance, stake and pending amounts.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Amounts are units. Times follow from the length of an epoch, so they are the earliest: an epoch may
-last longer. What enters or leaves stake moves in turn with everybody else's, at most a tenth of the
-committee's stake an epoch.
+Amounts are in units. Times are the earliest possible, because an epoch can last longer than its
+nominal length. Stake changes share one queue that moves at most a tenth of the committee's stake
+per epoch.
 
 Examples:
   ganglion wallet
   ganglion wallet treasury --json
   ganglion wallet 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu")]
 pub(crate) struct WalletArgs {
-    /// Coldkey: an address, or the name of a key here
+    /// Coldkey: an address, or the name of a local key
     #[arg(default_value = "default")]
     coldkey: String,
-    /// First release epoch to show of what unbonds
+    /// Show unbonding entries from this release epoch on
     #[arg(long, value_name = "EPOCH", default_value_t = 0)]
     from: u64,
-    /// Show whole addresses
+    /// Show full addresses
     #[arg(long)]
     long: bool,
     #[command(flatten)]
@@ -41,7 +41,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let coldkey = coldkey(global, &args.coldkey)?;
     let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
     let mut value = client.get_value(&path).map_err(|error| {
-        with_hint(error, 404, "Let somebody send it a transfer, or register a hotkey for it.")
+        with_hint(error, 404, "Transfer units to this coldkey, or register a hotkey for it.")
     })?;
     if global.json {
         if let Value::Object(fields) = &mut value {
@@ -55,7 +55,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
 
 fn text(account: &Account, pace: Pace, long: bool) -> String {
     let mut text = format!(
-        "coldkey     {}\nbalance     {} units\nin all      {} units\nnext nonce  {}\nafter       \
+        "coldkey     {}\nbalance     {} units\ntotal       {} units\nnext nonce  {}\nafter       \
          epoch {}\n",
         account.coldkey,
         units(account.balance_rao),
@@ -64,12 +64,12 @@ fn text(account: &Account, pace: Pace, long: bool) -> String {
         account.epoch,
     );
     let address = |text: &str| if long { text.to_owned() } else { short(text) };
-    section(&mut text, "Its participants", participants(account, &address));
+    section(&mut text, "Participants", participants(account, &address));
     section(&mut text, "Delegated to others", delegations(account, &address));
-    section(&mut text, "On the way", on_the_way(account, pace, &address));
+    section(&mut text, "Pending", on_the_way(account, pace, &address));
     if let Some(next) = account.unbonding_next {
         text.push_str(&format!(
-            "More unbonds: {} units in all; `--from {next}` shows the next.\n",
+            "Unbonding in total: {} units; `--from {next}` shows more entries.\n",
             units(account.unbonding_rao)
         ));
     }
@@ -123,7 +123,7 @@ fn on_the_way(account: &Account, pace: Pace, address: &dyn Fn(&str) -> String) -
                 Cell::new(units(one.amount_rao)),
                 Cell::new(what),
                 Cell::new(address(&one.hotkey)),
-                Cell::new(format!("until the end of {}", pace.end_of(one.moved_by))),
+                Cell::new(format!("by the end of {}", pace.end_of(one.moved_by))),
             ]);
         }
     };

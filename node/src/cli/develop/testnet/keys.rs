@@ -1,4 +1,4 @@
-//! `ganglion testnet keys`.
+//! `ganglion testnet keys`: writes a deployment bundle of manifest, keys and addresses.
 
 use std::path::PathBuf;
 
@@ -13,24 +13,24 @@ use crate::units;
 
 #[derive(Debug, Args)]
 pub(crate) struct KeysArgs {
-    /// TOML file with nodes and rules; without one, the nodes of `testnet up`
+    /// TOML file with nodes and rules; without it, the default nodes of `testnet up`
     file: Option<PathBuf>,
-    /// New directory for everything
+    /// Output directory; must be new
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// How many validators [default: 4]
+    /// Number of validators [default: 4]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=spec::VALIDATORS_MAX))]
     validators: Option<u64>,
-    /// How many miners [default: 5]
+    /// Number of miners [default: 5]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(0..=spec::MINERS_MAX))]
     miners: Option<u64>,
     /// Time from one epoch to the next, 2s to 24h [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms)]
     epoch_length: Option<u64>,
-    /// When the first epoch begins, from now; all validators should run by then
+    /// Time from now to the first epoch; all validators should be running by then
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = units::parse_ms)]
     genesis_in: u64,
-    /// User who shall own the hotkeys, as which the nodes will run [default: you, or 65532 for root]
+    /// User that owns the hotkey files and runs the nodes [default: you, or 65532 for root]
     #[arg(long, value_name = "UID")]
     uid: Option<u32>,
 }

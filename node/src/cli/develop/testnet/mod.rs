@@ -1,4 +1,4 @@
-//! `ganglion testnet`.
+//! `ganglion testnet`: starts, inspects and controls a local subnet.
 
 mod keys;
 
@@ -29,33 +29,33 @@ const DOWN: Duration = Duration::from_secs(60);
 /// How often a followed log is looked at.
 const FOLLOW: Duration = Duration::from_millis(250);
 
-/// Run a whole subnet on this machine, and look at it.
+/// Run and inspect a complete subnet on this machine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TestnetCommand {
-    /// Start a subnet of real nodes, and show how it goes until Ctrl-C
+    /// Start a subnet of real nodes and show its progress until Ctrl-C
     #[command(after_help = "\
 Without FILE: 1 bootnode, 4 validators with 28, 26, 24 and 22 % of the stake, 5 miners that
-recognise digits in ways of different strength, 1 observer; each is a process of its own on
-loopback. Every epoch the validators show the miners images, weigh their answers and certify
-the rewards.
+recognise digits with models of different strength, and 1 observer. Each is a separate process on
+loopback. Every epoch the validators send the miners images, score their answers and certify the
+rewards.
 
 With FILE: your own task and workers; `ganglion new` writes such a file. Each distinct worker is
 started once before the nodes, to find errors and to time genesis. For a built-in task, this also
-measures accuracy on tasks that no validator asks.
+measures accuracy on held-out tasks.
 
-With --epochs N it ends after N certified epochs; the exit code is 0 only if none was missed,
-every node holds the same cuts and results, each epoch paid its budget, nothing was made or lost,
-miners earned as they answered, and every [[assert]] of FILE holds.
+With --epochs N it stops after N certified epochs. The exit code is 0 only if no epoch was missed,
+all nodes have the same cuts and results, each epoch paid its budget, the supply is conserved,
+miners' rewards match the quality of their answers, and every [[assert]] in FILE passes.
 
 Examples:
-  ganglion testnet up                          the default one
-  ganglion testnet up --learner                and a miner that learns from its rewards
+  ganglion testnet up                          the default testnet
+  ganglion testnet up --learner                plus a miner that learns from its rewards
   ganglion testnet up demo/testnet.toml        the project that `ganglion new demo` writes
   ganglion testnet up examples/testnet.toml    your own nodes and models
   ganglion testnet up examples/load.toml       50 random operations in each of 100 epochs
-  ganglion testnet up --epochs 8 --json        for scripts: one object with everything that happened")]
+  ganglion testnet up --epochs 8 --json        for scripts: the full report as one JSON object")]
     Up(UpArgs),
-    /// Show the table of a running testnet
+    /// Show the status of a running testnet
     Status(DirArgs),
     /// Stop a node
     Stop(StopArgs),
@@ -71,9 +71,9 @@ Examples:
     AddMiner(AddArgs),
     /// Keep a running testnet busy with random operations, signed with its own keys
     #[command(after_help = "\
-All thirteen kinds of operations, some of which must fail. What became of them is counted at
-the end; the subnet's own rules check themselves in every epoch, whatever comes. [load] in a
-testnet's file does the same from the first epoch on, with a verdict: examples/load.toml.
+Sends all thirteen kinds of operation, including some that must fail, and counts the outcomes at
+the end. The subnet checks its invariants in every epoch. A [load] table in a testnet file does the
+same from the first epoch on and gives a verdict; see examples/load.toml.
 
 Examples:
   ganglion testnet load                          50 operations in each of the next 10 epochs
@@ -83,11 +83,11 @@ Examples:
     Logs(LogsArgs),
     /// Stop a running testnet from another terminal
     Down(DownArgs),
-    /// Make a manifest, keys and addresses for a testnet that something else starts
+    /// Generate a manifest, keys and addresses for a testnet that other tools start
     #[command(after_help = "\
-For containers, pods and units: deploy/ has files for each, docs/OPERATING.md says how. DIR gets
-the manifest, a hotkey and a coldkey of every node, and the address of the bootnode, whose host is
-called as the node is. The keys have no password: they are worth nothing outside this testnet.
+For containers, Kubernetes and systemd: see deploy/ and docs/OPERATING.md. DIR receives the
+manifest, a hotkey and a coldkey for every node, and the address of the bootnode, whose host name is
+its node name. The keys have no password; do not use them outside this testnet.
 
 Examples:
   ganglion testnet keys --out net
@@ -112,23 +112,23 @@ impl DirArgs {
 pub(crate) struct UpArgs {
     /// TOML file with nodes, models and rules; examples/testnet.toml explains it
     file: Option<PathBuf>,
-    /// How many validators [default: 4]
+    /// Number of validators [default: 4]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=spec::VALIDATORS_MAX))]
     validators: Option<u64>,
-    /// How many miners; the five built-in models take turns [default: 5]
+    /// Number of miners; the five built-in models are assigned in rotation [default: 5]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(0..=spec::MINERS_MAX))]
     miners: Option<u64>,
     /// Time from one epoch to the next, 2s to 24h; replaces the file's times [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms)]
     epoch_length: Option<u64>,
-    /// End after N certified epochs, with a verdict [default: as many as the file's load needs, else
+    /// Stop after N certified epochs, with a verdict [default: as many as the file's load needs, else
     /// none]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     epochs: Option<u64>,
     /// Add a miner that starts weak and learns from its rewards
     #[arg(long)]
     learner: bool,
-    /// Time from the start of the nodes to the first epoch [default: as the workers need it, 15s or
+    /// Time from the start of the nodes to the first epoch [default: as long as the workers need, 15s or
     /// more]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms)]
     genesis_in: Option<u64>,
@@ -138,7 +138,7 @@ pub(crate) struct UpArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct NameArgs {
-    /// The node, as `ganglion testnet status` calls it
+    /// Name of the node, as shown by `ganglion testnet status`
     name: String,
     #[command(flatten)]
     dir: DirArgs,
@@ -158,7 +158,7 @@ pub(crate) struct AddArgs {
     /// The program and its arguments, quoted as for a shell
     #[arg(long, value_name = "COMMAND")]
     command: String,
-    /// What to call it [default: added-1, added-2, ...]
+    /// Name of the miner [default: added-1, added-2, ...]
     #[arg(long)]
     name: Option<String>,
     #[command(flatten)]
@@ -170,10 +170,10 @@ pub(crate) struct LoadArgs {
     /// Operations in each epoch
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     operations: u32,
-    /// For how many epochs
+    /// Number of epochs
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=100_000))]
     epochs: u64,
-    /// Of the draw
+    /// Seed for the random operations
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
@@ -182,12 +182,12 @@ pub(crate) struct LoadArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct LogsArgs {
-    /// The node; without one, all of them
+    /// Name of the node; all nodes if omitted
     name: Option<String>,
-    /// Wait for more, until Ctrl-C
+    /// Keep printing new lines until Ctrl-C
     #[arg(short, long)]
     follow: bool,
-    /// How many of the last lines
+    /// Number of most recent lines to show
     #[arg(long, value_name = "N", default_value_t = 20)]
     lines: usize,
     #[command(flatten)]
@@ -235,7 +235,7 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     let spec = Spec::load(args.file.as_deref(), &flags)?;
     let epochs = spec.length(args.epochs);
     if global.json && epochs.is_none() {
-        let sentence = "--json prints one object at the end, and this testnet has none";
+        let sentence = "--json needs --epochs: it prints one object when the testnet ends";
         return Err(Failure::input(Code::TESTNET_JSON, sentence));
     }
     epochs.map_or(Ok(()), |epochs| spec.fits(epochs))?;
@@ -278,7 +278,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let mut text = table::render(&seen, units::now_ms(), screen::width());
     let first = seen.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
-        text.push_str(&format!("\nAsk {} at {}\n", node.record.name, node.record.api()));
+        text.push_str(&format!("\nAPI of {}: {}\n", node.record.name, node.record.api()));
     }
     output::print(&text)
 }
@@ -290,7 +290,7 @@ async fn stop(global: &Global, args: StopArgs) -> Result<(), Failure> {
         return output::print_json(&value);
     }
     let how = match (args.kill, value["in_order"].as_bool()) {
-        (true, _) => "is killed",
+        (true, _) => "was killed",
         (false, Some(true)) => "is stopped",
         (false, _) => "did not stop within 5 s and was killed",
     };
@@ -308,7 +308,7 @@ async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
 async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
     let words = config::split_words(&args.command).filter(|words| !words.is_empty());
     let Some(words) = words else {
-        let sentence = format!("{:?} is no command", args.command);
+        let sentence = format!("invalid miner command {:?}", args.command);
         return Err(Failure::input(Code::COMMAND_FORM, sentence));
     };
     // The testnet may run in another directory.
@@ -406,7 +406,10 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
     }
     if args.purge {
         if layout.is_foreign()? {
-            let sentence = format!("{} has files in it and no testnet", layout.dir().display());
+            let sentence = format!(
+                "cannot purge {}: it contains files but no testnet",
+                layout.dir().display()
+            );
             return Err(Failure::input(Code::TESTNET_FOREIGN, sentence)
                 .with_hint("Name the testnet's directory with --dir."));
         }
@@ -416,9 +419,9 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
         return output::print_json(&json!({"stopped": ran, "purged": args.purge}));
     }
     output::print(match (ran, args.purge) {
-        (true, true) => "the testnet is stopped, its directory is removed\n",
+        (true, true) => "the testnet is stopped and its directory was removed\n",
         (true, false) => "the testnet is stopped\n",
-        (false, _) => "no testnet ran; its directory is removed\n",
+        (false, _) => "no testnet was running; its directory was removed\n",
     })
 }
 
@@ -427,7 +430,7 @@ async fn wait_for_lock(layout: &Layout) -> Result<(), Failure> {
     let deadline = Instant::now() + DOWN;
     while Lock::take(layout)?.is_none() {
         if Instant::now() >= deadline {
-            let sentence = "the testnet was told to end and still runs";
+            let sentence = "the testnet is still running after the request to stop";
             return Err(Failure::check(Code::TESTNET_LINGERS, sentence));
         }
         sleep(FOLLOW).await;

@@ -1,4 +1,4 @@
-//! `ganglion worker`: a check for any worker, and the built-in ones themselves.
+//! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
 mod plan;
 mod play;
@@ -23,22 +23,22 @@ use crate::workers::worker_spec;
 /// The probe is seeded, so every check shows the same images and two models compare.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
 
-/// Check a model before it mines, or be one of the built-in workers.
+/// Check a model before it mines, or run a built-in worker.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
 A worker is any program that answers JSON-RPC lines on standard input and output;
-docs/spec/worker.md has the few methods, examples/python the smallest miner.
+docs/spec/worker.md describes the methods, and examples/python has a minimal miner.
 
 Examples:
-  ganglion worker list                                       the built-in ones
-  ganglion worker check digits-knn                           how good one of them is
-  ganglion worker check -- python3 examples/python/miner.py  how good yours is
+  ganglion worker list                                       list the built-in workers
+  ganglion worker check digits-knn                           measure a built-in worker
+  ganglion worker check -- python3 examples/python/miner.py  measure your own
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py")]
 pub(crate) struct WorkerArgs {
     #[command(subcommand)]
     command: Option<WorkerCommand>,
-    /// Be this built-in worker until standard input ends; the node itself starts them so
+    /// Run this built-in worker until standard input closes, as the node does
     #[arg(value_name = "NAME", required = true)]
     name: Option<String>,
 }
@@ -51,8 +51,8 @@ enum WorkerCommand {
     #[command(after_help = "\
 With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
 call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
-schedule that a file or flag gives. Without --validator it measures the miner on tasks of the
-built-in type that no validator asks.
+schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks
+of the built-in type.
 
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
@@ -64,7 +64,7 @@ Examples:
 
 #[derive(Debug, Args)]
 struct CheckArgs {
-    /// Times each of the 297 images is shown, with other shift and noise each time
+    /// Times each of the 297 images is shown, each time with a different shift and noise
     #[arg(long, value_name = "N", default_value_t = DEFAULT_PACK.probe_draws())]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100))]
     draws: u32,
@@ -93,7 +93,7 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
             })
         }
         (None, Some(name)) => Ok(models::run(&name)?),
-        (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker is named")),
+        (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }
 }
 
@@ -207,7 +207,7 @@ fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String 
 async fn greet(handle: &WorkerHandle) -> Result<Started, Failure> {
     let started = first_start(&[("worker", handle)], &mut ProgressLine::new()).await;
     let mut started = started.map_err(|(_, reason)| {
-        Failure::check(Code::WORKER_SILENT, format!("the worker did not come up: {reason}"))
+        Failure::check(Code::WORKER_SILENT, format!("the worker failed to start: {reason}"))
     })?;
     Ok(started.swap_remove(0))
 }
@@ -236,7 +236,7 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
     } else {
         output::print(&format!(
             "{}start     {:.1} s\naccuracy  {accuracy}\nspeed     {rate:.0} answers per second\n\
-             latency   {median:.1} ms median, {most:.1} ms for 95 of 100, {} asked at once\n",
+             latency   {median:.1} ms median, {most:.1} ms p95, {} at a time\n",
             heading(&info),
             start.as_secs_f64(),
             info.max_concurrency.min(8),
@@ -260,7 +260,7 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
     let draw = || handle.make_tasks([7; 32], 1, 10);
     let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
     if tasks != draw().await.map_err(|error| failed("make_task", &error))? {
-        let sentence = "make_task drew other tasks from the same seed";
+        let sentence = "make_task returned different tasks for the same seed";
         return Err(Failure::check(Code::WORKER_SEED, sentence));
     }
     for task in &tasks {
@@ -271,7 +271,9 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
         if scores[0] <= scores[1].or(Some(0)) {
             return Err(Failure::check(
                 Code::WORKER_SCORE,
-                format!("score gave {scores:?} millionths to the secret as answer and to silence"),
+                format!(
+                    "score must rank the correct answer above a missing one, but returned {scores:?} millionths"
+                ),
             ));
         }
     }
