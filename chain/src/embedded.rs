@@ -210,14 +210,15 @@ impl<M: Medium> Embedded<M> {
             let last =
                 log.read(number)?.ok_or_else(|| damaged("the log's last entry is damaged"))?;
             if last.hotkey != hotkey || last.payload.subnet() != subnet || last.number != number {
-                return Err(damaged("the log is of another hotkey or subnet"));
+                return Err(damaged("the log belongs to another hotkey or subnet"));
             }
             log.last = Some(last);
         }
         let name = format!("embedded:{}", hotkey);
-        let name = ChainName::new(&name).ok_or_else(|| damaged("no name for the log"))?;
-        let publisher =
-            Publisher::new(hotkey.as_bytes()).ok_or_else(|| damaged("no name for the hotkey"))?;
+        let name =
+            ChainName::new(&name).ok_or_else(|| damaged("cannot derive a name for the log"))?;
+        let publisher = Publisher::new(hotkey.as_bytes())
+            .ok_or_else(|| damaged("cannot derive a name for the hotkey"))?;
         let (clock, log) = (Box::new(clock), Arc::new(Mutex::new(log)));
         Ok(Self { name, publisher, hotkey, subnet, key, salt, clock, log })
     }
@@ -264,7 +265,7 @@ impl<M: Medium> Embedded<M> {
             None => entry.number == 0,
         };
         if !fits || entry.hotkey != self.hotkey || entry.payload.subnet() != self.subnet {
-            return Err(AnchorError::Stale(Reason::new("the log went on without this entry")));
+            return Err(AnchorError::Stale(Reason::new("the log has advanced without this entry")));
         }
         let end = log.medium.size().map_err(lost)?;
         if let Err(error) = log.medium.append(&prepared.bytes) {
@@ -330,7 +331,7 @@ impl<M: Medium> Reader<M> {
 }
 
 fn lost(error: io::Error) -> AnchorError {
-    AnchorError::Unreachable(Reason::new(format!("the log of anchors: {error}")))
+    AnchorError::Unreachable(Reason::new(format!("cannot access the anchor log: {error}")))
 }
 
 fn point(entry: &Entry) -> ChainPoint {
@@ -404,16 +405,16 @@ impl<M: Medium> Anchor for Embedded<M> {
             let entry = log.read(at.height).map_err(lost)?;
             let entry = entry.ok_or_else(|| wrong("there is no such entry"))?;
             if point(&entry) != *at {
-                return Err(wrong("the entry at this place is another one"));
+                return Err(wrong("the log has a different entry at this position"));
             }
             if entry.payload != *payload {
-                return Err(wrong("the entry says something else"));
+                return Err(wrong("the entry contains a different anchor"));
             }
             Ok(Verified {
                 publisher: self.publisher.clone(),
                 finality: Finality::Final,
                 time: Some(entry.time / 1_000),
-                checked: vec!["the entry stands at its place and is signed by the witness"],
+                checked: vec!["the entry is at the stated position and is signed by the witness"],
                 not_checked: vec![
                     "that the witness showed others the same log: compare an entry that you kept",
                 ],

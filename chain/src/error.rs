@@ -19,7 +19,7 @@ pub enum AnchorError {
     #[error("the chain's node does not answer: {0}")]
     Unreachable(Reason),
     /// The chain or its node takes no more from us for now.
-    #[error("the chain takes no more anchors from this account for now: {reason}")]
+    #[error("the chain is rate-limiting anchors from this account: {reason}")]
     RateLimited {
         /// How long it asked to wait.
         wait: Option<Duration>,
@@ -28,16 +28,16 @@ pub enum AnchorError {
     },
     /// The transaction can not be included as things stand on the chain: its nonce is used, its era is over, or another one
     /// stands in its place. Ask for the status.
-    #[error("the transaction does not fit the chain's state any more: {0}")]
+    #[error("the transaction is no longer valid in the chain's state: {0}")]
     Stale(Reason),
     /// A replacement that offers too little more than what it replaces.
-    #[error("the chain's node wants a higher fee to replace a transaction: {0}")]
+    #[error("the chain's node requires a higher fee to replace a transaction: {0}")]
     Underpriced(Reason),
     /// Nothing is wrong with the chain: the store of this node is being opened again.
-    #[error("this node does not hold the cut of epoch {0}")]
+    #[error("this node does not have the cut of epoch {0}")]
     Missing(Epoch),
     /// The account can not pay.
-    #[error("the account holds {have}, and a transaction may cost {need}")]
+    #[error("insufficient funds: the account has {have}, and a transaction may cost {need}")]
     Funds {
         /// Balance, in the chain's smallest unit.
         have: u128,
@@ -53,13 +53,13 @@ pub enum AnchorError {
         cap: u128,
     },
     /// This publisher anchored other cut ids for these epochs.
-    #[error("this account anchored another cut for epoch {}", .0.last())]
+    #[error("this account anchored a different cut for epoch {}", .0.last())]
     Conflict(Box<AnchorPayload>),
     /// The chain refuses for good: not registered there, a call it does not know, a contract that is none.
-    #[error("the chain refuses: {0}")]
+    #[error("the chain request was refused: {0}")]
     Refused(Reason),
     /// The node speaks for another chain than the settings name.
-    #[error("the chain's node is on {found}, the settings name {expected}")]
+    #[error("the chain's node is on {found}, but the settings specify {expected}")]
     WrongChain {
         /// As configured.
         expected: String,

@@ -24,16 +24,19 @@ pub const PAYLOAD_BYTES: usize = 184;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PayloadError {
     /// Of another length.
-    #[error("{0} bytes, where an anchor has {PAYLOAD_BYTES}")]
+    #[error("invalid anchor length: {0} bytes, expected {PAYLOAD_BYTES}")]
     Length(usize),
     /// Not begun by the magic.
-    #[error("not the bytes of an anchor")]
+    #[error("the bytes are not an anchor")]
     Magic,
     /// A version this code does not know, or reserved bytes that are not zero.
-    #[error("an anchor of a version other than {VERSION}")]
+    #[error("unsupported anchor version: expected {VERSION}")]
     Version,
     /// No epochs, epochs of genesis, or more than [`limits::RANGE_EPOCHS`].
-    #[error("epochs {first} to {last} are no range of at most {} epochs", limits::RANGE_EPOCHS)]
+    #[error(
+        "epochs {first} to {last} are not a valid range of at most {} epochs",
+        limits::RANGE_EPOCHS
+    )]
     Range {
         /// First epoch named.
         first: u64,
@@ -41,10 +44,10 @@ pub enum PayloadError {
         last: u64,
     },
     /// One epoch, whose range root is not that of its cut.
-    #[error("the range root of a single epoch is not that of its cut")]
+    #[error("the range root of a single epoch does not match its cut")]
     RangeRoot,
     /// Cuts that do not name each other, or are of several subnets.
-    #[error("the cut of epoch {0} does not follow the one before")]
+    #[error("the cut of epoch {0} does not follow the previous one")]
     Chain(Epoch),
 }
 

@@ -33,7 +33,7 @@ pub enum CommitteeError {
     #[error("a committee needs at least one member with stake")]
     Empty,
     /// More than [`limits::COMMITTEE`].
-    #[error("{members} members, at most {} fit", limits::COMMITTEE)]
+    #[error("the committee has {members} members, over the limit of {}", limits::COMMITTEE)]
     TooLarge {
         /// How many were given.
         members: usize,
@@ -166,7 +166,7 @@ impl Committee {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CertificateError {
     /// About another epoch.
-    #[error("it is for epoch {found}, not {expected}")]
+    #[error("the certificate is for epoch {found}, not {expected}")]
     Epoch {
         /// The epoch asked about.
         expected: Epoch,
@@ -180,19 +180,19 @@ pub enum CertificateError {
         signer: Hotkey,
     },
     /// A signer that is named twice.
-    #[error("{signer} is named twice")]
+    #[error("signer {signer} appears twice")]
     RepeatedSigner {
         /// The signer.
         signer: Hotkey,
     },
     /// A signature that does not hold.
-    #[error("the signature of {signer} does not hold")]
+    #[error("the signature of {signer} is invalid")]
     BadSignature {
         /// The signer.
         signer: Hotkey,
     },
     /// Not enough stake signed.
-    #[error("{held} of {total} rao signed, which is too little")]
+    #[error("insufficient stake: {held} of {total} rao signed")]
     TooLittleStake {
         /// Stake that signed, in rao.
         held: u64,

@@ -39,13 +39,13 @@ pub enum ChainError {
         epoch: Epoch,
     },
     /// A committee that the cut before does not name, or none where it changes.
-    #[error("the committee of epoch {epoch} is not the one that the cut before names")]
+    #[error("the committee of epoch {epoch} does not match the previous cut")]
     Committee {
         /// The epoch.
         epoch: Epoch,
     },
     /// The certificate does not hold.
-    #[error("the certificate of epoch {epoch}: {source}")]
+    #[error("invalid certificate for epoch {epoch}: {source}")]
     Certificate {
         /// The epoch.
         epoch: Epoch,

@@ -30,7 +30,7 @@ pub struct Checkpoint {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProofError {
     /// It starts from another cut than the one believed.
-    #[error("it starts from epoch {epoch}, cut {cut}, which is not the checkpoint")]
+    #[error("the proof starts from epoch {epoch}, cut {cut}, which is not the checkpoint")]
     Checkpoint {
         /// Where it starts.
         epoch: Epoch,
@@ -44,7 +44,7 @@ pub enum ProofError {
         epoch: Epoch,
     },
     /// A cut is missing, or they are out of order.
-    #[error("after epoch {before} comes a cut of epoch {found}")]
+    #[error("epoch {before} is followed by a cut of epoch {found}")]
     Epoch {
         /// The epoch before.
         before: Epoch,
@@ -52,13 +52,13 @@ pub enum ProofError {
         found: Epoch,
     },
     /// A cut that does not follow on the one before.
-    #[error("the cut of epoch {epoch} follows on another cut than the one before it")]
+    #[error("the cut of epoch {epoch} does not link to the previous cut")]
     Prev {
         /// Its epoch.
         epoch: Epoch,
     },
     /// Members other than the cut before says.
-    #[error("the committee of epoch {epoch} is not the one that the cut before names")]
+    #[error("the committee of epoch {epoch} does not match the previous cut")]
     Committee {
         /// The epoch it should close.
         epoch: Epoch,
@@ -90,7 +90,7 @@ pub enum ProofError {
         epoch: Epoch,
     },
     /// A signer outside the committee.
-    #[error("{signer}, who signed for epoch {epoch}, is not in its committee")]
+    #[error("signer {signer} is not in the committee of epoch {epoch}")]
     Signer {
         /// The epoch.
         epoch: Epoch,
@@ -98,7 +98,7 @@ pub enum ProofError {
         signer: Hotkey,
     },
     /// Two thirds of stake or less.
-    #[error("{held} of {total} rao signed for epoch {epoch}, which is no quorum")]
+    #[error("{held} of {total} rao signed for epoch {epoch}, which is not a quorum")]
     Quorum {
         /// The epoch.
         epoch: Epoch,
@@ -108,7 +108,7 @@ pub enum ProofError {
         total: u64,
     },
     /// A signature that does not hold.
-    #[error("the signature of {signer} for epoch {epoch} does not hold")]
+    #[error("the signature of {signer} for epoch {epoch} is invalid")]
     Signature {
         /// The epoch.
         epoch: Epoch,
@@ -116,7 +116,7 @@ pub enum ProofError {
         signer: Hotkey,
     },
     /// The row is said to be of an epoch that the cuts do not reach.
-    #[error("the row is of epoch {epoch}, the last cut of epoch {found}")]
+    #[error("the row is for epoch {epoch}, but the last cut is for epoch {found}")]
     Claim {
         /// The epoch of the row.
         epoch: Epoch,
@@ -124,16 +124,16 @@ pub enum ProofError {
         found: Epoch,
     },
     /// What should be a row is none.
-    #[error("the row is no row of a result")]
+    #[error("the row is not a valid result row")]
     Row,
     /// Somebody else's row.
-    #[error("the row is that of {found}")]
+    #[error("the row belongs to another hotkey, {found}")]
     Hotkey {
         /// Whose it is.
         found: Hotkey,
     },
     /// The row does not stand where it is said to.
-    #[error("the row is not where it is said to be under the result root of epoch {epoch}")]
+    #[error("the row's Merkle path does not lead to the result root of epoch {epoch}")]
     Merkle {
         /// The epoch.
         epoch: Epoch,

@@ -136,7 +136,7 @@ impl Service {
                         let _ = self.peers.insert(verified, now);
                     }
                 }
-                Err(fault) => tracing::debug!(%fault, "a record of the own store is of no use"),
+                Err(fault) => tracing::debug!(%fault, "ignoring an unusable stored peer record"),
             }
         }
         for (peer, address) in bootnodes {
@@ -429,7 +429,7 @@ impl Service {
     fn keep_provider(&mut self, record: kad::ProviderRecord) {
         let ours = record.key.as_ref() == self.subnet.as_bytes();
         if ours && self.swarm.behaviour_mut().kad.store_mut().add_provider(record).is_err() {
-            tracing::debug!("no room for a provider");
+            tracing::debug!("cannot store a provider record");
         }
     }
 

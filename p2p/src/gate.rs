@@ -43,21 +43,21 @@ pub const BANS_MAX: usize = 1024;
 /// Why a connection is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
-    #[error("the key is not ed25519")]
+    #[error("the peer's key is not ed25519")]
     Key,
     #[error("the peer is banned")]
     Banned,
-    #[error("{CONNECTIONS_PER_PEER} connections of one peer")]
+    #[error("the peer is at its limit of {CONNECTIONS_PER_PEER} connections")]
     Peer,
-    #[error("{PER_ADDRESS_MAX} connections from one address")]
+    #[error("the address is at its limit of {PER_ADDRESS_MAX} connections")]
     Address,
-    #[error("{PER_RELAY_MAX} connections through one relay")]
+    #[error("the relay is at its limit of {PER_RELAY_MAX} connections")]
     Relay,
-    #[error("{PENDING_PER_SOURCE_MAX} handshakes of one source")]
+    #[error("the source is at its limit of {PENDING_PER_SOURCE_MAX} pending handshakes")]
     Pending,
-    #[error("dialed again too often")]
+    #[error("redialed too often")]
     Redial,
-    #[error("an address of this machine")]
+    #[error("the address is local to this machine")]
     Loopback,
     #[error("too many transfer partners are connected")]
     Partners,

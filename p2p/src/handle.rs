@@ -178,16 +178,18 @@ pub enum PublishError {
         limit: usize,
     },
     /// Nothing in it.
-    #[error("an empty message")]
+    #[error("the message is empty")]
     Empty,
     /// Peer records are published by the network itself.
-    #[error("the topic is the network's own")]
+    #[error("the topic is reserved for the network layer")]
     Reserved,
     /// Over the own rate.
-    #[error("more than {PUBLISH_PER_SECOND} messages a second or 1 MiB a second on one topic")]
+    #[error(
+        "rate limit exceeded: more than {PUBLISH_PER_SECOND} messages a second or 1 MiB a second on one topic"
+    )]
     RateLimited,
     /// The service is behind.
-    #[error("the network is behind with {COMMANDS_MAX} commands")]
+    #[error("the network's queue is full at {COMMANDS_MAX} commands")]
     Full,
     /// The service has ended.
     #[error("the network has stopped")]
@@ -214,11 +216,11 @@ pub enum RequestError {
         limit: usize,
     },
     /// A request without a kind.
-    #[error("an empty request")]
+    #[error("the request is empty")]
     Empty,
     /// Too many own requests: under way, to this peer (32, or 224 at once and 56 a second), or waiting for
     /// the service.
-    #[error("too many requests under way")]
+    #[error("too many requests in flight")]
     Busy,
     /// No connection, and none could be made.
     #[error("the peer cannot be reached")]
@@ -227,10 +229,10 @@ pub enum RequestError {
     #[error("no response in time")]
     TimedOut,
     /// The connection broke.
-    #[error("the connection broke")]
+    #[error("the connection was lost")]
     ConnectionLost,
     /// The peer does not speak our protocol, or answered with what this version does not know.
-    #[error("the peer does not speak this protocol")]
+    #[error("the peer does not support this protocol")]
     Unsupported,
     /// The response was over the limit.
     #[error("the response is over the limit")]

@@ -238,11 +238,11 @@ impl Service {
         let address = through(base, relay);
         match self.swarm.listen_on(address.clone()) {
             Ok(listener) => {
-                tracing::debug!(%address, "asking for a slot at a relay");
+                tracing::debug!(%address, "requesting a relay reservation");
                 self.nat.slots.insert(listener, Slot { relay, address, held: false });
             }
             Err(error) => {
-                tracing::debug!(%address, %error, "no slot can be asked for");
+                tracing::debug!(%address, %error, "cannot request a relay reservation");
                 self.nat.refused.insert(relay, Instant::now() + SLOT_WAIT);
             }
         }
@@ -268,7 +268,7 @@ impl Service {
     /// A slot is gone: refused, or its connection closed.
     pub(crate) fn on_slot_closed(&mut self, listener: ListenerId) {
         let Some(slot) = self.nat.slots.remove(&listener) else { return };
-        tracing::info!(address = %slot.address, held = slot.held, "no slot at this relay any more");
+        tracing::info!(address = %slot.address, held = slot.held, "relay reservation ended");
         self.nat.refused.insert(slot.relay, Instant::now() + SLOT_WAIT);
         metrics::slots(self.nat.circuits().count());
         self.renew_snapshot();
@@ -297,7 +297,7 @@ impl Service {
                     autonat::NatStatus::Private => Reach::Behind,
                     autonat::NatStatus::Unknown => Reach::Unknown,
                 };
-                tracing::info!(reach = self.nat.reach.name(), "whether others can connect here");
+                tracing::info!(reach = self.nat.reach.name(), "reachability changed");
                 self.show_reach();
                 self.renew_snapshot();
             }

@@ -41,7 +41,7 @@ impl<H: ConnectionHandler> Handler<H> {
         let running = self.running.as_mut()?;
         let done = catch(|| work(running));
         if done.is_none() {
-            tracing::warn!(target: LOG, "a protocol failed on one connection and ended there");
+            tracing::warn!(target: LOG, "a protocol handler panicked and was stopped on one connection");
             let failed = self.running.take();
             catch(|| drop(failed));
         }

@@ -12,25 +12,25 @@ use crate::topics::RECORD_BYTES;
 /// Why a peer record is not taken.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum RecordFault {
-    #[error("not a canonical item of at most {RECORD_BYTES} bytes")]
+    #[error("the record is not a canonical item of at most {RECORD_BYTES} bytes")]
     Malformed,
-    #[error("an item of another kind")]
+    #[error("the item is not a peer record")]
     Kind,
-    #[error("of another subnet")]
+    #[error("the record belongs to another subnet")]
     Subnet,
-    #[error("the own one")]
+    #[error("the record is this node's own")]
     Own,
     #[error("expired")]
     Expired,
-    #[error("expires too far ahead")]
+    #[error("the record expires too far ahead")]
     TooFarAhead,
-    #[error("older than the one held")]
+    #[error("the record is older than the stored one")]
     Stale,
-    #[error("an address that cannot be read, or names another peer")]
+    #[error("an address in the record is invalid or names another peer")]
     Address,
-    #[error("not signed by its peer")]
+    #[error("the record is not signed by its peer")]
     Signature,
-    #[error("no room for another peer")]
+    #[error("the peer record store is full")]
     Full,
 }
 

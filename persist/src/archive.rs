@@ -49,28 +49,28 @@ pub enum ArchiveError {
     #[error("{0}")]
     Restart(#[from] RestartError),
     /// There is nothing to write.
-    #[error("no epoch is certified here yet")]
+    #[error("this node has no certified epoch yet")]
     Empty,
     /// Items of the first epochs are gone, and no snapshot replaces them.
-    #[error("items are kept from epoch {from} on, and no snapshot here leads on to them")]
+    #[error("items are stored only from epoch {from} on, and no local snapshot connects to them")]
     NoSnapshot {
         /// First epoch with items.
         from: u64,
     },
     /// It is none.
-    #[error("this is no archive of certified epochs")]
+    #[error("the file is not an archive of certified epochs")]
     NoArchive,
     /// Written by a newer release.
-    #[error("the archive has format {found}, this release knows {FORMAT}")]
+    #[error("the archive has format {found}, but this release supports up to {FORMAT}")]
     Newer {
         /// Format number found.
         found: u32,
     },
     /// Of another subnet.
-    #[error("the archive is of another subnet")]
+    #[error("the archive belongs to another subnet")]
     OtherSubnet,
     /// A byte is not as it was written.
-    #[error("the archive is damaged or cut off after epoch {after}")]
+    #[error("the archive is damaged or truncated after epoch {after}")]
     Damaged {
         /// The last epoch that holds; zero if none does.
         after: u64,
@@ -95,7 +95,9 @@ pub enum ArchiveError {
         what: String,
     },
     /// It begins later than what is here ends.
-    #[error("the archive goes on from epoch {first}, and this node has {have}")]
+    #[error(
+        "the archive leaves a gap: it starts at epoch {first}, and this node is at epoch {have}"
+    )]
     Gap {
         /// The first epoch in the archive.
         first: u64,
@@ -103,7 +105,7 @@ pub enum ArchiveError {
         have: u64,
     },
     /// This node has signed later than the archive ends.
-    #[error("this node has signed at epoch {signed}, and the archive ends with {last}")]
+    #[error("this node has signed at epoch {signed}, but the archive ends at epoch {last}")]
     SignedLater {
         /// Epoch of the watermark.
         signed: u64,
@@ -401,31 +403,32 @@ fn take(
         let here = store.reader().logged(epoch)?.as_ref().and_then(snapshots::cut_of);
         // Before the snapshot that this node began with there is nothing to compare.
         return match here {
-            Some(cut) if cut.id() != id => Err(refused("this node has another cut for it")),
+            Some(cut) if cut.id() != id => Err(refused("this node has a different cut for it")),
             _ => Ok(None),
         };
     }
     let cut = &bundle.cut;
     if cut.epoch != state.next_epoch() || cut.prev != state.head() || cut.subnet != *state.subnet()
     {
-        return Err(refused("it does not follow on the epoch before"));
+        return Err(refused("it does not follow the previous epoch"));
     }
     if bundle.certificate.cut != id {
         return Err(refused("the certificate is for another cut"));
     }
     if !bundle.items.iter().map(Item::id).eq(cut.items.iter().copied()) {
-        return Err(refused("the items are not those of the cut"));
+        return Err(refused("the items do not match the cut"));
     }
     if !bundle.items.iter().all(Item::verify) {
-        return Err(refused("the signature of an item does not hold"));
+        return Err(refused("the signature of an item is invalid"));
     }
-    let committee = committee_of(state).ok_or_else(|| refused("nobody could sign it"))?;
+    let committee = committee_of(state)
+        .ok_or_else(|| refused("there is no committee that could have signed it"))?;
     verify_certificate(&bundle.certificate, &cut.subnet, cut.epoch, &committee)
         .map_err(|error| refused(&error.to_string()))?;
     let executed =
         execute(state, cut.time, &bundle.items).map_err(|error| refused(&error.to_string()))?;
     if executed.roots != roots_in(cut) {
-        return Err(refused("it executes to another result than was certified"));
+        return Err(refused("its execution result differs from the certified one"));
     }
     let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
     let next = executed.into_state(id);

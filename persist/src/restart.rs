@@ -38,10 +38,10 @@ pub enum RestartError {
     #[error("{0}")]
     Store(#[from] StoreError),
     /// The store holds something that cannot be.
-    #[error("the store does not hold a state of this subnet: {0}")]
+    #[error("the store does not contain a valid state of this subnet: {0}")]
     State(#[from] StateError),
     /// The manifest has no genesis.
-    #[error("the manifest: {0}")]
+    #[error("invalid manifest: {0}")]
     Manifest(String),
     /// Bytes in the store cannot be read.
     #[error("epoch {epoch} in the store cannot be read: {source}")]
@@ -52,13 +52,15 @@ pub enum RestartError {
         source: DecodeError,
     },
     /// A certified epoch gives another result than it says.
-    #[error("epoch {epoch} in the store executes to another result than it was certified with")]
+    #[error(
+        "executing epoch {epoch} from the store gives a result that differs from the certified one"
+    )]
     Diverged {
         /// The epoch.
         epoch: u64,
     },
     /// The epochs that this node began with are gone, and no snapshot replaces them.
-    #[error("the database is lost, and no snapshot here can replace it")]
+    #[error("the database is lost, and no local snapshot can replace it")]
     NoSnapshot,
     /// No ledger leaves such a state behind.
     #[error("the state has no committee")]
@@ -131,7 +133,7 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
                 tracing::info!(epoch, "rebuilt from a snapshot");
                 return Ok(loaded.state);
             }
-            _ => tracing::warn!(epoch, "a snapshot here does not hold"),
+            _ => tracing::warn!(epoch, "a local snapshot is invalid"),
         }
     }
     Err(RestartError::NoSnapshot)

@@ -74,7 +74,9 @@ impl Compaction {
             let Some(parts) = self.reader.snapshots().parts(epoch)? else { continue };
             match snapshots::load(&parts, &self.manifest) {
                 Ok(loaded) if Some(loaded.cut.id()) == certified => return Ok(Some(epoch)),
-                _ => tracing::warn!(epoch, "a snapshot here does not hold; no items go for it"),
+                _ => {
+                    tracing::warn!(epoch, "a local snapshot is invalid; no items are pruned for it")
+                }
             }
         }
         Ok(None)

@@ -164,7 +164,7 @@ impl StoreWriter {
         let Body::PeerRecord(record) = item.body() else { return };
         let hotkey = *record.signer.as_bytes();
         if let Err(error) = self.store.put_peer(hotkey, record.expires, &item.to_bytes()) {
-            tracing::warn!(target: LOG, %error, "a peer record was not kept");
+            tracing::warn!(target: LOG, %error, "cannot store a peer record");
         }
     }
 
@@ -179,7 +179,7 @@ impl StoreWriter {
         match self.store.put_committee(root, &members_of(&committee).to_bytes()) {
             Ok(()) => self.committee_kept = Some(root),
             Err(error) => {
-                tracing::warn!(target: LOG, %error, "the members of a committee were not kept")
+                tracing::warn!(target: LOG, %error, "cannot store the members of a committee")
             }
         }
     }

@@ -190,10 +190,10 @@ fn follows(
 ) -> Result<(), &'static str> {
     let cut = &book.cut;
     if cut.epoch.get() != epoch || cut.subnet != manifest.subnet_id() {
-        return Err("the cut is of another epoch or subnet");
+        return Err("the cut belongs to another epoch or subnet");
     }
     if before.is_some_and(|before| cut.prev != before.id()) {
-        return Err("the cut does not follow on the one before");
+        return Err("the cut does not follow the previous one");
     }
     if book.certificate.cut != cut.id() || book.certificate.epoch != cut.epoch {
         return Err("the certificate is for another cut");
@@ -255,9 +255,9 @@ fn items(book: &Logbook, epoch: u64, verified: &mut Verified) {
     verified.whole = verified.whole.saturating_add(1);
     let named = items.iter().map(Item::id).eq(book.cut.items.iter().copied());
     if !named {
-        wrong(verified, "items", epoch, "they are not the ones that the cut names");
+        wrong(verified, "items", epoch, "the items do not match the cut");
     } else if let Some(item) = items.iter().find(|item| !item.verify()) {
-        let what = format!("the signature of item {} does not hold", item.id());
+        let what = format!("the signature of item {} is invalid", item.id());
         wrong(verified, "items", epoch, what);
     }
     verified.items = verified.items.saturating_add(items.len() as u64);
@@ -282,7 +282,7 @@ fn tables(
         match found {
             Ok(Some(bytes)) if bytes == expected => {}
             Ok(_) => {
-                wrong(verified, TABLES, epoch, format!("the {name} is not the one in the log"));
+                wrong(verified, TABLES, epoch, format!("the {name} does not match the log"));
             }
             Err(what) => wrong(verified, TABLES, epoch, what),
         }
@@ -297,7 +297,7 @@ fn tables(
                 let rows = std::iter::once((Vec::new(), header)).chain(rows).collect();
                 let digest = Stage { number: RESULT, rows }.digest().digest;
                 if digest != book.cut.result_root {
-                    let what = "the result rows are not those of the cut";
+                    let what = "the result rows do not match the cut";
                     wrong(verified, TABLES, epoch, what);
                 }
                 verified.results = verified.results.saturating_add(count);
@@ -373,7 +373,7 @@ pub fn snapshot(
     epoch: u64,
 ) -> Result<Result<(), String>, StoreError> {
     let Some(parts) = reader.snapshots().parts(epoch)? else {
-        return Ok(Err("a part of the file does not hold".into()));
+        return Ok(Err("a part of the file is damaged".into()));
     };
     let loaded = match snapshots::load(&parts, manifest) {
         Ok(loaded) => loaded,
@@ -383,7 +383,7 @@ pub fn snapshot(
     let differs =
         logged.as_ref().and_then(snapshots::cut_of).filter(|cut| cut.id() != loaded.cut.id());
     Ok(match differs {
-        Some(_) => Err("its cut is not the one in the certificate log".into()),
+        Some(_) => Err("its cut does not match the certificate log".into()),
         None => Ok(()),
     })
 }

@@ -153,7 +153,7 @@ impl AgreementLog {
             tracing::warn!(
                 epoch,
                 bytes = cut,
-                "cut a torn tail of the agreement log; it was never sent"
+                "truncated a torn tail of the agreement log; it was never sent"
             );
         }
         let entries = entries.into_iter().map(Entry::from).collect();

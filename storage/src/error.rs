@@ -36,10 +36,10 @@ pub enum Damage {
     #[error("the file is missing")]
     Missing,
     /// The head of the file is not one of ours.
-    #[error("the header does not hold")]
+    #[error("the header is invalid")]
     Header,
     /// The record of this epoch does not hold though a later one exists or existed.
-    #[error("the record of epoch {epoch} at byte {offset} does not hold")]
+    #[error("the record of epoch {epoch} at byte {offset} is invalid")]
     Record {
         /// Epoch of the first record that is lost.
         epoch: u64,
@@ -47,13 +47,13 @@ pub enum Damage {
         offset: u64,
     },
     /// A row does not match its checksum or its key.
-    #[error("a row of table {table} does not hold")]
+    #[error("a row of table {table} is invalid")]
     Row {
         /// Name of the table.
         table: &'static str,
     },
     /// A row that must be there is gone.
-    #[error("the row of epoch {epoch} in table {table} is gone")]
+    #[error("the row of epoch {epoch} in table {table} is missing")]
     Gone {
         /// Name of the table.
         table: &'static str,
@@ -61,13 +61,15 @@ pub enum Damage {
         epoch: u64,
     },
     /// Rows of the chain state are gone or stale: the sum over all of them is not the one last written.
-    #[error("the {rows} rows of the chain state do not add up")]
+    #[error("the checksum over the {rows} rows of the chain state does not match")]
     Sum {
         /// Rows found.
         rows: u64,
     },
     /// The chain state is of an earlier epoch than the items that are left lead on from.
-    #[error("it is of epoch {applied}, and the certificate log has items from epoch {from} on")]
+    #[error(
+        "the state is at epoch {applied}, but the certificate log only has items from epoch {from} on"
+    )]
     Behind {
         /// Epoch of the state.
         applied: u64,
@@ -78,7 +80,7 @@ pub enum Damage {
     #[error("there are rows but no schema number")]
     Schema,
     /// The database refused, in its own words.
-    #[error("the database says: {0}")]
+    #[error("the database reported: {0}")]
     Database(String),
     /// The database did not finish opening in time.
     #[error("the database did not open within {seconds} s")]
@@ -92,13 +94,13 @@ pub enum Damage {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// Nothing was ever initialised here, or initialising was interrupted.
-    #[error("{} holds no node data; create it with `ganglion init`", dir.display())]
+    #[error("{} contains no node data; create it with `ganglion init`", dir.display())]
     NotInitialised {
         /// The data directory.
         dir: PathBuf,
     },
     /// There is something that a new start would destroy.
-    #[error("{} already holds node data; choose another directory", dir.display())]
+    #[error("{} already contains node data; choose another directory", dir.display())]
     AlreadyInitialised {
         /// The data directory.
         dir: PathBuf,
@@ -121,7 +123,9 @@ pub enum OpenError {
         dir: PathBuf,
     },
     /// Written by a newer release.
-    #[error("the {part} has format {found}, this release knows {known}; run the newer release")]
+    #[error(
+        "the {part} has format {found}, but this release supports up to {known}; run the newer release"
+    )]
     Newer {
         /// What is newer.
         part: Part,
@@ -150,7 +154,7 @@ pub enum OpenError {
         source: io::Error,
     },
     /// What is only looked at is copied first, and the copy could not be made.
-    #[error("cannot make a copy to look at in {} (TMPDIR): {source}", dir.display())]
+    #[error("cannot create a temporary copy for inspection in {} (TMPDIR): {source}", dir.display())]
     NoCopy {
         /// The copy, or where it should be.
         dir: PathBuf,
@@ -162,12 +166,14 @@ pub enum OpenError {
 
 fn hint(part: Part) -> &'static str {
     match part {
-        Part::State => "move it aside and it is rebuilt from the certificate log",
+        Part::State => {
+            "move it out of the data directory and it is rebuilt from the certificate log"
+        }
         Part::CertificateLog => {
-            "stop the node and run `ganglion recover`: it keeps the epochs before the damage, the others come from peers"
+            "stop the node and run `ganglion recover`: it keeps the epochs before the damage, and the others come from peers"
         }
         Part::AgreementLog | Part::Watermark => {
-            "the node signs nothing at that epoch and follows by certificate"
+            "the node signs nothing at that epoch and syncs by certificate"
         }
     }
 }
@@ -198,7 +204,7 @@ impl OpenError {
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// An earlier write or sync failed; nothing may be written, so nothing may be signed, until a restart.
-    #[error("the store is closed for writing since an earlier failure ({first}); restart the node")]
+    #[error("the store is closed for writing after an earlier failure ({first}); restart the node")]
     Poisoned {
         /// The first failure, as text.
         first: String,
@@ -257,13 +263,13 @@ pub enum StoreError {
         expected: u64,
     },
     /// The log holds other bytes for this epoch.
-    #[error("epoch {epoch} is already in the certificate log with other bytes")]
+    #[error("epoch {epoch} is already in the certificate log with different contents")]
     BundleDiffers {
         /// The epoch.
         epoch: u64,
     },
     /// A position may only go forward.
-    #[error("position (round {round}, step {step}) lies before the one last written")]
+    #[error("position (round {round}, step {step}) is before the last one written")]
     Backwards {
         /// Round of the call.
         round: u32,

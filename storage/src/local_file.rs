@@ -25,7 +25,7 @@ fn head(paths: &Paths) -> Vec<u8> {
 
 /// Writes a value durably, in place of the one before.
 pub(crate) fn write(paths: &Paths, name: &str, value: &[u8]) -> Result<(), StoreError> {
-    let (what, bytes, max) = ("a value of the node's own", value.len(), VALUE_BYTES_MAX);
+    let (what, bytes, max) = ("a node-local value", value.len(), VALUE_BYTES_MAX);
     if bytes > max {
         return Err(StoreError::TooLarge { what, bytes, max });
     }
@@ -42,7 +42,7 @@ pub(crate) fn read(paths: &Paths, name: &str) -> Result<Option<Vec<u8>>, StoreEr
         Ok(None) => {
             tracing::warn!(
                 file = %path.display(),
-                "damaged, and with it what only this node knew: weights that it committed to may not be opened"
+                "a node-local file is damaged and its contents are lost: committed weights may not be revealed"
             );
             Ok(None)
         }

@@ -26,7 +26,7 @@ impl Drop for DirectoryLock {
         if let Err(error) = give_to_owner(&self.dir)
             && error.kind() == io::ErrorKind::PermissionDenied
         {
-            tracing::warn!(%error, dir = %self.dir.display(), "files here still belong to root");
+            tracing::warn!(%error, dir = %self.dir.display(), "files in the data directory still belong to root");
         }
     }
 }

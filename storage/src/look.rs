@@ -120,7 +120,7 @@ fn make(dir: &Path) -> io::Result<Option<fs::File>> {
 
 fn remove(copy: &Path) {
     if let Err(error) = fs::remove_dir_all(copy) {
-        tracing::warn!(%error, dir = %copy.display(), "a temporary copy stays");
+        tracing::warn!(%error, dir = %copy.display(), "cannot remove a temporary copy");
     }
 }
 

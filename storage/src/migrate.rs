@@ -196,7 +196,7 @@ mod single_log {
         let names = paths.disk.list(&paths.dir)?;
         let aside = (1_u32..).map(|n| paths.dir.join(format!("certificates.log.corrupt-{n}")));
         if let Some(aside) = aside.into_iter().find(|aside| !names.contains(aside)) {
-            tracing::warn!(to = %aside.display(), "put an old copy of the certificate log aside");
+            tracing::warn!(to = %aside.display(), "quarantined an old copy of the certificate log");
             paths.disk.rename(&path(paths), &aside)?;
         }
         paths.disk.sync_dir(&paths.dir)

@@ -276,7 +276,7 @@ fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>) {
         tracing::warn!(
             applied,
             certified,
-            "the state database has lost epochs; they are applied again"
+            "the state database has lost epochs; applying them again"
         );
     }
 }
@@ -328,13 +328,13 @@ pub(crate) fn judge(
     // A file of its own: a watermark that is lost, or an older copy, must not let two machines sign.
     let names = paths.disk.list(&paths.dir).map_err(OpenError::io(&paths.dir))?;
     if found.is_some_and(|(_, watermark)| watermark.retired) || names.contains(&paths.retired()) {
-        tracing::warn!("the signing history of this node was given away; it signs nothing");
+        tracing::warn!("this node's slashing-protection data was exported; it signs nothing");
         return Ok((SigningStatus::RETIRED, None, Some(u64::MAX)));
     }
     let epochs = agreement_epochs(paths).map_err(OpenError::io(&paths.dir))?;
     let Some((file, watermark)) = found else {
         tracing::warn!(
-            "the watermark is gone; this node signs nothing until one whole epoch has passed"
+            "the watermark is missing; this node signs nothing until one full epoch has passed"
         );
         return Ok((SigningStatus::MuteUnknown, None, epochs.last().copied()));
     };
@@ -365,7 +365,7 @@ pub(crate) fn judge(
 }
 
 fn mute_through(epoch: u64) -> Judgement {
-    tracing::warn!(epoch, "the agreement log is not whole; this node signs nothing at this epoch");
+    tracing::warn!(epoch, "the agreement log is incomplete; this node signs nothing at this epoch");
     (SigningStatus::MuteThrough { epoch }, None, Some(epoch))
 }
 

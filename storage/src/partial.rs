@@ -81,7 +81,7 @@ impl Partial {
     /// [`StoreError::TooLarge`]; what the disk says.
     pub fn keep(&mut self, number: u32, bytes: &[u8]) -> Result<(), StoreError> {
         if bytes.len() > PART_BYTES_MAX {
-            let (what, max) = ("a snapshot's part", PART_BYTES_MAX);
+            let (what, max) = ("a snapshot part", PART_BYTES_MAX);
             return Err(StoreError::TooLarge { what, bytes: bytes.len(), max });
         }
         if self.file.sequence() >= PARTS_MAX as u64 {

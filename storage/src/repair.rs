@@ -380,7 +380,7 @@ fn set_aside(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
     fs::rename(&path, &aside)?;
     fs::File::open(parent)?.sync_all()?;
     fs::File::open(dir)?.sync_all()?;
-    tracing::warn!(target: LOG, to = %aside.display(), "put a damaged part aside");
+    tracing::warn!(target: LOG, to = %aside.display(), "quarantined a damaged part");
     Ok(Some(aside))
 }
 

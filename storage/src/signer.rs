@@ -85,7 +85,9 @@ fn change(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
         let is_away = has_watermark(paths, &ending(hotkey))?;
         let unknown = is_away.then(|| OF_UNKNOWN.to_owned());
         if let Some(others) = before.as_ref().map(ending).or(unknown) {
-            tracing::warn!("this node has another hotkey now, with a signing history of its own");
+            tracing::warn!(
+                "this node's hotkey has changed; the new one has its own slashing-protection data"
+            );
             if has_watermark(paths, OF_UNKNOWN)? {
                 keep_lost(paths, &ending(hotkey))?;
             }

@@ -35,11 +35,11 @@ pub struct SigningHistory {
 #[derive(Debug, thiserror::Error)]
 pub enum AdoptError {
     /// How far this directory has signed is unknown, so nothing can be compared with it.
-    #[error("the watermark of this directory is gone or damaged")]
+    #[error("the watermark of this directory is missing or damaged")]
     Unknown,
     /// This directory has signed at a later epoch, or has taken this over, and reserved as many item numbers.
     #[error(
-        "this directory has signed as far as epoch {epoch} round {round} already, which is not before the history"
+        "this directory has already signed up to epoch {epoch} round {round}, which is not before the imported slashing-protection data"
     )]
     NotLater {
         /// Epoch of the watermark here.

@@ -123,7 +123,7 @@ impl SledBackend {
                 Ok(()) | Err(fs::TryLockError::Error(_)) => return,
             }
         }
-        tracing::warn!("the state database was closed and its threads are still at work");
+        tracing::warn!("the state database was closed but its threads are still running");
     }
 
     /// sled never syncs blob files. The row bound keeps it from making any; should it, they are synced here.

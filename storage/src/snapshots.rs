@@ -181,7 +181,7 @@ impl SnapshotFiles {
     pub fn write(&self, epoch: u64, parts: &[Vec<u8>]) -> Result<(), StoreError> {
         let largest = parts.iter().map(Vec::len).max().unwrap_or(0);
         if parts.len() > PARTS_MAX || largest > PART_BYTES_MAX {
-            let (what, max) = ("a snapshot's part", PART_BYTES_MAX);
+            let (what, max) = ("a snapshot part", PART_BYTES_MAX);
             return Err(StoreError::TooLarge { what, bytes: largest, max });
         }
         let path = self.path(epoch);

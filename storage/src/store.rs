@@ -370,7 +370,7 @@ impl Store {
         for (id, item) in commit.items {
             match self.items.put(&self.reader.tables, &mut step, epoch, id, &item) {
                 Err(error @ (StoreError::Full { .. } | StoreError::TooLarge { .. })) => {
-                    tracing::warn!(epoch, %error, "an item is kept in the epoch's bundle only");
+                    tracing::warn!(epoch, %error, "an item is stored only in the epoch's bundle");
                 }
                 other => drop(other?),
             }

@@ -430,7 +430,7 @@ pub enum Halt {
 
 fn first_row(difference: Option<&StageDifference>) -> String {
     difference.map_or_else(
-        || "no peer told which row it is".into(),
+        || "no peer identified the differing row".into(),
         |found| format!("the first row that differs: {found}"),
     )
 }

@@ -92,7 +92,7 @@ pub trait Host {
 #[derive(Debug, thiserror::Error)]
 pub enum Stopped<E> {
     /// A durable effect failed: this process signs nothing any more.
-    #[error("the store failed, and nothing more is signed")]
+    #[error("the store failed, so the node has stopped signing")]
     Store(#[source] E),
     /// The participant must not go on.
     #[error(transparent)]

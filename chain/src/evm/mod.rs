@@ -108,8 +108,9 @@ impl Evm {
         let contract = Account::from(settings.contract);
         // Lowercase and for ever: outboxes keep it.
         let name = format!("evm:{}:{contract:#x}", settings.chain_id);
-        let name = ChainName::new(&name)
-            .ok_or_else(|| AnchorError::Refused(Reason::new("no name for this chain")))?;
+        let name = ChainName::new(&name).ok_or_else(|| {
+            AnchorError::Refused(Reason::new("cannot derive a name for this chain"))
+        })?;
         let account = key.and_then(|key| {
             let publisher = Publisher::new(&key.address())?;
             Some((key, publisher))
@@ -119,7 +120,7 @@ impl Evm {
     }
 
     fn key(&self) -> Result<&EvmKey, AnchorError> {
-        let none = || AnchorError::Refused(Reason::new("no key: the chain is only read"));
+        let none = || AnchorError::Refused(Reason::new("no key is set: the chain is read-only"));
         self.account.as_ref().map(|(key, _)| key).ok_or_else(none)
     }
 
@@ -129,7 +130,7 @@ impl Evm {
         let code = self.node.get_code_at(self.contract).latest().await?;
         if contract::code("runtime").is_none_or(|ours| ours != code) {
             let text = format!(
-                "what stands at {:#x} is {}, not the contract of this version",
+                "the address {:#x} has {}, not the contract of this version",
                 self.contract,
                 if code.is_empty() { "nothing" } else { "another contract" }
             );
@@ -209,7 +210,7 @@ impl Evm {
             return Err(AnchorError::Funds { have, need });
         }
         let nonce = made.nonce;
-        let unsigned = || AnchorError::Refused(Reason::new("the key does not sign"));
+        let unsigned = || AnchorError::Refused(Reason::new("signing with the key failed"));
         let (bytes, id) = key.sign(made).ok_or_else(unsigned)?;
         Ok(Prepared { id, nonce, expires: None, fee_max: need, bytes })
     }
@@ -300,7 +301,7 @@ impl Evm {
         let key = self.key()?;
         self.check_chain().await?;
         let code = contract::code("bytecode")
-            .ok_or_else(|| AnchorError::Refused(Reason::new("no artifact")))?;
+            .ok_or_else(|| AnchorError::Refused(Reason::new("the contract artifact is invalid")))?;
         let trial = TransactionRequest {
             from: Some(key.address().into()),
             input: TransactionInput::both(code.clone()),
@@ -328,12 +329,12 @@ impl Evm {
                 return if receipt.succeeded {
                     Ok((address, receipt.point.height))
                 } else {
-                    Err(AnchorError::Refused(Reason::new("the contract could not be made")))
+                    Err(AnchorError::Refused(Reason::new("the contract could not be deployed")))
                 };
             }
             tokio::time::sleep(pause).await;
         }
-        Err(AnchorError::Unreachable(Reason::new("the contract is in no block yet")))
+        Err(AnchorError::Unreachable(Reason::new("the contract deployment is not in a block yet")))
     }
 }
 

@@ -53,8 +53,8 @@ impl Evm {
 
     pub(super) async fn base_fee(&self) -> Result<u128, AnchorError> {
         let newest = self.block(BlockNumberOrTag::Latest).await?;
-        let newest = newest.ok_or_else(|| odd("no newest block"))?;
-        let none = || AnchorError::Refused(Reason::new("a chain without EIP-1559 fees"));
+        let newest = newest.ok_or_else(|| odd("no latest block"))?;
+        let none = || AnchorError::Refused(Reason::new("the chain does not support EIP-1559 fees"));
         newest.header.inner.base_fee_per_gas.map(u128::from).ok_or_else(none)
     }
 
@@ -80,7 +80,7 @@ impl Evm {
             return Err(odd("a receipt of another transaction"));
         }
         let place = (receipt.block_number, receipt.block_hash, receipt.transaction_index);
-        let point = point(place, *id).ok_or_else(|| odd("a receipt without a place"))?;
+        let point = point(place, *id).ok_or_else(|| odd("a receipt without a block position"))?;
         let Eip658Value::Eip658(succeeded) = receipt.inner.inner.status_or_post_state() else {
             return Err(odd("a receipt without a status"));
         };
@@ -113,7 +113,9 @@ impl Evm {
             // No contract at that height: it is younger.
             return Ok(false);
         }
-        let odd = || AnchorError::Refused(Reason::new("the contract answers in another form"));
+        let odd = || {
+            AnchorError::Refused(Reason::new("the contract's response has an unexpected format"))
+        };
         let (cut, root) = contract::stated_answer(&answer).ok_or_else(odd)?;
         let none = [0; 32];
         let other_root =
@@ -135,7 +137,7 @@ impl Evm {
         match other {
             Some(found) => AnchorError::Conflict(Box::new(found.payload)),
             None => AnchorError::Refused(Reason::new(format!(
-                "the contract holds other cuts of this account for epoch {}",
+                "the contract has different cuts from this account for epoch {}",
                 payload.last()
             ))),
         }
@@ -226,11 +228,13 @@ impl Evm {
                 continue;
             }
             let Some(publisher) = Publisher::new(publisher.as_slice()) else { continue };
-            let transaction = log.transaction_hash.ok_or_else(|| odd("a log of no transaction"))?;
+            let transaction =
+                log.transaction_hash.ok_or_else(|| odd("a log without a transaction"))?;
             let place = (log.block_number, log.block_hash, log.transaction_index);
-            let point = point(place, transaction.0).ok_or_else(|| odd("a log without a place"))?;
+            let point =
+                point(place, transaction.0).ok_or_else(|| odd("a log without a block position"))?;
             if !blocks.contains(&point.height) {
-                return Err(odd("a log of a block that was not asked for"));
+                return Err(odd("a log from a block that was not requested"));
             }
             found.push(Found { payload, publisher, point, finality: Finality::Final });
         }
@@ -253,7 +257,9 @@ impl Evm {
         while next <= height {
             // Whatever height the node claims to have, a search ends; the next one goes on where this one was.
             if windows >= limits::LOG_WINDOWS {
-                let text = format!("read up to block {next} of {height}, and go on from there");
+                let text = format!(
+                    "read up to block {next} of {height}; the next attempt continues from there"
+                );
                 return Err(AnchorError::Unreachable(Reason::new(text)));
             }
             windows = windows.saturating_add(1);
@@ -290,12 +296,12 @@ impl Evm {
         let wrong = |text: String| AnchorError::Mismatch(Reason::new(text));
         self.check().await?;
         let receipt = self.receipt(&point.transaction).await?;
-        let receipt = receipt.ok_or_else(|| wrong("the transaction is in no block".into()))?;
+        let receipt = receipt.ok_or_else(|| wrong("the transaction is not in a block".into()))?;
         if receipt.point != *point {
             return Err(wrong(format!("the transaction is in block {}", receipt.point.height)));
         }
         if !receipt.succeeded {
-            return Err(wrong("the transaction was undone".into()));
+            return Err(wrong("the transaction was reverted".into()));
         }
         let by = self.logged(&receipt).find(|(logged, _)| logged == payload);
         let (_, by) = by.ok_or_else(|| wrong("the transaction anchors something else".into()))?;
@@ -305,7 +311,7 @@ impl Evm {
         };
         let block = block
             .filter(same)
-            .ok_or_else(|| wrong("the block is not the one of the canonical chain".into()))?;
+            .ok_or_else(|| wrong("the block is not in the canonical chain".into()))?;
         let (height, finalized) = self.heights().await?;
         let finality = if point.height <= finalized {
             Finality::Final
@@ -319,12 +325,12 @@ impl Evm {
             finality,
             time: Some(block.header.inner.timestamp),
             checked: vec![
-                "the node is on the chain that was asked for, and the contract is ours byte for byte",
+                "the node is on the requested chain, and the contract code matches byte for byte",
                 "the transaction succeeded and logged exactly this payload",
-                "its block is the one at its height, and final or as deep as said",
+                "its block is canonical, and final or at the stated depth",
             ],
             not_checked: vec![
-                "that the chain's node tells the truth: ask one that you run, or several",
+                "that the chain's node is honest: query one that you run, or several",
             ],
         })
     }
@@ -345,5 +351,5 @@ fn point(
 
 /// An answer that makes no sense: the node's fault, and perhaps another one answers next time.
 fn odd(what: &str) -> AnchorError {
-    AnchorError::Unreachable(Reason::new(format!("the answer is {what}")))
+    AnchorError::Unreachable(Reason::new(format!("unexpected response: {what}")))
 }

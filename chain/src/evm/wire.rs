@@ -104,7 +104,7 @@ impl Service<RequestPacket> for Wire {
                     let (agent, url) = (agent.clone(), url.clone());
                     let asked = move || ask(&agent, &url, body.get(), limit);
                     let asked = tokio::task::spawn_blocking(asked).await;
-                    asked.unwrap_or_else(|_| Err(lost("the request was given up")))?
+                    asked.unwrap_or_else(|_| Err(lost("the request was cancelled")))?
                 }
             };
             read(&answer)
@@ -139,8 +139,9 @@ fn read(answer: &Answer) -> TransportResult<ResponsePacket> {
         let text = String::from("too many requests");
         return Err(TransportErrorKind::http_error_with_retry_after(status, text, answer.wait));
     }
-    serde_json::from_slice(&answer.body)
-        .map_err(|error| lost(&format!("no answer of JSON-RPC (HTTP status {status}): {error}")))
+    serde_json::from_slice(&answer.body).map_err(|error| {
+        lost(&format!("invalid JSON-RPC response (HTTP status {status}): {error}"))
+    })
 }
 
 fn lost(reason: &str) -> TransportError {
@@ -170,7 +171,7 @@ impl From<TransportError> for AnchorError {
             }
             // Its text is the whole answer.
             TransportError::DeserError { err, .. } => {
-                Self::Unreachable(Reason::new(format!("an answer of another form: {err}")))
+                Self::Unreachable(Reason::new(format!("unexpected response format: {err}")))
             }
             other => Self::Unreachable(Reason::new(other.to_string())),
         }

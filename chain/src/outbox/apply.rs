@@ -109,7 +109,7 @@ impl<M: Medium> Outbox<M> {
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
         if prepared.bytes.len() > limits::TRANSACTION_BYTES {
-            let error = AnchorError::Refused(Reason::new("the transaction is too large to keep"));
+            let error = AnchorError::Refused(Reason::new("the transaction is too large to store"));
             return self.failed(now, None, error, notices);
         }
         self.succeeded();

@@ -13,10 +13,10 @@ use crate::{ChainName, Medium, limits};
 #[derive(Debug, thiserror::Error)]
 pub enum OutboxError {
     /// The medium failed.
-    #[error("the file of anchors under way cannot be read or written")]
+    #[error("the file of pending anchors cannot be read or written")]
     Medium(#[from] io::Error),
     /// The file belongs to another chain.
-    #[error("the file of anchors under way is of the chain {found}, not {expected}")]
+    #[error("the file of pending anchors belongs to chain {found}, not {expected}")]
     Chain {
         /// As configured.
         expected: ChainName,
@@ -24,7 +24,7 @@ pub enum OutboxError {
         found: ChainName,
     },
     /// The file is larger than anything this code writes.
-    #[error("the file of anchors under way has {0} bytes, more than any that was written here")]
+    #[error("the file of pending anchors is too large: {0} bytes")]
     TooLarge(u64),
 }
 

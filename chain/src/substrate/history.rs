@@ -159,7 +159,7 @@ async fn read(chain: &Chain, from: u64, upto: u64) -> Result<(Head, Vec<Sighting
 }
 
 fn gone(height: u64) -> AnchorError {
-    AnchorError::Unreachable(crate::Reason::new(format!("the node lost block {height}")))
+    AnchorError::Unreachable(crate::Reason::new(format!("the node no longer has block {height}")))
 }
 
 /// The anchors of one block.

@@ -77,7 +77,7 @@ impl RegistryReader {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?;
         if height > finalized.height {
-            let text = format!("block {height} is above the final one, {}", finalized.height);
+            let text = format!("block {height} is above the finalized block, {}", finalized.height);
             return Err(AnchorError::Refused(Reason::new(text)));
         }
         let hash = chain.hash_at(height).await?.ok_or_else(|| {
@@ -114,7 +114,9 @@ struct Metagraph {
 /// [`AnchorError::Refused`] names the version that does not.
 pub(super) fn typed(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> {
     let refused = |what: &str| {
-        let text = format!("the runtime of spec version {spec} {what}: too old for its registry");
+        let text = format!(
+            "the runtime of spec version {spec} {what}: it is too old to read the registry from"
+        );
         AnchorError::Refused(Reason::new(text))
     };
     let api = metadata.runtime_api_trait_by_name(API);
@@ -123,7 +125,7 @@ pub(super) fn typed(metadata: &Metadata, spec: u32) -> Result<u32, AnchorError> 
     let answer = metadata.types().resolve(method.output_ty());
     // Before it was typed, the answer was bytes in bytes.
     if answer.is_none_or(|answer| answer.path.segments.last().is_none_or(|name| name != "Option")) {
-        return Err(refused("answers get_metagraph with bytes of its own"));
+        return Err(refused("returns opaque bytes from get_metagraph"));
     }
     Ok(method.output_ty())
 }
@@ -147,7 +149,7 @@ pub(super) fn registry(
         AnchorError::Refused(Reason::new(format!("the chain has no subnet {netuid}")))
     })?;
     if metagraph.netuid != netuid {
-        return Err(mismatch(format!("the metagraph is that of netuid {}", metagraph.netuid)));
+        return Err(mismatch(format!("the metagraph is for netuid {}", metagraph.netuid)));
     }
     let members = members(&metagraph).map_err(mismatch)?;
     let place = (height, Digest::new(block));
@@ -164,7 +166,9 @@ fn members(metagraph: &Metagraph) -> Result<Vec<ExternalMember>, String> {
         ("total_stake", metagraph.total_stake.len()),
     ] {
         if length != count {
-            return Err(format!("{count} hotkeys and {length} of {name}"));
+            return Err(format!(
+                "the metagraph has {count} hotkeys but {length} entries in {name}"
+            ));
         }
     }
     let rows = metagraph
@@ -176,7 +180,8 @@ fn members(metagraph: &Metagraph) -> Result<Vec<ExternalMember>, String> {
         .zip(&metagraph.total_stake);
     let mut members = Vec::with_capacity(count);
     for (uid, ((((hotkey, coldkey), permit), registered_at), stake)) in rows.enumerate() {
-        let uid = u16::try_from(uid).map_err(|_| format!("{count} members"))?;
+        let uid = u16::try_from(uid)
+            .map_err(|_| format!("the metagraph has too many members: {count}"))?;
         members.push(ExternalMember {
             uid: Uid::new(uid),
             hotkey: Hotkey::new(hotkey.0),

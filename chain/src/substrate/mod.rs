@@ -371,7 +371,7 @@ fn seat(
     // One nonce for all that live: the runtime admits one of them.
     let displaces = alive.iter().filter(|one| one.nonce == lowest).count();
     if displaces != alive.len() {
-        let text = "transactions with several nonces are alive for one anchor";
+        let text = "transactions with several nonces are pending for one anchor";
         return Err(AnchorError::Stale(Reason::new(text)));
     }
     Ok(NonceSlot { nonce: lowest, displaces: u128::try_from(displaces).unwrap_or(u128::MAX) })

@@ -145,7 +145,7 @@ fn what_is_no_registry_is_refused_by_name() {
         assert_eq!(error.kind(), kind, "{error}");
         assert!(error.to_string().contains(text), "{error} does not say {text}");
     };
-    says(refused(&whole, 12), "mismatch", "that of netuid 11");
+    says(refused(&whole, 12), "mismatch", "is for netuid 11");
     says(refused(&[0], 11), "refused", "no subnet 11");
     let mut longer = whole.clone();
     longer.push(0);

@@ -107,11 +107,14 @@ pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), An
         Some(0) => Ok(()),
         Some(blocks) => {
             let wait = block_time(at).saturating_mul(u32::try_from(blocks).unwrap_or(u32::MAX));
-            let text = format!("room for the next commitment in {blocks} blocks");
+            let text = format!("the next commitment is allowed in {blocks} blocks");
             Err(AnchorError::RateLimited { wait: Some(wait), reason: Reason::new(text) })
         }
         None => {
-            let text = format!("{} bytes per tempo have no room for an anchor", space.unwrap_or(0));
+            let text = format!(
+                "the limit of {} bytes per tempo is too small for an anchor",
+                space.unwrap_or(0)
+            );
             Err(AnchorError::Refused(Reason::new(text)))
         }
     }

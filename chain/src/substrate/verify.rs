@@ -23,9 +23,9 @@ pub(super) async fn verify(
     point: &ChainPoint,
 ) -> Result<Verified, AnchorError> {
     let chain = link.chain().await?;
-    let mut checked = vec!["the node's first block is that of the chain"];
+    let mut checked = vec!["the node's genesis block matches the chain"];
     let head = canonical(&chain, point).await?;
-    checked.push("the block is the canonical one of its height");
+    checked.push("the block is canonical at its height");
     let (finalized, best) = (chain.finalized().await?, chain.best().await?);
     let finality = super::finality(head.height, finalized, best);
     if finality == Finality::Final {
@@ -40,19 +40,19 @@ pub(super) async fn verify(
         mismatch(format!("block {} has no extrinsic {}", point.height, point.index))
     })?;
     let mut not_checked = vec![
-        "that the block's header commits to its body and state: no proofs are asked for",
-        "the votes by which the chain made the block final",
+        "that the block's header commits to its body and state: no proofs are requested",
+        "the finality votes for the block",
     ];
     let Carried { publisher: signer, transaction: hash, payloads, .. } =
         history::extrinsic(&at, bytes.clone()).await.ok_or_else(|| {
-            mismatch("the extrinsic there is not signed, or is none of this runtime")
+            mismatch("the extrinsic is unsigned or does not decode with this runtime")
         })?;
     if hash != point.transaction {
-        return Err(mismatch("the extrinsic there has another hash"));
+        return Err(mismatch("the extrinsic has a different hash"));
     }
-    checked.push("the extrinsic at that place of the block has the hash named");
+    checked.push("the extrinsic at that index in the block has the stated hash");
     if !payloads.contains(payload) {
-        return Err(mismatch("the extrinsic there carries no anchor with this content"));
+        return Err(mismatch("the extrinsic does not contain this anchor"));
     }
     checked.push("its call carries this anchor, byte for byte");
 
@@ -61,11 +61,10 @@ pub(super) async fn verify(
             checked.push("its account signed it, for this chain and with this content")
         }
         Signed::Fails if is_its_own => return Err(mismatch("its account did not sign it")),
-        Signed::Fails => not_checked
-            .push("the account's signature: the node does not know that block's runtime any more"),
-        Signed::Unknown => {
-            not_checked.push("the account's signature: of another scheme than ed25519")
+        Signed::Fails => {
+            not_checked.push("the account's signature: the node no longer has that block's runtime")
         }
+        Signed::Unknown => not_checked.push("the account's signature: its scheme is not ed25519"),
     }
     let events = if is_its_own { history::events(&at).await? } else { None };
     match events {
@@ -73,11 +72,11 @@ pub(super) async fn verify(
             not_checked.push("that the call succeeded: the node has dropped that block's state")
         }
         Some(events) => match history::outcome(&at.metadata(), &events, point.index) {
-            Outcome::Done => checked.push("the runtime says that the call succeeded"),
+            Outcome::Done => checked.push("the runtime reports that the call succeeded"),
             Outcome::Failed(error) => {
                 return Err(mismatch(format!("the call failed: {error}")));
             }
-            Outcome::Unknown => not_checked.push("that the call succeeded: no event says so"),
+            Outcome::Unknown => not_checked.push("that the call succeeded: no event reports it"),
         },
     }
     let publisher = Publisher::new(signer.as_bytes()).ok_or_else(|| mismatch("no signer"))?;

@@ -56,18 +56,18 @@ async fn an_anchor_is_made_found_and_verified_and_forgeries_are_not() {
     assert_eq!(verified.finality, Finality::Final);
     assert!(verified.time.is_some());
     for held in [
-        "the runtime says that the call succeeded",
+        "the runtime reports that the call succeeded",
         "its account signed it, for this chain and with this content",
     ] {
         assert!(verified.checked.contains(&held), "{held}");
     }
     let forgeries = [
-        (payload(1, 5, 8), place, "no anchor with this content"),
+        (payload(1, 5, 8), place, "does not contain this anchor"),
         (said, ChainPoint { block: [9; 32], ..place }, "and not"),
         (said, ChainPoint { height: place.height + 50, ..place }, "no block"),
-        (said, ChainPoint { index: 0, ..place }, "not signed"),
+        (said, ChainPoint { index: 0, ..place }, "is unsigned"),
         (said, ChainPoint { index: place.index + 1, ..place }, "no extrinsic"),
-        (said, ChainPoint { transaction: [9; 32], ..place }, "another hash"),
+        (said, ChainPoint { transaction: [9; 32], ..place }, "a different hash"),
     ];
     for (payload, place, reason) in forgeries {
         let error = reader.verify(&payload, &place).await.unwrap_err();

@@ -432,7 +432,7 @@ impl Handler {
         self.count_verified(certificate.signatures.len());
         let checked = verify_certificate(&certificate, &self.subnet, self.epoch, &self.committee);
         if let Err(error) = checked {
-            let detail = format!("the certificate made here is not valid: {error}");
+            let detail = format!("the locally built certificate is invalid: {error}");
             self.fault.get_or_insert(EngineError::Broken { detail });
             return;
         }

@@ -131,7 +131,7 @@ impl Equivocation {
 
 /// What the caller has to do. The order within one answer, and between answers, binds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use = "an output left out breaks safety or progress"]
+#[must_use = "dropping an output breaks safety or liveness"]
 pub enum Output {
     /// Append these bytes to the agreement log of this epoch. Need not be durable yet.
     Log(Vec<u8>),
@@ -177,19 +177,19 @@ pub enum Output {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ignored {
     /// No epoch has been started.
-    #[error("no epoch is being agreed on")]
+    #[error("agreement has not started for any epoch")]
     NotStarted,
     /// The epoch of the engine is decided.
     #[error("the epoch is decided")]
     Decided,
     /// Of an epoch that is closed: its sender lags and is helped by the certificate.
-    #[error("it is about closed epoch {0}")]
+    #[error("the message is for closed epoch {0}")]
     PastEpoch(Epoch),
     /// Of the very next epoch: keep it until then.
-    #[error("it is about the next epoch, {0}")]
+    #[error("the message is for the next epoch, {0}")]
     NextEpoch(Epoch),
     /// Of a later epoch: this node lags, or the sender makes numbers up.
-    #[error("it is about far epoch {0}")]
+    #[error("the message is for epoch {0}, which is too far ahead")]
     FarEpoch(Epoch),
     /// An inclusion list, which is not for the engine.
     #[error("inclusion lists are not part of the votes")]
@@ -198,14 +198,14 @@ pub enum Ignored {
     #[error("round {0} is too far ahead")]
     FarRound(Round),
     /// Said before.
-    #[error("it is known")]
+    #[error("the message is a duplicate")]
     Repeated,
     /// The signer has contradicted itself so often that more proves nothing.
-    #[error("its signer has contradicted itself too often")]
+    #[error("the signer has equivocated too often")]
     Saturated,
     /// The signature of this node's own key holds, but this engine did not make it: the key is in
     /// use elsewhere, or the log of an earlier run is lost.
-    #[error("it is signed with this node's own key, but not by this node")]
+    #[error("the message is signed with this node's key, but not by this node")]
     OwnKey,
     /// The signer has no seat.
     #[error("{0} is not in the committee")]
@@ -220,13 +220,13 @@ pub enum Ignored {
     #[error("votes in the certificate are of another round or type")]
     MixedVotes,
     /// The signature does not hold.
-    #[error("the signature of {0} does not hold")]
+    #[error("the signature of {0} is invalid")]
     BadSignature(Hotkey),
     /// A certificate that proves nothing.
-    #[error("the certificate proves nothing")]
+    #[error("the certificate is invalid")]
     BadCertificate(#[source] CertificateError),
     /// The certificate names another cut, or the cut is of another subnet.
-    #[error("cut and certificate do not belong together")]
+    #[error("the certificate does not match the cut")]
     OtherCut,
 }
 
@@ -249,7 +249,7 @@ impl Ignored {
 
 /// What became of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use = "an output left out breaks safety or progress"]
+#[must_use = "dropping an output breaks safety or liveness"]
 pub enum Received {
     /// It was new and authentic: forward it, and carry these out.
     Accepted(Vec<Output>),
@@ -304,7 +304,7 @@ pub enum EngineError {
         found: CutId,
     },
     /// The BFT core reported a broken invariant.
-    #[error("agreement broke an invariant: {detail}")]
+    #[error("agreement invariant violated: {detail}")]
     Broken {
         /// Its words.
         detail: String,

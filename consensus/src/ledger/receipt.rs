@@ -19,23 +19,25 @@ pub enum Outcome {
     Applied,
     /// Another item of its signer counts in its place: weights with a higher number, an operation
     /// with the same nonce and a lower id, or evidence against one offender with a lower id.
-    #[error("item {by} of the same signer counts in its place")]
+    #[error("superseded by item {by} of the same signer")]
     Superseded {
         /// The item that counts.
         by: ItemId,
     },
     /// Its signer signed two rows of weights, or two commits, with one number. Nothing that the
     /// signer said for that epoch counts.
-    #[error("the signer signed two statements with one number, so none for this epoch counts")]
+    #[error(
+        "the signer equivocated (two statements with the same number), so none of its statements counts in this epoch"
+    )]
     Equivocated,
     /// A reveal whose commit is older than the row that stands. It closes the commit, nothing else.
-    #[error("a row of epoch {row} stands already, so this only closes the commit")]
+    #[error("weights of epoch {row} are already set, so this reveal only closes the commit")]
     Outdated {
         /// Epoch of the row that stands.
         row: Epoch,
     },
     /// An operation behind a nonce that has not come. It does nothing and may come again.
-    #[error("it waits for the operation with nonce {next}")]
+    #[error("waiting for the operation with nonce {next}")]
     Gap {
         /// The nonce that the account waits for.
         next: u64,
@@ -49,7 +51,7 @@ pub enum Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
     /// No uid for the hotkey.
-    #[error("{hotkey} holds no uid")]
+    #[error("{hotkey} is not registered")]
     NotRegistered {
         /// The hotkey named.
         hotkey: Hotkey,
@@ -67,7 +69,7 @@ pub enum Failure {
         hotkey: Hotkey,
     },
     /// Too little balance.
-    #[error("it takes {needed}, but the balance is {held}")]
+    #[error("insufficient balance: {needed} needed, but the balance is {held}")]
     Balance {
         /// The amount asked.
         needed: Rao,
@@ -75,7 +77,7 @@ pub enum Failure {
         held: Rao,
     },
     /// Too little stake that does not wait to leave already.
-    #[error("it takes {needed}, but the stake that may leave is {held}")]
+    #[error("insufficient stake: {needed} needed, but only {held} can be withdrawn")]
     Stake {
         /// The amount asked.
         needed: Rao,
@@ -83,7 +85,7 @@ pub enum Failure {
         held: Rao,
     },
     /// A transfer that would open an account with less than it needs.
-    #[error("the receiver has no account, and a new one takes at least {least}")]
+    #[error("the receiver has no account, and creating one requires at least {least}")]
     Receiver {
         /// The subnet's `min_balance`.
         least: Rao,
@@ -95,13 +97,13 @@ pub enum Failure {
         least: Rao,
     },
     /// An unstake that would leave nobody to close the next epoch.
-    #[error("{hotkey} is the last validator with permit and stake: some stake must remain")]
+    #[error("{hotkey} is the last validator with a permit and stake: some stake must remain")]
     LastMember {
         /// The hotkey named.
         hotkey: Hotkey,
     },
     /// The hotkey has a uid, maybe by an earlier operation of the same cut.
-    #[error("{hotkey} holds uid {uid}")]
+    #[error("{hotkey} is already registered as uid {uid}")]
     HotkeyTaken {
         /// The hotkey named.
         hotkey: Hotkey,
@@ -110,7 +112,7 @@ pub enum Failure {
     },
     /// A hotkey that was rotated or slashed away.
     #[error(
-        "{hotkey} gave its uid to another hotkey, or was slashed: it may register again {}",
+        "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
         again(.until.as_ref())
     )]
     FormerHotkey {
@@ -120,19 +122,19 @@ pub enum Failure {
         until: Option<Epoch>,
     },
     /// A hotkey that took its uid too lately to give it up.
-    #[error("the hotkey took its uid lately: it may give it up from epoch {again} on")]
+    #[error("the hotkey got its uid too recently: it can be replaced from epoch {again} on")]
     TooSoon {
         /// The first epoch in which it may.
         again: Epoch,
     },
     /// The epoch took its registrations already.
-    #[error("the {max} registrations of this epoch went to others")]
+    #[error("the limit of {max} registrations in this epoch was reached")]
     EpochLimit {
         /// The subnet's `max_registrations_per_epoch`.
         max: u16,
     },
     /// Every uid is held by a member of the committee, the owner or who came in the last four epochs.
-    #[error("the subnet became full: none of its {max} uids is vacant or may be taken")]
+    #[error("the subnet became full: none of its {max} uids is vacant or can be replaced")]
     Full {
         /// The subnet's `max_allowed_uids`.
         max: u16,
@@ -146,25 +148,25 @@ pub enum Failure {
         max: Rao,
     },
     /// A delegation to a hotkey of the signer.
-    #[error("{hotkey} belongs to the signer: stake and unstake it instead")]
+    #[error("{hotkey} belongs to the signer: use stake and unstake instead")]
     Own {
         /// The hotkey named.
         hotkey: Hotkey,
     },
     /// A delegation that is too small to keep.
-    #[error("a delegation is at least {least}")]
+    #[error("a delegation must be at least {least}")]
     SmallDelegation {
         /// The subnet's `min_balance`.
         least: Rao,
     },
     /// As many coldkeys as may delegate to the hotkey already, each as much, or with too much for it to leave in this epoch.
-    #[error("{hotkey} has all {max} delegators that it may have, none with less that may leave now", max = super::DELEGATORS_MAX)]
+    #[error("{hotkey} has the maximum of {max} delegators, and no smaller delegation can be evicted now", max = super::DELEGATORS_MAX)]
     Delegators {
         /// The hotkey named.
         hotkey: Hotkey,
     },
     /// A take raised again too soon.
-    #[error("the take was raised lately: it may be raised again from epoch {again} on")]
+    #[error("the take was raised too recently: it may be raised again from epoch {again} on")]
     TakeRaise {
         /// The first epoch in which it may.
         again: Epoch,
@@ -173,25 +175,25 @@ pub enum Failure {
     #[error("with these changes the parameters would break a rule of the manifest")]
     Rules,
     /// The proposer's earlier revisions wait.
-    #[error("{max} of the proposer's revisions wait, and no more may")]
+    #[error("the proposer already has the maximum of {max} pending revisions")]
     OwnRevisions {
         /// How many may wait.
         max: usize,
     },
     /// As many revisions wait as may, each with as much support.
-    #[error("{max} revisions wait, none of which has less support than this one")]
+    #[error("the maximum of {max} revisions are pending, and none has less support than this one")]
     Revisions {
         /// How many may wait.
         max: usize,
     },
     /// No revision of that number waits.
-    #[error("no revision {number} waits")]
+    #[error("revision {number} is not pending")]
     NoRevision {
         /// The number named.
         number: u64,
     },
     /// The signer approved it before, or it needs no more approvals.
-    #[error("revision {number} is approved, by the signer or by enough others")]
+    #[error("revision {number} is already approved, by the signer or by enough other voters")]
     Approved {
         /// The number named.
         number: u64,

@@ -70,7 +70,7 @@ pub struct KindCounts {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CutSize {
     /// Rows of weights or commits of one signer and mechanism, or reveals of one commit.
-    #[error("the cut holds {count} items of kind {} of {signer} for one epoch, over the limit of {limit}", kind.name())]
+    #[error("the cut contains {count} items of kind {} from {signer} for one epoch, over the limit of {limit}", kind.name())]
     Weights {
         /// Their kind.
         kind: Kind,
@@ -82,7 +82,7 @@ pub enum CutSize {
         limit: usize,
     },
     /// Evidence.
-    #[error("the cut holds {count} pieces of evidence, over the limit of {limit}")]
+    #[error("the cut contains {count} pieces of evidence, over the limit of {limit}")]
     Evidence {
         /// Pieces it has.
         count: usize,
@@ -90,7 +90,7 @@ pub enum CutSize {
         limit: usize,
     },
     /// Operations.
-    #[error("the cut holds {count} operations, over the limit of {limit}")]
+    #[error("the cut contains {count} operations, over the limit of {limit}")]
     Operations {
         /// Operations it has.
         count: usize,
@@ -106,7 +106,7 @@ pub enum CutSize {
         limit: usize,
     },
     /// Items of a kind that no cut holds.
-    #[error("the cut holds {count} items of kinds that no cut holds")]
+    #[error("the cut contains {count} items of kinds that are not allowed in a cut")]
     OtherKinds {
         /// How many.
         count: usize,

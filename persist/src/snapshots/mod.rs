@@ -38,22 +38,22 @@ pub enum BadSnapshot {
     #[error("{0}")]
     Form(#[from] SnapshotError),
     /// Bytes that are not what they should be.
-    #[error("it cannot be read: {0}")]
+    #[error("the snapshot cannot be decoded: {0}")]
     Decode(#[from] DecodeError),
     /// Damaged, or not a snapshot at all.
-    #[error("the file is damaged or no snapshot")]
+    #[error("the file is damaged or is not a snapshot")]
     Damaged,
     /// Of another subnet.
-    #[error("it is of another subnet")]
+    #[error("the snapshot belongs to another subnet")]
     OtherSubnet,
     /// Header and cut do not belong together.
-    #[error("its header names another cut than it holds")]
+    #[error("the snapshot header does not match the cut in the snapshot")]
     OtherCut,
     /// The rows make no state.
-    #[error("its rows are no state: {0}")]
+    #[error("the snapshot rows are not a valid state: {0}")]
     State(#[from] StateError),
     /// The rows are another state than the cut's.
-    #[error("its rows are not the state that the cut certifies")]
+    #[error("the snapshot rows do not match the state that the cut certifies")]
     Root,
     /// The store.
     #[error("{0}")]
@@ -199,7 +199,7 @@ pub fn read_committee(committee: &proto::CommitteeMembers) -> Option<Committee> 
 pub fn keep(files: &SnapshotFiles, state: &State, cut: &Cut, certificate: &Certificate) {
     let made = make(state, cut, certificate);
     match made.and_then(|parts| Ok(files.write(cut.epoch.get(), &parts)?)) {
-        Ok(()) => tracing::info!(epoch = %cut.epoch, "snapshot kept"),
-        Err(error) => tracing::warn!(epoch = %cut.epoch, %error, "no snapshot was kept"),
+        Ok(()) => tracing::info!(epoch = %cut.epoch, "snapshot saved"),
+        Err(error) => tracing::warn!(epoch = %cut.epoch, %error, "cannot save a snapshot"),
     }
 }

@@ -105,7 +105,9 @@ impl Compactor {
             let whole = written.range == expected.range
                 && written.last_cut == expected.last_cut
                 && written.end == after;
-            whole.then_some(()).ok_or_else(|| io::Error::other("it reads back as something else"))
+            whole
+                .then_some(())
+                .ok_or_else(|| io::Error::other("the data read back differs from the data written"))
         })
         .map_err(StoreError::io(&path))?;
         Ok(Some((walked.size, after)))

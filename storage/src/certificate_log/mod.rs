@@ -435,7 +435,7 @@ fn settle_tail(
             return Err(damaged());
         }
         last.file.truncate(walked.end).map_err(OpenError::io(&path))?;
-        tracing::warn!(bytes = tail, "cut a torn tail of the certificate log");
+        tracing::warn!(bytes = tail, "truncated a torn tail of the certificate log");
     }
     // Without a tail, too: a process that was killed before its sync left a record that can be read and is not durable.
     last.file.sync_data().map_err(OpenError::io(&path))

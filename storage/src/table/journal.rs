@@ -63,7 +63,10 @@ impl Tables {
     pub(crate) fn redo_journal(&self) -> Result<(), StoreError> {
         if let Some(head) = self.backend.get(&[JOURNAL])? {
             let operations = self.read_journal(&head)?.ok_or_else(|| damaged("journal"))?;
-            tracing::info!(operations = operations.len(), "finishing an interrupted step");
+            tracing::info!(
+                operations = operations.len(),
+                "completing an interrupted write from the journal"
+            );
             self.apply_all(operations, Some((vec![JOURNAL], None)))?;
         }
         self.clear_journal_pieces()

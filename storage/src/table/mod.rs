@@ -71,7 +71,7 @@ impl Step {
                 return Err(StoreError::TooLarge { what, bytes, max: VALUE_BYTES_MAX });
             }
             if key.len() > KEY_BYTES_MAX {
-                let what = "a row's key";
+                let what = "a row key";
                 return Err(StoreError::TooLarge { what, bytes: key.len(), max: KEY_BYTES_MAX });
             }
         }

@@ -248,7 +248,7 @@ impl Participant {
         let detail = format!("certified {certified}, own {own}");
         if let Some((last, ours)) = self.spoiled_state() {
             let detail =
-                format!("{detail}, and the state of epoch {} was changed here", last.epoch);
+                format!("{detail}, and the local state of epoch {} was modified", last.epoch);
             let halt = Halt::Diverged { epoch: cut.epoch, what, detail, difference: None };
             return self.inquire(halt, last.epoch, roots_in(&last), ours);
         }
@@ -294,7 +294,7 @@ impl Participant {
         let request = proto::StagesRequest { epoch: epoch.get() };
         let ask = |peer| self.ask(peer, proto::request::Request::Stages(request));
         let asked = peers.into_iter().map(ask).collect();
-        self.report(Report::Odd(format!("asking peers for the row: {halt}")));
+        self.report(Report::Odd(format!("asking peers for the differing row: {halt}")));
         self.seal();
         let others = Vec::new();
         self.divergence.inquiry =

@@ -338,7 +338,7 @@ impl Participant {
         {
             // A claim, no proof: ask for the certificate.
             self.report(Report::Disagreed(Disagreement::Claimed));
-            self.report(Report::Odd(format!("a peer claims another cut of epoch {epoch}")));
+            self.report(Report::Odd(format!("a peer claims a different cut for epoch {epoch}")));
             self.ask_certificate(from, epoch);
         }
         if status.forked > 0 {

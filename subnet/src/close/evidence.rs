@@ -74,7 +74,7 @@ impl Participant {
     fn hold_evidence(&mut self, evidence: Option<Evidence>) {
         let Some(evidence) = evidence else { return };
         let note = format!(
-            "{} said two things as {} in epoch {}",
+            "{} equivocated as {} in epoch {}",
             evidence.offender(),
             evidence.kind().name(),
             evidence.epoch()

@@ -243,7 +243,8 @@ impl Participant {
             }
             held if held < LISTS_EACH => {
                 self.close.second.insert(id);
-                let note = format!("two lists of {} for epoch {}", list.signer, list.epoch);
+                let note =
+                    format!("{} signed two inclusion lists for epoch {}", list.signer, list.epoch);
                 self.report(Report::Odd(note));
             }
             _ if cited && !injected::is(Bug::ThirdListRefused) => {}

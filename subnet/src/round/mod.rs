@@ -45,10 +45,12 @@ impl Participant {
                 }
             }
             Role::Validator if permit => {
-                self.report_round(RoundEvent::NoTasks("the node was not allowed to sign yet"));
+                self.report_round(RoundEvent::NoTasks("the node was not yet allowed to sign"));
             }
             Role::Validator => {
-                self.report_round(RoundEvent::NoTasks("it holds no validator permit; add stake"));
+                self.report_round(RoundEvent::NoTasks(
+                    "the node has no validator permit; add stake",
+                ));
             }
         }
     }

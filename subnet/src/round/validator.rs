@@ -11,8 +11,7 @@ use crate::participant::{LOCAL_SCORES, Participant};
 impl Participant {
     pub(super) fn make_tasks(&mut self) {
         let Some(element) = self.seed_element() else {
-            let note = "no task-seed chain of this hotkey goes on from the element shown last: no \
-                        tasks and no weights until it begins another with `ganglion serve`";
+            let note = "no task-seed chain of this hotkey continues from the last revealed element: no tasks or weights until you start a new chain with `ganglion serve`";
             let reason = "its task-seed chain is used up; begin another with `ganglion serve`";
             self.report_round(RoundEvent::NoTasks(reason));
             return self.report(Report::Odd(note.into()));
@@ -36,7 +35,7 @@ impl Participant {
         let Some(signer) = self.me else { return };
         let late = self.now.mono >= self.window.saturating_add(self.schedule.commit);
         if inputs.is_empty() || late || self.round.made.is_some() {
-            return self.report_round(RoundEvent::NoTasks("the worker made no tasks in time"));
+            return self.report_round(RoundEvent::NoTasks("the worker generated no tasks in time"));
         }
         let count = self.round.count(&inputs);
         let body = Body::TaskBatch(TaskBatch {

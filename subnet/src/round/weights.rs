@@ -47,7 +47,7 @@ impl Participant {
         let name = refusal.as_ref().map(Inadmissible::name);
         if let Some(reason) = refusal.filter(|_| self.unfit != name) {
             let scored = entries.iter().filter(|entry| entry.1 > 0).count();
-            let note = format!("no weights while {scored} miners have a score: {reason}");
+            let note = format!("no weights set although {scored} miners have a score: {reason}");
             self.report(Report::Odd(note));
         }
         self.unfit = name;

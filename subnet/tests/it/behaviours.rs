@@ -135,7 +135,7 @@ fn an_equivocator_is_seen_punished_and_stops_nobody() {
     let cluster = cluster(&[(3, equivocator("votes"))]);
     let seen = |at: usize, epoch: u64| {
         let note = format!("in epoch {epoch}");
-        let said = |odd: &&String| odd.contains(" said two things as ") && odd.ends_with(&note);
+        let said = |odd: &&String| odd.contains(" equivocated as ") && odd.ends_with(&note);
         cluster.host(at).odd.iter().find(said).is_some()
     };
     for at in 0..3 {

@@ -94,7 +94,7 @@ fn a_node_whose_peers_cannot_tell_still_stops() {
     assert!(cluster.run_to_epoch(&[0, 1, 2, 4, 5], 5, 5 * EPOCH_MS));
     cluster.run_until(2 * EPOCH_MS, |cluster| !cluster.stopped.is_empty());
     let (_, reason) = &cluster.stopped[0];
-    assert!(reason.contains("no peer told which row it is"), "{reason}");
+    assert!(reason.contains("no peer identified the differing row"), "{reason}");
 }
 
 /// Another cut of a decided epoch, signed by these of the committee: more than 1/3 of it lied.

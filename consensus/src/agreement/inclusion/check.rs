@@ -30,22 +30,22 @@ pub struct CutContext<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CutError {
     /// Of another subnet.
-    #[error("the cut is of subnet {0}")]
+    #[error("the cut belongs to subnet {0}")]
     Subnet(SubnetId),
     /// Of another epoch.
-    #[error("the cut is of epoch {0}")]
+    #[error("the cut is for epoch {0}")]
     Epoch(Epoch),
     /// It follows another cut.
     #[error("the cut follows {0}")]
     Previous(CutId),
     /// Cited lists or items out of order or twice.
-    #[error("the cut names {0} out of order")]
+    #[error("the cut lists {0} out of order")]
     Unsorted(ItemId),
     /// A cited list is not among those given.
-    #[error("cited list {0} is not held")]
+    #[error("cited list {0} has not been received")]
     NotHeld(ItemId),
     /// A list of another epoch.
-    #[error("cited list {list} is of epoch {epoch}")]
+    #[error("cited list {list} is for epoch {epoch}")]
     ListEpoch {
         /// The list.
         list: ItemId,
@@ -53,7 +53,7 @@ pub enum CutError {
         epoch: Epoch,
     },
     /// A list by somebody without a seat.
-    #[error("cited list {list} is by {signer}, who is not in the committee")]
+    #[error("cited list {list} is signed by {signer}, which is not in the committee")]
     NotMember {
         /// The list.
         list: ItemId,
@@ -61,10 +61,10 @@ pub enum CutError {
         signer: Hotkey,
     },
     /// Two lists of one member.
-    #[error("two cited lists are by {0}")]
+    #[error("two cited lists are signed by {0}")]
     TwoLists(Hotkey),
     /// Lists of 2/3 of stake or less.
-    #[error("the cited lists have {held} of {total} rao, which is no quorum")]
+    #[error("the cited lists have {held} of {total} rao, which is not a quorum")]
     TooFewLists {
         /// Stake of the lists, in rao.
         held: u64,
@@ -72,7 +72,7 @@ pub enum CutError {
         total: u64,
     },
     /// An admissible item that lists of more than 1/3 of stake name is left out.
-    #[error("the cut leaves out {0}, which lists of more than 1/3 of stake name")]
+    #[error("the cut omits {0}, which is listed by more than 1/3 of stake")]
     Omits(ItemId),
     /// The counts do not add up to the items of the cut.
     #[error("{counted} items were counted, the cut has {items}")]

@@ -22,10 +22,10 @@ use crate::certificate::Committee;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ListError {
     /// The item is of another kind.
-    #[error("the item is no inclusion list")]
+    #[error("the item is not an inclusion list")]
     Kind,
     /// The body is another one, or holds another number of ids.
-    #[error("the body is not the one that the list names")]
+    #[error("the body does not match the inclusion list")]
     Body,
 }
 

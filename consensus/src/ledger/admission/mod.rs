@@ -30,13 +30,13 @@ pub const VALID_AHEAD_MAX: u64 = 1_000;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Inadmissible {
     /// Signed for another subnet.
-    #[error("it was signed for subnet {subnet}, not for this one")]
+    #[error("the item was signed for subnet {subnet}, not for this one")]
     Subnet {
         /// The subnet it names.
         subnet: SubnetId,
     },
     /// A kind that cuts do not hold.
-    #[error("items of kind {} never stand in a cut", kind.name())]
+    #[error("items of kind {} are not allowed in a cut", kind.name())]
     Kind {
         /// Its kind.
         kind: Kind,
@@ -56,7 +56,7 @@ pub enum Inadmissible {
         mechid: u16,
     },
     /// Weights of a hotkey without uid.
-    #[error("{hotkey} holds no uid: register it, it counts from the epoch after")]
+    #[error("{hotkey} is not registered: register it; registration takes effect in the next epoch")]
     NotRegistered {
         /// The signer.
         hotkey: Hotkey,
@@ -89,7 +89,7 @@ pub enum Inadmissible {
         threshold: Rao,
     },
     /// Fewer weights than the subnet wants.
-    #[error("the row has {entries} entries, fewer than the {least} that the subnet asks for")]
+    #[error("the weight vector has {entries} entries, fewer than the subnet's minimum of {least}")]
     TooFewWeights {
         /// Entries it has.
         entries: usize,
@@ -97,7 +97,7 @@ pub enum Inadmissible {
         least: u16,
     },
     /// Entries out of order, or two for one uid.
-    #[error("the entries do not rise strictly by uid")]
+    #[error("the entries are not in strictly ascending uid order")]
     NotRising,
     /// A weight on a uid that does not exist.
     #[error("there is a weight on uid {uid}, but the subnet has only {count} uids")]
@@ -108,19 +108,21 @@ pub enum Inadmissible {
         count: u16,
     },
     /// A weight on the signer itself.
-    #[error("uid {uid} weighs itself, which never counts: leave the entry out")]
+    #[error("uid {uid} sets a weight on itself, which never counts: remove the entry")]
     SelfWeight {
         /// The signer's uid.
         uid: Uid,
     },
     /// A row whose largest weight is not 65535.
-    #[error("the largest weight is {largest}, but a row is scaled so that it is 65535")]
+    #[error("the largest weight is {largest}, but weights must be scaled so that it is 65535")]
     NotUpscaled {
         /// Its largest weight.
         largest: u16,
     },
     /// One weight has more of the row than allowed.
-    #[error("the largest weight is 65535 of {sum} in all, above the share of {limit}/65535")]
+    #[error(
+        "the largest weight is 65535 of a total of {sum}, above the maximum share of {limit}/65535"
+    )]
     MaxWeight {
         /// Sum of the row.
         sum: u64,
@@ -129,8 +131,7 @@ pub enum Inadmissible {
     },
     /// The element of the task-seed chain does not lead to the last one shown.
     #[error(
-        "the task preimage of epoch {epoch} does not lead to the element shown in epoch {shown} \
-         in {steps} steps (at most {} are followed)",
+        "the task preimage of epoch {epoch} does not hash to the element revealed in epoch {shown} in {steps} steps (the limit is {})",
         seed::GAP_MAX
     )]
     Preimage {
@@ -143,15 +144,17 @@ pub enum Inadmissible {
     },
     /// Plain weights where they are hidden, or the other way round.
     #[error(
-        "the subnet takes {} only",
-        if *hidden { "weight commits, and reveals of them," } else { "plain weights" }
+        "the subnet accepts only {}",
+        if *hidden { "weight commits and reveals" } else { "plain weights" }
     )]
     WeightsMode {
         /// The subnet's `commit_reveal_weights_enabled`.
         hidden: bool,
     },
     /// A row or commit too soon after the one before.
-    #[error("uid {uid} spoke in epoch {last}: its next row or commit may come {wait} epochs later")]
+    #[error(
+        "rate limit: uid {uid} set or committed weights in epoch {last} and may do so again {wait} epochs later"
+    )]
     RateLimit {
         /// The signer's uid.
         uid: Uid,
@@ -179,15 +182,14 @@ pub enum Inadmissible {
         expected: Hotkey,
     },
     /// A reveal of another row than the one committed to.
-    #[error("row, score root and salt do not lead to the commitment {expected}")]
+    #[error("the weights, score root and salt do not match the commitment {expected}")]
     Commitment {
         /// The commitment in the state.
         expected: Digest,
     },
     /// Evidence of an offence too old, or in an epoch to come.
     #[error(
-        "the offence is of epoch {epoch}; when epoch {closing} closes it must be one of the last \
-         {unbonding} or that one"
+        "the offence in epoch {epoch} is out of range: it must be in the closing epoch {closing} or the {unbonding} epochs before it"
     )]
     EvidenceEpoch {
         /// Epoch of the offence.
@@ -198,7 +200,7 @@ pub enum Inadmissible {
         unbonding: u64,
     },
     /// Evidence against somebody with nothing to lose.
-    #[error("{hotkey} has nothing at stake, nor has a hotkey that took its place")]
+    #[error("{hotkey} has no stake to slash, nor has any hotkey that replaced it")]
     NotSlashable {
         /// The offender.
         hotkey: Hotkey,
@@ -210,7 +212,7 @@ pub enum Inadmissible {
         hotkey: Hotkey,
     },
     /// Evidence about weights that stand no more.
-    #[error("{hotkey} has neither an open commit nor a row of epoch {epoch} to lose")]
+    #[error("{hotkey} has neither an open commit nor weights of epoch {epoch} to forfeit")]
     NothingToLose {
         /// The offender.
         hotkey: Hotkey,
@@ -218,7 +220,7 @@ pub enum Inadmissible {
         epoch: Epoch,
     },
     /// An operation past its window.
-    #[error("it was valid until epoch {valid_until}, but the next cut closes epoch {epoch}")]
+    #[error("the operation expired after epoch {valid_until}; the next cut closes epoch {epoch}")]
     Expired {
         /// Its last epoch.
         valid_until: Epoch,
@@ -226,7 +228,7 @@ pub enum Inadmissible {
         epoch: Epoch,
     },
     /// An operation whose window ends too late.
-    #[error("it is valid until epoch {valid_until}; the latest that may be asked is {latest}")]
+    #[error("the operation is valid until epoch {valid_until}, but the latest allowed is {latest}")]
     TooFarAhead {
         /// Its last epoch.
         valid_until: Epoch,
@@ -234,14 +236,16 @@ pub enum Inadmissible {
         latest: Epoch,
     },
     /// An operation of a coldkey that owns nothing here.
-    #[error("{coldkey} has no account here: it gets one by a transfer or by a registration")]
+    #[error(
+        "{coldkey} has no account in this subnet: a transfer to it or a registration creates one"
+    )]
     NoAccount {
         /// The signer.
         coldkey: Coldkey,
     },
     /// A nonce that is used up or too far ahead.
     #[error(
-        "its nonce is {nonce}, but the signer's next is {next}, and {window} may wait at a time"
+        "nonce {nonce} is out of range: the signer's next nonce is {next}, and at most {window} operations may be pending"
     )]
     Nonce {
         /// Its nonce.
@@ -252,7 +256,9 @@ pub enum Inadmissible {
         window: u64,
     },
     /// An account too poor to send operations.
-    #[error("{coldkey} holds {holding} in balance and stake; to send operations it needs {least}")]
+    #[error(
+        "{coldkey} has {holding} in balance and stake, but sending operations requires {least}"
+    )]
     MinBalance {
         /// The signer.
         coldkey: Coldkey,
@@ -265,13 +271,13 @@ pub enum Inadmissible {
     #[error("the subnet does not allow registrations")]
     RegistrationClosed,
     /// Every uid is held by a member of the committee, the owner or who came in the last four epochs.
-    #[error("the subnet is full: all {max} uids are held, and none of them may be replaced")]
+    #[error("the subnet is full: all {max} uids are taken and none can be replaced")]
     Full {
         /// The subnet's `max_allowed_uids`.
         max: u16,
     },
     /// The hotkey has a uid already.
-    #[error("{hotkey} holds uid {uid} already")]
+    #[error("{hotkey} is already registered as uid {uid}")]
     AlreadyRegistered {
         /// The signer.
         hotkey: Hotkey,
@@ -280,7 +286,7 @@ pub enum Inadmissible {
     },
     /// A hotkey that was rotated or slashed away.
     #[error(
-        "{hotkey} gave its uid to another hotkey, or was slashed: it may register again {}",
+        "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
         again(.until.as_ref())
     )]
     FormerHotkey {
@@ -290,7 +296,7 @@ pub enum Inadmissible {
         until: Option<Epoch>,
     },
     /// A take above what any owner may keep.
-    #[error("the take is {take}/65535, above the highest of {TAKE_MAX}/65535")]
+    #[error("the take is {take}/65535, above the maximum of {TAKE_MAX}/65535")]
     Take {
         /// The take asked for.
         take: u16,
@@ -302,7 +308,9 @@ pub enum Inadmissible {
         change: Change,
     },
     /// A revision for an epoch too far ahead.
-    #[error("it is meant for epoch {effective}; the latest that may be asked is {latest}")]
+    #[error(
+        "the revision would take effect in epoch {effective}, but the latest allowed is {latest}"
+    )]
     Effective {
         /// The epoch it names.
         effective: Epoch,
@@ -311,14 +319,14 @@ pub enum Inadmissible {
     },
     /// A revision or approval of a coldkey that has no say.
     #[error(
-        "{coldkey} has no say in revisions: members of the committee have, and the owner may propose"
+        "{coldkey} is not an eligible voter on revisions: committee members vote and propose, and the owner may propose"
     )]
     NoVoice {
         /// The signer.
         coldkey: Coldkey,
     },
     /// A registration, or a word about another chain's registry, with a nonce.
-    #[error("it is signed by a hotkey without account or tenancy: its nonce must be 0")]
+    #[error("the nonce must be 0 when the signer is a hotkey without an account or membership")]
     RegistrationNonce,
     /// A change of what another chain decides.
     #[error(
@@ -326,11 +334,11 @@ pub enum Inadmissible {
     )]
     RegisteredElsewhere,
     /// A word about another chain's registry in a subnet that keeps its own.
-    #[error("this subnet keeps its own registry and follows no other")]
+    #[error("this subnet keeps its own registry and does not follow an external one")]
     NoRegistry,
     /// A snapshot of another registry, or of a block that is not read.
     #[error(
-        "the subnet follows netuid {netuid} of the chain that its manifest names, every {every} blocks"
+        "registry mismatch: the subnet follows netuid {netuid} of the chain in its manifest, every {every} blocks"
     )]
     OtherRegistry {
         /// The number it follows.
@@ -339,7 +347,7 @@ pub enum Inadmissible {
         every: u64,
     },
     /// A snapshot that is not newer than the one taken last.
-    #[error("block {height} is not newer than block {last}, whose registry was taken already")]
+    #[error("block {height} is not newer than block {last}, whose registry was already applied")]
     OldRegistry {
         /// Height of the block.
         height: u64,
@@ -347,31 +355,33 @@ pub enum Inadmissible {
         last: u64,
     },
     /// A word about another chain's registry by somebody who closes no epoch.
-    #[error("{hotkey} does not sit on the committee")]
+    #[error("{hotkey} is not in the committee")]
     NoSeat {
         /// The signer.
         hotkey: Hotkey,
     },
     /// A key that signatures could be forged for.
-    #[error("the {which} is not a sound ed25519 key")]
+    #[error("the {which} is not a valid ed25519 key")]
     WeakKey {
         /// `hotkey`, `coldkey` or `receiver`.
         which: &'static str,
     },
     /// A validator without seed tail, or a miner with one.
-    #[error("a validator registers the tail of a task-seed chain, a miner none; this is a {}", role.name())]
+    #[error("invalid task-seed tail for a {}: a validator must register one and a miner must not", role.name())]
     SeedTail {
         /// Its role.
         role: Role,
     },
     /// Work bound to a cut that is not recent.
-    #[error("its proof of work is bound to cut {prev}, which is not one of the last 5: work anew")]
+    #[error(
+        "the proof of work is bound to cut {prev}, which is not one of the last 5: compute it again"
+    )]
     StaleWork {
         /// The cut it names.
         prev: CutId,
     },
     /// Not enough work.
-    #[error("its proof of work does not reach the difficulty of {difficulty}: work anew")]
+    #[error("the proof of work does not reach the difficulty of {difficulty}: compute it again")]
     LittleWork {
         /// The difficulty now.
         difficulty: u64,

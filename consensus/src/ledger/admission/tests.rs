@@ -228,7 +228,7 @@ fn a_full_or_closed_subnet_refuses_clearly() {
     assert_eq!(refused, Inadmissible::Full { max: 2 });
     assert_eq!(
         refused.to_string(),
-        "the subnet is full: all 2 uids are held, and none of them may be replaced"
+        "the subnet is full: all 2 uids are taken and none can be replaced"
     );
     let closed = Subnet::with(&[30], 1, |m| m.hyperparameters.registration_allowed = false);
     let state = genesis(&closed);

@@ -37,7 +37,7 @@ pub use stake::{DELEGATORS_MAX, TAKE_RAISE_EPOCHS};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExecuteError {
     /// An item that no cut may hold.
-    #[error("item {item} may not stand in this cut: {reason}")]
+    #[error("item {item} is not admissible in this cut: {reason}")]
     Inadmissible {
         /// The item.
         item: ItemId,
@@ -45,7 +45,7 @@ pub enum ExecuteError {
         reason: Inadmissible,
     },
     /// The epoch function refused the state: a broken invariant of the ledger.
-    #[error("the epoch function refused the state of the ledger")]
+    #[error("the epoch function rejected the ledger state")]
     Yuma(#[source] YumaError),
     /// Amounts came from nothing or went nowhere: a broken invariant of the ledger.
     #[error("supply is {}, but should be {}: {terms}", terms.after.total(), terms.expected())]

@@ -56,11 +56,11 @@ macro_rules! public_key {
     };
 }
 
-public_key!(Coldkey, "has a key that is no coldkey");
-public_key!(Hotkey, "has a key that is no hotkey");
+public_key!(Coldkey, "has a key that is not a coldkey");
+public_key!(Hotkey, "has a key that is not a hotkey");
 
 impl Key for Uid {
-    const RULE: &'static str = "has a key that is no uid";
+    const RULE: &'static str = "has a key that is not a uid";
 
     fn to_key(&self) -> Vec<u8> {
         self.get().to_be_bytes().to_vec()
@@ -76,7 +76,7 @@ impl Key for Uid {
 }
 
 impl Key for Epoch {
-    const RULE: &'static str = "has a key that is no epoch";
+    const RULE: &'static str = "has a key that is not an epoch";
 
     fn to_key(&self) -> Vec<u8> {
         self.get().to_be_bytes().to_vec()
@@ -93,7 +93,7 @@ impl Key for Epoch {
 
 /// The number of a revision.
 impl Key for u64 {
-    const RULE: &'static str = "has a key that is no number";
+    const RULE: &'static str = "has a key that is not a number";
 
     fn to_key(&self) -> Vec<u8> {
         self.to_be_bytes().to_vec()
@@ -109,7 +109,7 @@ impl Key for u64 {
 }
 
 impl Key for CommitKey {
-    const RULE: &'static str = "has a key that is no uid, mechanism and epoch";
+    const RULE: &'static str = "has a key that is not a uid, mechanism and epoch";
 
     fn to_key(&self) -> Vec<u8> {
         [self.uid.to_key(), self.mechid.to_be_bytes().to_vec(), self.epoch.to_key()].concat()
@@ -129,7 +129,7 @@ impl Key for CommitKey {
 
 /// A key of two parts; the last 32 bytes are the second.
 impl<A: Key> Key for (A, Coldkey) {
-    const RULE: &'static str = "has a key of other parts than its table wants";
+    const RULE: &'static str = "has a key with the wrong parts for its table";
 
     fn to_key(&self) -> Vec<u8> {
         [self.0.to_key(), self.1.to_key()].concat()
@@ -146,7 +146,7 @@ impl<A: Key> Key for (A, Coldkey) {
 }
 
 impl Key for (Epoch, Hotkey, Coldkey) {
-    const RULE: &'static str = "has a key of other parts than its table wants";
+    const RULE: &'static str = "has a key with the wrong parts for its table";
 
     fn to_key(&self) -> Vec<u8> {
         [self.0.to_key(), self.1.to_key(), self.2.to_key()].concat()

@@ -185,7 +185,7 @@ impl fmt::Display for RowDifference {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StateError {
     /// A table that no state has.
-    #[error("there are rows of a table {0}, which no state has")]
+    #[error("the state has rows of unknown table {0}")]
     UnknownTable(u8),
     /// A row that is none of its table.
     #[error("the row of {} in table {} {rule}", table.show_key(key), table.name())]
@@ -201,10 +201,10 @@ pub enum StateError {
     #[error("the row of table {} is missing", .0.name())]
     Missing(Table),
     /// Balances, stakes and what lies between them reach [`Rao::SUPPLY_MAX`].
-    #[error("all amounts add up to {0} rao, 2^62 or more")]
+    #[error("the total supply of {0} rao is too large: it must be below 2^62")]
     Supply(u128),
     /// Nobody could close the next epoch.
-    #[error("no participant is a validator with permit and stake")]
+    #[error("no participant is a validator with a permit and stake")]
     NoCommittee,
 }
 
@@ -495,25 +495,28 @@ mod tests {
         };
         assert_eq!(read(&|_| {}), Ok(()));
         assert_eq!(read(&|rows| rows.clear()), Err(StateError::Missing(Table::Chain)));
-        assert_eq!(refuse(99, &[], &[]), "there are rows of a table 99, which no state has");
+        assert_eq!(refuse(99, &[], &[]), "the state has rows of unknown table 99");
         let row = "the row of uid 2 in table participants";
-        assert_eq!(refuse(3, &[0, 2], &[0xff]), format!("{row} is not the protobuf expected"));
+        assert_eq!(
+            refuse(3, &[0, 2], &[0xff]),
+            format!("{row} is not the expected protobuf message")
+        );
         assert_eq!(refuse(3, &[0, 2], &[]), format!("{row} has a field out of range"));
         let twin = state.rows()[&(3, vec![0, 1])].clone();
-        assert!(refuse(3, &[0, 2], &twin).ends_with("holds the hotkey of another uid"));
+        assert!(refuse(3, &[0, 2], &twin).ends_with("has the hotkey of another uid"));
         let chain = [state.rows()[&(1, vec![])].clone(), vec![0x78, 1]].concat();
         assert!(refuse(1, &[], &chain).ends_with("is not in canonical form"));
         assert!(refuse(1, &[1], &[]).ends_with("has a key, but must have none"));
-        assert!(refuse(2, &[1], &[]).ends_with("has a key that is no coldkey"));
-        assert!(refuse(4, &[0], &[]).ends_with("has a key that is no uid"));
+        assert!(refuse(2, &[1], &[]).ends_with("has a key that is not a coldkey"));
+        assert!(refuse(4, &[0], &[]).ends_with("has a key that is not a uid"));
         let beyond = proto::SparseRow { uids: vec![1, 4], values: vec![1, 1] }.encode_to_vec();
         assert!(refuse(4, &[0, 0], &beyond).ends_with("names a uid that the subnet does not have"));
         let falling = proto::SparseRow { uids: vec![2, 1], values: vec![1, 1] }.encode_to_vec();
         assert!(refuse(5, &[0, 0], &falling).ends_with("has a field out of range"));
         let fine = proto::SparseRow { uids: vec![1], values: vec![1] }.encode_to_vec();
-        assert!(refuse(4, &[0, 9], &fine).ends_with("belongs to nobody"));
+        assert!(refuse(4, &[0, 9], &fine).ends_with("belongs to no participant"));
         let rich = proto::AccountRow { balance: u64::MAX, nonce: 0 }.encode_to_vec();
-        assert!(refuse(2, &[7; 32], &rich).contains("2^62 or more"));
+        assert!(refuse(2, &[7; 32], &rich).contains("must be below 2^62"));
         let nobody = read(&|rows| {
             let miner = |(table, key): &RowKey| *table == 3 && key[1] > 1;
             rows.retain(|key, _| key.0 < 3 || key.0 == 12 || miner(key));
@@ -540,16 +543,20 @@ mod tests {
         };
         assert!(refuse(7, &at(0, 9), amount(31)).ends_with("less stake than was delegated to it"));
         assert!(refuse(7, &at(0, 0), amount(1)).ends_with("is the owner's own stake"));
-        assert!(refuse(7, &at(9, 0), amount(1)).ends_with("belongs to nobody"));
+        assert!(refuse(7, &at(9, 0), amount(1)).ends_with("belongs to no participant"));
         assert!(refuse(7, &at(0, 9), amount(0)).ends_with("has a field out of range"));
-        assert!(refuse(7, &[0, 0], amount(1)).ends_with("other parts than its table wants"));
-        assert!(refuse(9, &at(0, 0), amount(31)).ends_with("more than there is to leave"));
+        assert!(refuse(7, &[0, 0], amount(1)).ends_with("the wrong parts for its table"));
+        assert!(
+            refuse(9, &at(0, 0), amount(31)).ends_with("exceeds the stake that can be withdrawn")
+        );
         let entering = [[7; 32], *coldkey(0).as_bytes()].concat();
-        assert!(refuse(8, &entering, amount(1)).ends_with("belongs to a hotkey without uid"));
+        assert!(refuse(8, &entering, amount(1)).ends_with("belongs to a hotkey without a uid"));
         let revision = proto::RevisionRow { proposer: vec![1; 32], ..Default::default() };
         let number = refuse(13, &1_u64.to_be_bytes(), revision.encode_to_vec());
         assert!(
-            number.ends_with("number 1 in table revisions has a number that was not given yet")
+            number.ends_with(
+                "number 1 in table revisions has a number that has not been assigned yet"
+            )
         );
     }
 }

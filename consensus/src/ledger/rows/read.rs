@@ -135,7 +135,7 @@ impl State {
         }
         let revisions = self.revisions.keys().find(|id| **id >= self.chain.next_revision);
         if let Some(id) = revisions {
-            return Err(bad(Table::Revisions, id, "has a number that was not given yet"));
+            return Err(bad(Table::Revisions, id, "has a number that has not been assigned yet"));
         }
         let supply = self.supply();
         if supply >= u128::from(Rao::SUPPLY_MAX.get()) {
@@ -170,7 +170,7 @@ impl State {
                 return Err(bad(Table::Participants, &uid, PAST_THE_LAST));
             }
             if self.uid_of(&one.hotkey) != Some(uid) {
-                return Err(bad(Table::Participants, &uid, "holds the hotkey of another uid"));
+                return Err(bad(Table::Participants, &uid, "has the hotkey of another uid"));
             }
         }
         Ok(())
@@ -180,17 +180,17 @@ impl State {
         for (key, commit) in self.commits() {
             let bad = |rule| Err(bad(Table::Commits, key, rule));
             if self.participant(key.uid).is_none() {
-                return bad("belongs to nobody");
+                return bad("belongs to no participant");
             }
             if key.epoch > self.epoch() {
-                return bad("is of an epoch to come");
+                return bad("is for a future epoch");
             }
             if commit.seed_epoch >= key.epoch {
-                return bad("follows on an element of its own epoch or later");
+                return bad("follows an element of the same or a later epoch");
             }
             let open = self.commits_of(key.uid).filter(|(other, _)| other.mechid == key.mechid);
             if open.count() > limits::OPEN_COMMITS {
-                return bad("is one of too many of its uid");
+                return bad("exceeds the limit of open commits for its uid");
             }
         }
         Ok(())
@@ -200,7 +200,7 @@ impl State {
     fn check_stake(&self) -> Result<(), StateError> {
         for key in self.delegations.keys() {
             match self.participant(key.0) {
-                None => return Err(bad(Table::Delegations, key, "belongs to nobody")),
+                None => return Err(bad(Table::Delegations, key, "belongs to no participant")),
                 Some(one) if one.coldkey == key.1 => {
                     return Err(bad(Table::Delegations, key, "is the owner's own stake"));
                 }
@@ -215,11 +215,11 @@ impl State {
         }
         for (key, amount) in &self.leaving {
             if *amount > self.staked_by(key.0, &key.1) {
-                return Err(bad(Table::Leaving, key, "is more than there is to leave"));
+                return Err(bad(Table::Leaving, key, "exceeds the stake that can be withdrawn"));
             }
         }
         match self.entering.keys().find(|key| self.uid_of(&key.0).is_none()) {
-            Some(key) => Err(bad(Table::Entering, key, "belongs to a hotkey without uid")),
+            Some(key) => Err(bad(Table::Entering, key, "belongs to a hotkey without a uid")),
             None => Ok(()),
         }
     }
@@ -258,7 +258,7 @@ fn dense(
         }
         match (slots.get(uid.index()), all.get_mut(uid.index())) {
             (Some(Some(_)), Some(place)) => *place = row,
-            _ => return Err(bad(table, &uid, "belongs to nobody")),
+            _ => return Err(bad(table, &uid, "belongs to no participant")),
         }
     }
     Ok(all)

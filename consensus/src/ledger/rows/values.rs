@@ -24,7 +24,8 @@ pub(super) trait Value: PartialEq + Sized {
     }
 
     fn from_bytes(bytes: &[u8]) -> Result<Self, &'static str> {
-        let proto = Self::Proto::decode(bytes).map_err(|_| "is not the protobuf expected")?;
+        let proto =
+            Self::Proto::decode(bytes).map_err(|_| "is not the expected protobuf message")?;
         let value = Self::from_proto(proto).ok_or("has a field out of range")?;
         if value.to_bytes() == bytes { Ok(value) } else { Err("is not in canonical form") }
     }

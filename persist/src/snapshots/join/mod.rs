@@ -62,7 +62,7 @@ pub enum JoinError {
         epoch: Epoch,
     },
     /// The manifest has no genesis.
-    #[error("the manifest breaks a rule")]
+    #[error("the manifest is invalid")]
     Manifest,
     /// Chunks cannot be kept.
     #[error("{0}")]
@@ -74,21 +74,23 @@ pub enum JoinError {
 enum BadOffer {
     #[error("no answer: {0}")]
     Silent(String),
-    #[error("it takes too long, and others come first")]
+    #[error("the transfer is too slow; other peers are tried first")]
     Slow,
-    #[error("an answer that says nothing")]
+    #[error("the response is empty")]
     Empty,
-    #[error("who certified epoch {0} is not known there: it began with a snapshot of it")]
+    #[error(
+        "the peer does not know the committee of epoch {0}: it started from a snapshot of that epoch"
+    )]
     NoCommittee(Epoch),
-    #[error("its cut of the checkpoint's epoch is {found}, not {expected}")]
+    #[error("the peer's cut for the checkpoint epoch is {found}, not {expected}")]
     OtherCheckpoint { expected: CutId, found: CutId },
     #[error("{0}")]
     Chain(#[from] ChainError),
     #[error("{0}")]
     Decode(#[from] DecodeError),
-    #[error("its header names another cut than the certified one of that epoch")]
+    #[error("the snapshot header does not name the certified cut of that epoch")]
     OtherCut,
-    #[error("chunk {0} is not the one that its header lists")]
+    #[error("chunk {0} does not match the snapshot header")]
     Chunk(usize),
     #[error("{0}")]
     Snapshot(#[from] BadSnapshot),
@@ -368,7 +370,7 @@ impl Peers {
 
     /// Takes no more from this peer, and says why.
     fn lost(&mut self, world: &impl Surroundings, peer: Hotkey, error: &BadOffer) {
-        tracing::warn!(%peer, %error, "nothing is taken from this peer for now");
+        tracing::warn!(%peer, %error, "not using this peer for the snapshot for now");
         self.offers.remove(&peer);
         self.lost.insert(peer);
         if !error.is_innocent() {
@@ -425,9 +427,7 @@ fn report(checkpoint: Checkpoint, loaded: &Loaded) {
         tracing::warn!(
             %checkpoint,
             age,
-            "the checkpoint is older than half the unbonding time ({half} epochs): those who \
-             left the committee since then could have made a second history. Compare the cut of a \
-             recent epoch with somebody you trust"
+            "the checkpoint is older than half the unbonding time ({half} epochs): validators that have left the committee since could have forged a second history. Compare the cut of a recent epoch with a source you trust"
         );
     }
 }

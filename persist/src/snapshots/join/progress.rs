@@ -74,7 +74,7 @@ impl Progress {
         };
         (self.since, self.before) = (world.elapsed(), bytes);
         if chunks > 0 {
-            tracing::info!(epoch = %header.epoch, chunks, bytes, "going on with what was fetched before");
+            tracing::info!(epoch = %header.epoch, chunks, bytes, "resuming the snapshot download");
         }
         self.show(world);
     }
@@ -99,7 +99,7 @@ impl Progress {
         let Joining { cut, epoch, chunks, chunks_all, bytes, bytes_all, bytes_per_second } = now;
         let eta_s = now.eta_s();
         match chunks_all {
-            0 => tracing::info!(cut, of = epoch, "joining: following certified cuts"),
+            0 => tracing::info!(cut, of = epoch, "joining: syncing certified cuts"),
             _ => tracing::info!(
                 epoch,
                 chunks,
