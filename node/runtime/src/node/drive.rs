@@ -227,14 +227,14 @@ fn may_pass(error: &NodeError) -> bool {
 fn suspend(rest: &Rest, reason: &str) {
     tracing::error!(
         target: LOG, reason,
-        "the disk is not writable: signing is suspended until it is; reads are still served"
+        "the disk rejects writes: signing is suspended until it is writable; reads are still served"
     );
     metrics::suspended(true);
     rest.view.update(|view| {
         view.storage = Some(reason.to_owned());
         view.suspensions = view.suspensions.saturating_add(1);
         view.signing = false;
-        view.signing_reason = "the disk is not writable";
+        view.signing_reason = "the disk rejects writes";
         view.deadline = None;
         view.round = None;
     });
