@@ -407,7 +407,7 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
     if args.purge {
         if layout.is_foreign()? {
             let sentence = format!(
-                "cannot purge {}: it contains files but no testnet",
+                "cannot purge {}: it is not empty and is not a testnet directory",
                 layout.dir().display()
             );
             return Err(Failure::input(Code::TESTNET_FOREIGN, sentence)
