@@ -1,4 +1,4 @@
-//! The manifest, the key, and the data directory.
+//! Checks of the manifest, the hotkey and the data directory.
 
 use std::fs;
 use std::io;
@@ -48,9 +48,9 @@ pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
         && most >= committee.to_halt()
     {
         report.warning_with_hint(Code::STAKE_CONCENTRATED, format!(
-                "uid {uid} holds {} of the committee's stake at genesis: without it nothing is certified",
+                "uid {uid} holds {} of the committee's stake at genesis: no epoch can be certified without it",
                 committee.share(most)
-            ), "More stake on others spreads this: `ganglion delegate`, or another manifest before genesis.");
+            ), "Spread the stake with `ganglion delegate`, or change the manifest before genesis.");
     }
 }
 
@@ -71,7 +71,7 @@ pub(super) fn key(
     if asks {
         report.warning(
             Code::KEY_PASSWORD,
-            "the hotkey is encrypted and no password_file is set: somebody has to type the password \
+            "the hotkey is encrypted and no password_file is set: the password must be typed \
              at each start",
         );
     }
@@ -102,7 +102,7 @@ pub(super) fn directory(config: &Config, report: &mut Report) -> bool {
     if !dir.is_dir() {
         report.error_with_hint(
             Code::NOT_INITIALISED,
-            format!("{} is no data directory", dir.display()),
+            format!("data directory not found: {}", dir.display()),
             "Create it with `ganglion init --manifest FILE --hotkey NAME`, or name another node with --node.",
         );
         return false;
@@ -140,8 +140,8 @@ pub(super) fn data(patient: &mut Patient, report: &mut Report) {
 fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
     let flag = patient.flag();
     let recover = format!(
-        "`ganglion recover --dry-run {flag}` says what is damaged and what it would do; without --dry-run \
-         it does that."
+        "`ganglion recover --dry-run {flag}` shows the damage and the planned repairs; run it without \
+         --dry-run to apply them."
     );
     let before = report.findings.len();
     if let Err(error) = &seen.certificates {
@@ -155,9 +155,9 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
         Err(error) => report.error_with_hint(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
         Ok(_) if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) => report.error_with_hint(
             Code::RETIRED,
-            "the signing history of this node was exported, so it signs nothing: its key may sign elsewhere",
+            "this node does not sign because its slashing-protection data was exported: its key may be signing elsewhere",
             format!(
-                "Run the key where its history was imported. If it never was: `ganglion keys history \
+                "Use the key on the node that imported the data. If it was never imported, run `ganglion keys history \
                  reinstate --yes {flag}`."
             ),
         ),
@@ -173,13 +173,13 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
         report.note(
             "set-aside",
             format!(
-                "{} was damaged and put aside; remove it once you need it no more",
+                "{} was damaged and quarantined; remove it when you no longer need it",
                 path.display()
             ),
         );
     }
     for path in &seen.strays {
-        report.note("stray", format!("{} is not of this program", path.display()));
+        report.note("stray", format!("{} was not created by ganglion", path.display()));
     }
     if report.findings.len() == before {
         let last = match patient.certified {
@@ -193,20 +193,20 @@ fn contents(patient: &Patient, seen: &Contents, report: &mut Report) {
 fn mute(seen: &Contents, report: &mut Report) {
     let until = match &seen.standing {
         Some(SigningStatus::MuteThrough { epoch }) => format!("through epoch {epoch}"),
-        Some(SigningStatus::MuteUnknown) => "until one whole epoch has passed".into(),
+        Some(SigningStatus::MuteUnknown) => "until one full epoch has passed".into(),
         _ => return,
     };
     report.warning_with_hint(
         Code::MUTE,
-        format!("the node signs nothing {until}: what it signed before is not all there"),
-        "It ends by itself once epochs are certified without it. Never copy an older data directory over \
-         this one to shorten it.",
+        format!("the node does not sign {until}: its record of earlier signatures is incomplete"),
+        "Signing resumes automatically once the other nodes have certified those epochs. Never restore \
+         an older data directory to shorten the wait.",
     );
 }
 
 fn space(dir: &Path, report: &mut Report) {
     let Ok(free) = fs4::available_space(dir) else { return };
-    let sentence = format!("{} are free for {}", show_bytes(free), dir.display());
+    let sentence = format!("{} of disk space free for {}", show_bytes(free), dir.display());
     if free < LITTLE_SPACE {
         report.error(Code::DISK_FULL, sentence);
     } else if free < LOW_SPACE {
@@ -236,13 +236,16 @@ fn medium(dir: &Path, report: &mut Report) {
     } else if ["tmpfs", "ramfs"].contains(&kind) {
         report.warning(
             Code::DISK_MEMORY,
-            format!("{} is in memory ({kind}): a restart of the machine loses it", dir.display()),
+            format!(
+                "{} is in memory ({kind}): it is lost when the machine restarts",
+                dir.display()
+            ),
         );
     } else if kind == "overlay" {
         report.warning(
             Code::DISK_CONTAINER,
             format!(
-                "{} is in the writable layer of a container, which goes with it",
+                "{} is in the writable layer of a container and is lost when the container is removed",
                 dir.display()
             ),
         );
@@ -280,7 +283,7 @@ fn writable(dir: &Path, report: &mut Report) {
             let word = files::shell_word(&dir.display().to_string());
             report.warning_with_hint(
                 Code::DIRECTORY_OPEN,
-                format!("others may change files in {} (mode {mode:04o})", dir.display()),
+                format!("other users can modify files in {} (mode {mode:04o})", dir.display()),
                 format!("Run: chmod go-w {word}"),
             );
         }

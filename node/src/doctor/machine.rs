@@ -1,4 +1,4 @@
-//! What the machine has to give: memory, open files, and the time.
+//! Checks of the host: free memory, the open-file limit and the clock.
 
 use std::fs;
 use std::path::Path;
@@ -25,7 +25,7 @@ pub(super) fn memory(report: &mut Report) {
     let group = read("memory.max").zip(read("memory.current"));
     let group = group.as_ref().map(|(max, current)| (max.as_str(), current.as_str()));
     let Some(free) = free_memory(&machine, group) else { return };
-    let sentence = format!("{} of memory are free", show_bytes(free));
+    let sentence = format!("{} of memory free", show_bytes(free));
     if free < LITTLE_MEMORY {
         report.error(Code::MEMORY, sentence);
     } else if free < LOW_MEMORY {
@@ -50,7 +50,7 @@ pub(super) fn open_files(connections: u32, report: &mut Report) {
     let Ok(limits) = fs::read_to_string("/proc/self/limits") else { return };
     let Some(most) = open_files_most(&limits) else { return };
     let needed = u64::from(connections) + OWN_FILES;
-    let sentence = format!("{most} files may be open, {needed} may be needed");
+    let sentence = format!("the open-file limit is {most}; up to {needed} may be needed");
     if most < needed {
         report.error_with_hint(
             Code::OPEN_FILES,
@@ -83,7 +83,7 @@ pub(super) fn clock(patient: &Patient, report: &mut Report) {
     let least = genesis.saturating_add(epochs.saturating_mul(patient.manifest.epoch_ms));
     if epochs > 0 && now.saturating_add(CLOCK_SLACK_MS) < least {
         report.error(Code::CLOCK, format!(
-                "epoch {epochs} is certified here and by this clock has not ended yet: the clock is at least \
+                "epoch {epochs} is certified but has not ended by the system clock: the clock is at least \
                  {} behind",
                 show_ms(least - now)
             ));
@@ -93,7 +93,7 @@ pub(super) fn clock(patient: &Patient, report: &mut Report) {
         let left = show_ms(genesis - now);
         report.note("clock", format!("genesis is {left} from now, if this clock is right"));
     } else {
-        report.good("clock", "agrees with what is certified here");
+        report.good("clock", "consistent with the certified epochs");
     }
 }
 

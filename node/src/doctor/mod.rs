@@ -1,10 +1,10 @@
-//! What hinders a node, and how to mend it: `ganglion doctor`.
+//! The checks behind `ganglion doctor`, which diagnose node problems and suggest fixes.
 //!
 //! ```text
 //! settings ─► manifest, key, files ─► machine ─► network ─► worker, anchors ─► the running node
 //! ```
-//! Each part adds findings to one report and changes nothing, but for a file of a few bytes that it writes
-//! into the data directory and removes. A part that cannot be looked at because an earlier one is missing is left out.
+//! Each check adds findings to one report. Nothing is changed, except that a small probe file is
+//! written to the data directory and removed. A check is skipped if its prerequisite is missing.
 
 mod files;
 mod machine;
@@ -146,7 +146,7 @@ pub async fn examine(
             return report;
         }
     };
-    report.good("settings", format!("every setting of {} holds", config.data_dir.display()));
+    report.good("settings", format!("all settings of {} are valid", config.data_dir.display()));
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     machine::memory(&mut report);

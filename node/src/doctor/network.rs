@@ -1,4 +1,4 @@
-//! Ports of this node, addresses that others see, and the nodes that it begins with.
+//! Checks of the node's listening ports, advertised addresses and bootnodes.
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _, UdpSocket};
@@ -94,7 +94,7 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
     if listen.iter().all(Endpoint::is_loopback) && external.is_empty() {
         report.warning(
             Code::LISTEN_LOOPBACK,
-            "the bootnodes are on other machines, and this node listens to its own machine only",
+            "the bootnodes are on other machines, but this node listens only on loopback",
         );
         return;
     }
@@ -104,7 +104,7 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
         {
             report.warning(
                 Code::EXTERNAL_PRIVATE,
-                format!("`external` tells others {}, which is no public address", endpoint.host),
+                format!("`external` advertises {}, which is not a public address", endpoint.host),
             );
         }
     }
@@ -116,7 +116,7 @@ pub(super) fn addresses(patient: &Patient, report: &mut Report) {
         report.warning(
             Code::NAT,
             format!(
-                "this machine is {own} in its own network: others reach it through relays at best"
+                "this machine has the private address {own}: peers may only be able to reach it through relays"
             ),
         );
     }
@@ -144,7 +144,7 @@ pub(super) fn ports(patient: &Patient, report: &mut Report) {
     }
     bind(patient.config.api, "api", &mut held, report);
     if report.findings.len() == before {
-        report.good("ports", "the node can listen where it is told to");
+        report.good("ports", "the node can listen on its configured addresses");
     }
 }
 
@@ -165,13 +165,13 @@ fn bind(address: SocketAddr, flag: &str, held: &mut Vec<TcpListener>, report: &m
         ErrorKind::AddrNotAvailable => (
             Code::ADDRESS_FOREIGN,
             format!(
-                "Set --{flag} to an address of this machine (`ip address`), or to 0.0.0.0; what others \
-                 should be told goes into --external."
+                "Set --{flag} to an address of this machine (`ip address`), or to 0.0.0.0; set the \
+                 address advertised to peers with --external."
             ),
         ),
         _ => (
             Code::PORT_FORBIDDEN,
-            format!("Set --{flag} to a port from 1024 on, or allow this user the port."),
+            format!("Set --{flag} to port 1024 or above, or permit this user to bind the port."),
         ),
     };
     report.error_with_hint(code, format!("cannot listen at {address}: {error}"), hint);
@@ -196,7 +196,7 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
         if !alone && patient.certified.is_none() {
             report.warning(
                 Code::NO_BOOTNODES,
-                "there are no bootnodes, and this node knows nobody yet: it waits until others connect to it",
+                "no bootnodes are set and this node knows no peers yet: it waits for inbound connections",
             );
         }
         return;
@@ -217,19 +217,19 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
             Reached::Yes => reached += 1,
             Reached::No(reason) => failed.push((
                 Code::BOOTNODE_UNREACHABLE,
-                format!("bootnode {address} does not answer: {reason}"),
+                format!("cannot reach bootnode {address}: {reason}"),
             )),
             Reached::Stranger => failed.push((
                 Code::BOOTNODE_STRANGER,
                 format!(
-                    "somebody answers at {}:{}, and it is no node of this subnet with that peer id",
+                    "handshake with {}:{} failed: it did not identify as a node of this subnet with that peer id",
                     endpoint.host, endpoint.port
                 ),
             )),
         }
     }
     if reached > 0 {
-        report.good("bootnodes", format!("{reached} of {} answer", config.bootnodes.len()));
+        report.good("bootnodes", format!("{reached} of {} reachable", config.bootnodes.len()));
     }
     for (code, sentence) in failed {
         if reached > 0 {
@@ -246,7 +246,7 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
     }
     let mut secret = [0; 32];
     if getrandom::fill(&mut secret).is_err() {
-        return Reached::No("no random number for a key".into());
+        return Reached::No("cannot generate a temporary key".into());
     }
     let settings = p2p::Config {
         bootnodes: vec![address.as_str().to_owned()],
@@ -254,7 +254,7 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
         ..p2p::Config::new(SigningKey::from_bytes(&secret), patient.manifest.subnet_id())
     };
     let Ok((network, mut events)) = p2p::start(settings).await else {
-        return Reached::No("the network does not start".into());
+        return Reached::No("cannot start the local network stack".into());
     };
     let met = async {
         while let Some(event) = events.recv().await {

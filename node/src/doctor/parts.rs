@@ -1,4 +1,4 @@
-//! The worker, and the chain of anchors.
+//! Checks of the worker and the anchor chain.
 
 use std::path::Path;
 use std::time::Duration;
@@ -30,7 +30,7 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
             Err(error) => report.warning_with_hint(
                 Code::WORKER_UNKNOWN,
                 format!("the manifest's scorer: {error}"),
-                "A newer release may have it; else set worker_command to a program that scores these tasks.",
+                "A newer release may include this scorer; otherwise set worker_command to a program that scores these tasks.",
             ),
         },
         Worker::Builtin(name) => match models::builtin(name) {
@@ -38,11 +38,11 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
             Ok(found) if found.task != task.task_type => report.error(
                 Code::WORKER_TASK,
                 format!(
-                    "{name} answers tasks of type {}, the subnet's are {}",
+                    "{name} handles tasks of type {}, but the subnet uses {}",
                     found.task, task.task_type
                 ),
             ),
-            Ok(_) => report.good("worker", format!("{name}, which comes with the node")),
+            Ok(_) => report.good("worker", format!("{name}, built in")),
         },
         Worker::Command(command) => program(patient, command, report).await,
     }
@@ -53,13 +53,12 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     match find(word) {
         Found::Runs => {}
         Found::No => {
-            return report
-                .error(Code::WORKER_MISSING, format!("the worker's program {word} is not there"));
+            return report.error(Code::WORKER_MISSING, format!("worker program {word} not found"));
         }
         Found::Forbidden => {
             return report.error_with_hint(
                 Code::WORKER_NOT_EXECUTABLE,
-                format!("the worker's program {word} cannot be run"),
+                format!("worker program {word} is not executable"),
                 format!("Run: chmod +x {}", crate::files::shell_word(word)),
             );
         }
@@ -85,13 +84,13 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
             WorkerState::BackOff { reason, .. } => Some(reason.clone()),
             WorkerState::Starting | WorkerState::Stopped => Some("it is stopped".into()),
         },
-        Ok(Err(_)) => Some("it does not answer".into()),
+        Ok(Err(_)) => Some("it does not respond".into()),
         Err(_) => {
             let waited = WORKER_TIMEOUT.as_secs();
             report.warning_with_hint(
                 Code::WORKER_SILENT,
                 format!("the worker is still loading after {waited} s"),
-                "Wait for it in `ganglion status`: the node allows it worker_startup_timeout.",
+                "Start the node and watch `ganglion status`; it waits up to worker_startup_timeout for the worker.",
             );
             None
         }
@@ -100,9 +99,9 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     if let Some(reason) = reason {
         report.error_with_hint(
             Code::WORKER_SILENT,
-            format!("the worker does not come up: {reason}"),
-            "Run its command by hand to see what it says; `ganglion worker check -- COMMAND` measures it, and \
-             docs/spec/worker.md has the few methods.",
+            format!("the worker failed to start: {reason}"),
+            "Run the worker command manually to see its output, or test it with \
+             `ganglion worker check -- COMMAND`. The protocol is in docs/spec/worker.md.",
         );
     }
 }
@@ -153,10 +152,10 @@ fn runs(path: &Path) -> Found {
 
 pub(super) async fn anchor(patient: &Patient, report: &mut Report) {
     match &patient.config.anchor.backend {
-        AnchorBackend::None => {
-            report.note("anchor", "epochs are anchored nowhere, as the settings say")
+        AnchorBackend::None => report.note("anchor", "anchoring is disabled in the settings"),
+        AnchorBackend::Embedded => {
+            report.good("anchor", "epochs are anchored in this node's signed log")
         }
-        AnchorBackend::Embedded => report.good("anchor", "epochs go to a signed log of this node"),
         outside => match chains::open(outside, patient.pair()) {
             Ok(chain) => ask(patient, chain.as_ref(), report).await,
             Err(error) => report.error(Code::ANCHOR_KEY, format!("anchors: {error}")),
@@ -172,29 +171,31 @@ async fn ask(patient: &Patient, chain: &dyn ganglion_chain::Anchor, report: &mut
     let survey = match timeout(CHAIN_TIMEOUT, chain.survey()).await {
         Ok(Ok(survey)) => survey,
         Ok(Err(error)) => {
-            return report.error(Code::ANCHOR_CHAIN, format!("the chain of anchors: {error}"));
+            return report
+                .error(Code::ANCHOR_CHAIN, format!("cannot query the anchor chain: {error}"));
         }
         Err(_) => {
             return report.error_with_hint(
                 Code::ANCHOR_CHAIN,
-                "the chain of anchors does not answer",
+                "the anchor chain does not respond",
                 "Check that the node at anchor_rpc runs and can be reached from here.",
             );
         }
     };
     let price = survey.price;
     match survey.balance {
-        None => {
-            report.note("anchor", "there is no key that pays: anchors are looked for, and not made")
-        }
+        None => report.note(
+            "anchor",
+            "no paying key is set: this node reads anchors but does not publish them",
+        ),
         Some(balance) if balance < price => report.error(
             Code::ANCHOR_POOR,
-            format!("the account that pays holds {balance}, and one anchor may cost {price}"),
+            format!("the paying account has {balance}, and one anchor may cost {price}"),
         ),
         Some(balance) if balance / 20 < price => report.warning(
             Code::ANCHOR_POOR,
             format!(
-                "the account that pays holds {balance}, enough for {} anchors",
+                "the paying account has {balance}, enough for {} anchors",
                 balance / price.max(1)
             ),
         ),

@@ -1,4 +1,4 @@
-//! The node itself, if it runs: what it says of itself.
+//! Checks of a running node, based on the status and readiness that its API reports.
 
 use super::{Patient, Report};
 use crate::api::types::{Ready, Status};
@@ -24,17 +24,17 @@ pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
             let process = pid.map_or_else(|| "a process".into(), |pid| format!("process {pid}"));
             report.error_with_hint(
                 Code::HELD,
-                format!("{process} holds the data directory and does not answer at {}: {error}", config.api),
-                "If it is this node, end it with SIGTERM, and with SIGKILL if it is still there after ten \
-                 seconds: nothing that it signed is lost. If it is another program, end that one.",
+                format!("{process} has locked the data directory but does not respond at {}: {error}", config.api),
+                "If it is this node, stop it with SIGTERM, or with SIGKILL after ten seconds; nothing that \
+                 it signed is lost. If it is another program, stop that program.",
             );
         }
         (None, Some(_)) => report.error_with_hint(
             Code::HELD,
-            "a process holds the data directory, and where its API is was not written down",
-            "End it with SIGTERM, and start the node again.",
+            "a process has locked the data directory, and its API address is unknown",
+            "Stop the process with SIGTERM and start the node again.",
         ),
-        (_, None) => report.note("stopped", "the node does not run"),
+        (_, None) => report.note("stopped", "the node is not running"),
     }
     false
 }
@@ -69,14 +69,14 @@ fn judge(
     if status.version != VERSION {
         report.warning(
             Code::VERSION,
-            format!("version {} runs, and this program is {}", status.version, VERSION),
+            format!(
+                "the node runs version {}, but this program is version {}",
+                status.version, VERSION
+            ),
         );
     }
     if status.is_hidden() {
-        report.warning(
-            Code::HIDDEN,
-            "others cannot connect to this node, and no relay takes connections for it",
-        );
+        report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
     }
     for reason in &ready.reasons {
         report.error(Code::NOT_READY, reason.as_str());

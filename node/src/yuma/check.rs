@@ -1,4 +1,4 @@
-//! Comparing a result with what a vector expects.
+//! Compares epoch results with a test vector's expected values.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What can be wrong with a vector file, in sentences with a cure.
+//! Errors in test vector files, with their locations and hints.
 
 use std::fmt;
 use std::io;
@@ -39,7 +39,7 @@ pub enum VectorError {
         source: io::Error,
     },
     /// The file breaks off or is damaged.
-    #[error("{place}: cannot read on: {source}")]
+    #[error("{place}: read failed: {source}")]
     Read {
         /// The line being read.
         place: Location,
@@ -93,7 +93,7 @@ pub enum VectorError {
         source: YumaError,
     },
     /// There is nothing in the file to check.
-    #[error("{file} holds no case, so nothing was checked")]
+    #[error("{file} contains no cases, so nothing was checked")]
     NoCase {
         /// Name of the file.
         file: String,
@@ -172,7 +172,7 @@ impl Diagnose for VectorError {
                 Rule::NoSuchRow { .. } => "Name uids below `n`, or set the whole matrix with `n`.",
                 Rule::NoCommitBlocks => "Add `commit_blocks` with one block for each uid.",
                 Rule::NothingExpected => {
-                    "Use `ganglion yuma run` to see what it gives, or add `expected`."
+                    "Use `ganglion yuma run` to see the step's results, or add `expected`."
                 }
             },
             Self::Epoch { source: YumaError::Length { .. }, .. } => {

@@ -1,4 +1,4 @@
-//! The vector format: what a line holds and how a result is written.
+//! The vector format: the cases read from each line and the results written for them.
 
 use ganglion_consensus::yuma::{EpochInput, EpochOutput, Hyperparameters, SparseRow};
 use serde::de::DeserializeOwned;

@@ -1,4 +1,4 @@
-//! Lines of a file that may be compressed, without ever holding more than one.
+//! Reads a plain or gzip-compressed file one line at a time, with a limit on line length.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};

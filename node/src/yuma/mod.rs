@@ -1,4 +1,4 @@
-//! Yuma vectors: files of epochs with their expected results, run and checked against our epoch.
+//! Runs Yuma test vectors (files of epochs with expected results) through the epoch function.
 //!
 //! The format is in `docs/spec/yuma.md`, "Vectors": one case per line as a JSON object, which holds
 //! an input state and steps that change it. [`run`] prints what each step gives, [`check()`] compares

@@ -1,4 +1,4 @@
-//! `ganglion verify --anchor`: whether a proven cut stands on a chain.
+//! `ganglion verify --anchor`: checks that a proven cut is anchored on a chain.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -23,22 +23,22 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 /// Which anchor, and whom to ask about it.
 #[derive(Debug, Args)]
 pub(crate) struct AnchoredArgs {
-    /// Check an anchor too: what `ganglion anchor find EPOCH --json` printed
+    /// Also verify an anchor, from the output of `ganglion anchor find EPOCH --json`
     #[arg(long, value_name = "FILE", requires = "anchor_rpc")]
     anchor: Option<PathBuf>,
-    /// The chain's node to ask: one that you trust
+    /// RPC URL of a chain node that you trust
     #[arg(long, value_name = "URL", requires = "anchor")]
     anchor_rpc: Option<String>,
-    /// Number of an EVM chain
+    /// Chain id of an EVM chain
     #[arg(long, value_name = "NUMBER", requires_all = ["anchor", "anchor_contract"])]
     anchor_chain_id: Option<u64>,
-    /// The contract on it
+    /// Address of the anchor contract on the EVM chain
     #[arg(long, value_name = "ADDRESS", requires_all = ["anchor", "anchor_chain_id"])]
     anchor_contract: Option<String>,
-    /// Take an anchor as final after so many blocks, where an EVM chain's node does not say it
+    /// Treat an anchor as final after this many blocks, if the EVM node does not report finality
     #[arg(long, value_name = "BLOCKS", requires_all = ["anchor", "anchor_contract"])]
     anchor_blocks: Option<u64>,
-    /// Hash of the first block of a Substrate chain
+    /// Genesis hash of a Substrate chain
     #[arg(long, value_name = "HASH", requires = "anchor", conflicts_with = "anchor_contract")]
     anchor_genesis: Option<String>,
 }
@@ -57,13 +57,13 @@ impl AnchoredArgs {
         let Some(path) = &self.anchor else { return Ok(()) };
         let text = files::read_text(path, FILE_BYTES_MAX)?;
         let claims: Vec<AnchorFound> = serde_json::from_str(&text).map_err(|error| {
-            let sentence = format!("{} holds no anchors: {error}", path.display());
+            let sentence = format!("invalid anchor file {}: {error}", path.display());
             Failure::input(Code::ANCHOR_FORM, sentence)
         })?;
         let chain = self.chain()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| refused(&error.to_string()))?;
-        let mut reasons = vec!["the file holds no anchor".to_owned()];
+        let mut reasons = vec!["the file contains no anchors".to_owned()];
         for claim in &claims {
             match runtime.block_on(holds(chain.as_ref(), claim, proof, proven)) {
                 Ok(held) => {
@@ -80,12 +80,12 @@ impl AnchoredArgs {
     fn chain(&self) -> Result<Arc<dyn Anchor>, Failure> {
         let rpc = self.anchor_rpc.clone().unwrap_or_default();
         let wrong = |value: &str, what: &str, rule: String| {
-            let sentence = format!("{value:?} is no {what}: it {rule}");
+            let sentence = format!("invalid {what} {value:?}: it {rule}");
             Failure::input(Code::CHAIN_VALUE, sentence)
         };
         let backend = if let Some(genesis) = &self.anchor_genesis {
             let hash = config::genesis(genesis);
-            let genesis = hash.map_err(|rule| wrong(genesis, "hash of a block", rule))?;
+            let genesis = hash.map_err(|rule| wrong(genesis, "block hash", rule))?;
             AnchorBackend::Substrate(SubstrateConfig {
                 rpc,
                 genesis,
@@ -95,7 +95,7 @@ impl AnchoredArgs {
             (&self.anchor_contract, self.anchor_chain_id)
         {
             let contract = config::contract(address);
-            let contract = contract.map_err(|rule| wrong(address, "contract", rule))?;
+            let contract = contract.map_err(|rule| wrong(address, "contract address", rule))?;
             AnchorBackend::Evm(EvmConfig {
                 rpc,
                 chain_id,
@@ -106,7 +106,7 @@ impl AnchoredArgs {
                 final_after: self.anchor_blocks,
             })
         } else {
-            let sentence = "the chain of the anchor is not named";
+            let sentence = "the anchor's chain is not specified";
             return Err(Failure::input(Code::CHAIN_UNNAMED, sentence));
         };
         if let Some(warning) = chains::warning(&backend) {
@@ -118,7 +118,8 @@ impl AnchoredArgs {
 }
 
 fn refused(reason: &str) -> Failure {
-    let sentence = format!("the row is proven, and its anchor is refused: {reason}");
+    let sentence =
+        format!("anchor verification failed, although the row's proof is valid: {reason}");
     Failure::check(Code::ANCHOR_REFUSED, sentence)
 }
 
@@ -129,11 +130,11 @@ async fn holds(
     proof: &EpochProof,
     proven: &Proven,
 ) -> Result<Value, String> {
-    let odd = |what: &str| format!("{what} of the anchor cannot be read");
+    let odd = |what: &str| format!("cannot decode {what} of the anchor");
     let payload = hex::decode(&claim.payload).map_err(|_| odd("the payload"))?;
     let payload = AnchorPayload::from_bytes(&payload).map_err(|error| error.to_string())?;
     if payload.subnet() != proof.subnet {
-        return Err("the anchor is of another subnet".into());
+        return Err("the anchor belongs to another subnet".into());
     }
     let path = match &claim.path {
         None => None,

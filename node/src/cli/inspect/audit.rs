@@ -1,4 +1,5 @@
-//! `ganglion epoch prove`, `replay`, `export` and `diff`.
+//! `ganglion epoch prove`, `replay`, `export` and `diff`: audit an epoch through a running
+//! node's API or a stopped node's data directory.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -32,18 +33,18 @@ const WAIT_MAX: Duration = Duration::from_secs(65);
 pub(crate) struct From {
     #[command(flatten)]
     api: ApiArgs,
-    /// Data directory of a node that does not run, in place of a running one
+    /// Read a stopped node's data directory instead of querying a running node
     #[arg(long, value_name = "DIR", conflicts_with = "api")]
     dir: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProveArgs {
-    /// Which epoch
+    /// Epoch number
     epoch: u64,
-    /// Whose row: an address, or the name of a key here
+    /// Hotkey of the row to prove: an address or a local key name
     hotkey: String,
-    /// Start from the cut of this epoch, for whoever has its id; 0 is genesis
+    /// Start from this epoch's cut, whose id the verifier must trust; 0 is genesis
     #[arg(long, value_name = "EPOCH", default_value_t = 0)]
     from_checkpoint: u64,
     #[command(flatten)]
@@ -52,7 +53,7 @@ pub(crate) struct ProveArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct EpochArgs {
-    /// Which epoch
+    /// Epoch number
     epoch: u64,
     #[command(flatten)]
     from: From,
@@ -60,9 +61,9 @@ pub(crate) struct EpochArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct DiffArgs {
-    /// Which epoch
+    /// Epoch number
     epoch: u64,
-    /// API of another node, such as 10.0.0.2:7880, or a file of `ganglion epoch export`
+    /// API of another node, such as 10.0.0.2:7880, or a file from `ganglion epoch export`
     #[arg(long, value_name = "NODE|FILE")]
     with: String,
     #[command(flatten)]
@@ -100,7 +101,7 @@ fn patient(client: &Client, path: &str) -> Result<Value, Failure> {
         Some(504) => with_hint(
             error,
             504,
-            "Stop a node, or copy its directory, and use --dir: it takes its time.",
+            "Use --dir on a stopped node or a copy of its data directory; it has no time limit.",
         ),
         Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
         _ => with_hint(error, 404, missing),
@@ -142,7 +143,7 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
         true => Ok(()),
         false => Err(Failure::check(
             Code::REPLAY_DIFFERS,
-            format!("epoch {} executes to something else than is stored", report.epoch),
+            format!("replay of epoch {} differs from the stored result", report.epoch),
         )),
     }
 }
@@ -154,21 +155,21 @@ fn replay_text(report: &ReplayReport) -> String {
         Some(false) => Cell::new("DIFFERS").fg(Color::Red),
         None => Cell::new("not stored"),
     };
-    let mut rows = Rows::new(&["STAGE", ">ROWS", "EXECUTED AGAIN", "STORED"]);
+    let mut rows = Rows::new(&["STAGE", ">ROWS", "REPLAYED", "STORED"]);
     for stage in &report.stages {
         let equal = stage.stored.as_ref().map(|stored| *stored == stage.executed);
         let (name, digest) = (Cell::new(&stage.name), Cell::new(short_hash(&stage.executed)));
         rows.add([name, Cell::new(stage.rows), digest, judged(equal)]);
     }
     let _ = writeln!(text, "{}", rows.render());
-    let mut rows = Rows::new(&["ROOT", "EXECUTED AGAIN", "CERTIFIED"]);
+    let mut rows = Rows::new(&["ROOT", "REPLAYED", "CERTIFIED"]);
     for root in &report.roots {
         let equal = judged(Some(root.certified == root.executed));
         rows.add([Cell::new(&root.name), Cell::new(short_hash(&root.executed)), equal]);
     }
     text.push_str(&rows.render());
     if let Some(row) = &report.difference {
-        let _ = write!(text, "\n{}", row_text(row, "stored", "executed again"));
+        let _ = write!(text, "\n{}", row_text(row, "stored", "replayed"));
     }
     text
 }
@@ -235,8 +236,8 @@ fn diff_text(report: &Value, row: Option<RowReport>) -> String {
     for side in ["ours", "theirs"] {
         let cut = report["cuts"][side].as_str().unwrap_or_default();
         let roots = report["misses"][side].as_str().map_or_else(
-            || "rows lead to its roots".into(),
-            |root| format!("rows do NOT lead to its {root}"),
+            || "rows match its roots".into(),
+            |root| format!("rows do NOT match its {root}"),
         );
         let _ = writeln!(text, "{side:7} cut {}, {roots}", short_hash(cut));
     }
@@ -257,7 +258,7 @@ fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
     let form = |error: serde_json::Error| audit::DumpError::Form(error.to_string());
     let dump: Dump = serde_json::from_str(&text).map_err(form)?;
     if dump.epoch != epoch {
-        let sentence = format!("{} is of epoch {}, not {epoch}", path.display(), dump.epoch);
+        let sentence = format!("{} contains epoch {}, not {epoch}", path.display(), dump.epoch);
         return Err(Failure::input(Code::DUMP_EPOCH, sentence));
     }
     Ok(dump.read()?)

@@ -1,4 +1,4 @@
-//! `ganglion epoch`.
+//! `ganglion epoch`: lists, shows and audits certified epochs.
 
 use std::fmt::Write as _;
 
@@ -14,32 +14,32 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
 
-/// Decided epochs.
+/// Inspect and audit certified epochs.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EpochCommand {
-    /// List the last epochs
+    /// List recent epochs
     List(ListArgs),
-    /// Show one epoch: its cut, its certificate and what it paid
+    /// Show one epoch: its cut, its certificate and its rewards
     #[command(after_help = "\
 Examples:
-  ganglion epoch show               the last one
-  ganglion epoch show 12 --explain  in plain words, how each reward came about")]
+  ganglion epoch show               the latest epoch
+  ganglion epoch show 12 --explain  explain how each reward was calculated")]
     Show(ShowArgs),
-    /// Write a proof of one row, for anybody to check with `ganglion verify`
+    /// Write a proof of one row that anyone can check with `ganglion verify`
     #[command(after_help = "\
 Examples:
   ganglion epoch prove 12 m1 > proof.json
   ganglion epoch prove 12 m1 --from-checkpoint 8 --dir ~/.ganglion/nodes/v1 > proof.json")]
     Prove(audit::ProveArgs),
-    /// Execute an epoch again, and compare every stage with what is stored
+    /// Re-execute an epoch and compare every stage with the stored result
     #[command(after_help = "\
 Examples:
-  ganglion epoch replay 12                              by a running node, beside its work
-  ganglion epoch replay 12 --dir ~/.ganglion/nodes/v1   by this process, while the node is stopped")]
+  ganglion epoch replay 12                              on a running node, in the background
+  ganglion epoch replay 12 --dir ~/.ganglion/nodes/v1   in this process, while the node is stopped")]
     Replay(audit::EpochArgs),
-    /// Write all rows behind the roots of an epoch
+    /// Export all rows that an epoch's roots commit to
     Export(audit::EpochArgs),
-    /// Name the first stage and row in which an epoch differs from another node's
+    /// Find the first stage and row in which an epoch differs from another node's
     #[command(after_help = "\
 Examples:
   ganglion epoch diff 12 --with 10.0.0.2:7880
@@ -52,10 +52,10 @@ Examples:
 pub(crate) struct ListArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Rise from this epoch on, in place of the last ones
+    /// List in ascending order from this epoch instead of the most recent ones
     #[arg(long, value_name = "EPOCH")]
     from: Option<u64>,
-    /// How many, 1 to 100
+    /// Number of epochs, 1 to 100
     #[arg(long, value_name = "COUNT", default_value_t = 20,
         value_parser = clap::value_parser!(u64).range(1..=100))]
     limit: u64,
@@ -65,9 +65,9 @@ pub(crate) struct ListArgs {
 pub(crate) struct ShowArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Which epoch [default: the last one]
+    /// Epoch number [default: the latest]
     epoch: Option<u64>,
-    /// Say in plain words how each reward came about
+    /// Explain how each reward was calculated
     #[arg(long)]
     explain: bool,
 }

@@ -1,4 +1,4 @@
-//! `ganglion metagraph`.
+//! `ganglion metagraph`: shows every participant's stake, scores and rewards.
 
 use clap::Args;
 use comfy_table::{Cell, Color};
@@ -9,12 +9,12 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::describe::percent;
 use crate::cli::{Global, output};
 
-/// All participants with what they earned in the last epoch.
+/// Show all participants and their rewards in the last epoch.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Amounts are units; consensus, trust, incentive and dividends are shares of one, as Yuma gives them.
-A * behind the permit marks a validator that set no weights within the activity cutoff. STAKE is all
-that stands behind it, DELEGATED what others put there, TAKE what its owner keeps of their part.
+Amounts are in units; consensus, trust, incentive and dividends are Yuma's fractions from 0 to 1.
+A * after the permit marks a validator that set no weights within the activity cutoff. STAKE is its
+total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
 
 Examples:
   ganglion metagraph
@@ -22,7 +22,7 @@ Examples:
 pub(crate) struct MetagraphArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Show whole addresses, coldkeys, delegation and immunity
+    /// Show full addresses, coldkeys, delegation and immunity
     #[arg(long)]
     long: bool,
 }

@@ -1,4 +1,4 @@
-//! `ganglion peers`.
+//! `ganglion peers`: lists a node's known peers and their connection state.
 
 use clap::Args;
 use comfy_table::{Cell, Color};
@@ -8,12 +8,12 @@ use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
-/// The nodes that a node knows.
+/// List a node's known peers.
 #[derive(Debug, Args)]
 pub(crate) struct PeersArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Show whole addresses, and peer ids
+    /// Show full addresses and peer ids
     #[arg(long)]
     long: bool,
 }

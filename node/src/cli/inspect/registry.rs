@@ -1,4 +1,5 @@
-//! `ganglion registry`.
+//! `ganglion registry`: reads an external participant registry from subtensor and shows which
+//! version of it a subnet has adopted.
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
@@ -18,19 +19,19 @@ use crate::config;
 use crate::diagnostics::Code;
 use crate::registry_watcher::Seen;
 
-/// See the module's head.
+/// Inspect an external participant registry.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RegistryCommand {
-    /// Read the participants of a subnet of subtensor at a final block, with the digest of what was read
+    /// Read a subtensor subnet's participants and their digest at a finalized block
     #[command(after_help = "\
 A subnet whose manifest has [registry] takes its participants from there (docs/spec/registry.md).
-A member sets weights if the chain permits it, it has stake, and its hotkey signed for itself with
-ed25519. Which did cannot be seen on the chain, so you name them with --proven.
+A member may set weights if it has a permit on the chain, has stake, and has proven its hotkey with
+an ed25519 signature. The chain does not record these proofs, so list such hotkeys with --proven.
 
 Example:
   ganglion registry show --rpc wss://node.example.org --genesis 0x2f05... --netuid 11")]
     Show(ShowArgs),
-    /// What a subnet took last of the registry that it follows, and what a node reads there itself
+    /// Show the registry block that the subnet last adopted and the one this node last read
     #[command(after_help = "\
 Example:
   ganglion registry status")]
@@ -40,22 +41,22 @@ Example:
 /// Which chain, subnet and block.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ShowArgs {
-    /// A node of the chain that you trust
+    /// RPC URL of a chain node that you trust
     #[arg(long, value_name = "URL")]
     rpc: String,
-    /// Hash of the chain's first block
+    /// Genesis hash of the chain
     #[arg(long, value_name = "HASH")]
     genesis: String,
-    /// Number of the subnet there
+    /// Netuid of the subnet on that chain
     #[arg(long, value_name = "NUMBER")]
     netuid: u16,
-    /// Read the newest final block whose height is a multiple of this
+    /// Read the latest finalized block whose height is a multiple of this
     #[arg(long, value_name = "BLOCKS", default_value = "100")]
     every: NonZeroU64,
-    /// Read the block of this height instead
+    /// Read the block at this height instead
     #[arg(long, value_name = "HEIGHT", conflicts_with = "every")]
     height: Option<u64>,
-    /// A hotkey that signed for itself with ed25519: an address, or the name of a key file
+    /// A hotkey proven with an ed25519 signature: an address, or the name of a key file
     #[arg(long, value_name = "HOTKEY")]
     proven: Vec<String>,
 }
@@ -103,7 +104,7 @@ fn standing(view: &RegistryView) -> String {
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let genesis = config::genesis(&args.genesis).map_err(|rule| {
-        let sentence = format!("{:?} is no hash of a block: it {rule}", args.genesis);
+        let sentence = format!("invalid block hash {:?}: it {rule}", args.genesis);
         Failure::input(Code::CHAIN_VALUE, sentence)
     })?;
     let proven = args.proven.iter().map(|text| hotkey(global, text));
@@ -118,7 +119,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
 
 #[cfg(not(feature = "substrate"))]
 fn read(_: &ShowArgs, _: [u8; 32]) -> Result<ExternalRegistry, Failure> {
-    let sentence = "this program was built without the feature substrate";
+    let sentence = "this program was built without the substrate feature";
     Err(Failure::input(Code::FEATURE_MISSING, sentence))
 }
 

@@ -1,4 +1,4 @@
-//! `ganglion rounds`.
+//! `ganglion rounds`: shows a miner's or validator's recent task rounds.
 
 use std::fmt::Write as _;
 
@@ -10,10 +10,10 @@ use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
-/// This node's recent rounds of tasks.
+/// Show this node's recent task rounds.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A miner's node shows what became of its tasks; a validator's shows each miner's answers and score.
+A miner's node shows the outcome of its tasks; a validator's shows each miner's answers and score.
 The node keeps its last 32 rounds, until it is restarted.
 
 Examples:

@@ -1,4 +1,4 @@
-//! `ganglion status`.
+//! `ganglion status`: shows a running node's state and serves as a readiness or liveness probe.
 
 use std::fmt::Write as _;
 
@@ -12,19 +12,19 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::units::show_ms;
 
-/// What a node does and how its subnet is.
+/// Show the status of a node and its subnet.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   ganglion status
   ganglion status --api http://127.0.0.1:7881 --json
-  ganglion status --ready                            exit code 0 if the node does its part, else 1
-  ganglion status --live                             the same for: its process answers")]
+  ganglion status --ready                            exit code 0 if the node is ready, else 1
+  ganglion status --live                             exit code 0 if the node's process responds")]
 pub(crate) struct StatusArgs {
-    /// Say only whether the node does its part; the exit code is 1 if not
+    /// Only check whether the node is ready; the exit code is 1 if not
     #[arg(long, conflicts_with = "live")]
     ready: bool,
-    /// Say only whether the node's process answers; a restart mends it if not
+    /// Only check whether the node's process responds; restart it if not
     #[arg(long)]
     live: bool,
     #[command(flatten)]
@@ -83,7 +83,7 @@ fn joining(join: &JoinStatus) -> String {
 fn catching_up(sync: &SyncStatus) -> String {
     let SyncStatus { verified, left, epochs_per_second, eta_s } = sync;
     let speed = match (epochs_per_second, eta_s) {
-        (Some(rate), Some(eta)) => format!("{rate:.0} a second, {eta} s to go"),
+        (Some(rate), Some(eta)) => format!("{rate:.0} per second, {eta} s left"),
         _ => "no answer yet".into(),
     };
     format!("{left} epochs are missing, {verified} were fetched and verified; {speed}")
@@ -139,7 +139,7 @@ fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     line(
         "stake",
         format!(
-            "{} units in the committee, lists of {} came last; {} to certify, {} away halt it",
+            "{} units in the committee, {} sent lists last epoch; {} needed to certify, {} offline halts it",
             about(status.stake_total_rao),
             about(status.stake_seen_rao),
             about(status.stake_to_certify_rao),
@@ -149,14 +149,14 @@ fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     line("missed", format!("{} epochs since it started", status.missed));
     for fork in &status.forks {
         let cuts = fork.cuts.join(" and ");
-        let cuts = if cuts.is_empty() { "the kept proof is damaged".into() } else { cuts };
+        let cuts = if cuts.is_empty() { "the stored proof is damaged".into() } else { cuts };
         line("FORKED", format!("epoch {} has two certified cuts: {cuts}", fork.epoch));
     }
     for address in &status.listen {
-        line("listens", address.clone());
+        line("listening", address.clone());
     }
     if status.is_hidden() {
-        line("hidden", "it is behind NAT, and no relay takes connections for it yet".into());
+        line("hidden", "the node is behind NAT and has no relay yet".into());
     }
     for reason in &ready.reasons {
         line("NOT READY", reason.clone());

@@ -1,4 +1,4 @@
-//! `ganglion verify`.
+//! `ganglion verify`: checks a reward proof against a trusted checkpoint, without a node.
 
 use std::fmt::Write as _;
 use std::io::Read as _;
@@ -19,17 +19,17 @@ use crate::proof::{FILE_BYTES_MAX, Refusal, check};
 
 /// What a proof does not show, whoever checks it.
 const NOT_CHECKED: [&str; 4] = [
-    "that the checkpoint is right: you named it, and all else rests on it",
-    "that the items behind the cuts are still to be had from anybody",
+    "that the checkpoint is right: you supplied it, and everything else depends on it",
+    "that the items behind the cuts are still available",
     "that the roots follow from the items: replay the epoch for that",
     "that the last cut was anchored anywhere outside the subnet",
 ];
 
-/// Check a proof of one row, with no node and no keys
+/// Verify a proof of one row, without a node or keys
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A proof shows that what is paid in one row was certified, for whoever believes one cut id: the
-checkpoint. Take it from a source of your own, never from whoever gave you the file.
+A proof shows that the payment in one row was certified, provided that you trust one cut id: the
+checkpoint. Get the checkpoint from an independent source, never from the sender of the proof.
 
 Examples:
   ganglion epoch prove 12 m1 > proof.json
@@ -41,12 +41,12 @@ Examples:
   ganglion verify proof.json --checkpoint 8:9f86d0... --anchor anchors.json \\
     --anchor-rpc wss://node.example.org --anchor-genesis 0x91b1...")]
 pub(crate) struct VerifyArgs {
-    /// The file
+    /// Proof file
     file: PathBuf,
-    /// Believe this cut: its epoch and its id
+    /// Trust this cut, given by its epoch and id
     #[arg(long, value_name = "EPOCH:CUTID", required_unless_present = "genesis")]
     checkpoint: Option<String>,
-    /// Believe the genesis of this manifest
+    /// Trust the genesis of this manifest
     #[arg(long, value_name = "MANIFEST", conflicts_with = "checkpoint")]
     genesis: Option<PathBuf>,
     #[command(flatten)]
@@ -72,7 +72,7 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
             let code = refusal.code();
             Err(Failure::check(
                 Code::PROOF_REFUSED,
-                format!("the proof is refused ({code}): {refusal}"),
+                format!("proof verification failed ({code}): {refusal}"),
             ))
         }
     }
@@ -83,7 +83,10 @@ fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
         let manifest = manifest::load(path)?;
         let state = State::genesis(Arc::new(manifest));
         let state = state.map_err(|_| {
-            Failure::input(Code::MANIFEST_NO_SUBNET, "the manifest makes no subnet")
+            Failure::input(
+                Code::MANIFEST_NO_SUBNET,
+                "cannot build a genesis state from the manifest",
+            )
         })?;
         return Ok(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
@@ -91,8 +94,9 @@ fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
     let parsed = text.split_once(':').and_then(|(epoch, cut)| {
         Some(Checkpoint { epoch: Epoch::new(epoch.parse().ok()?), cut: CutId::from_hex(cut)? })
     });
-    parsed
-        .ok_or_else(|| Failure::input(Code::CHECKPOINT_FORM, format!("{text:?} is no checkpoint")))
+    parsed.ok_or_else(|| {
+        Failure::input(Code::CHECKPOINT_FORM, format!("invalid checkpoint {text:?}"))
+    })
 }
 
 /// At most one byte more than a file may have, which is then refused as such.
@@ -147,15 +151,14 @@ fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value 
 fn checked(proven: &Proven) -> Vec<String> {
     let Proven { cuts, certificates, signatures, committees, .. } = proven;
     vec![
-        "every part has its one canonical encoding, and the checkpoint's cut has the id given"
-            .into(),
-        format!("{cuts} cuts follow on the checkpoint, each on the one before, in this subnet"),
-        format!("{committees} committees are those that the cuts before them name"),
+        "every part is canonically encoded, and the checkpoint's cut has the given id".into(),
+        format!("{cuts} cuts form an unbroken chain from the checkpoint in this subnet"),
+        format!("{committees} committees match the ones that the preceding cuts commit to"),
         format!(
             "{certificates} certificates hold more than 2/3 of stake, {signatures} strict ed25519 \
              signatures bound to this subnet; cuts between them are bound by their successors"
         ),
-        "the row stands in the result of the last cut, and names the hotkey".into(),
+        "the row is included in the result of the last cut and names the hotkey".into(),
     ]
 }
 

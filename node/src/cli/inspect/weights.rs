@@ -1,4 +1,4 @@
-//! `ganglion weights`.
+//! `ganglion weights`: shows the validators' weight vectors in an epoch.
 
 use clap::Args;
 use comfy_table::Cell;
@@ -10,7 +10,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// The weights that counted in an epoch, as shares of each validator's row.
+/// Show the weights used in an epoch, normalized per validator.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -19,10 +19,10 @@ Examples:
 pub(crate) struct WeightsArgs {
     #[command(flatten)]
     api: ApiArgs,
-    /// Only the row of this validator
+    /// Show only this validator's weights
     #[arg(long, value_name = "UID")]
     uid: Option<u16>,
-    /// Which epoch [default: the last one]
+    /// Epoch number [default: the latest]
     #[arg(long, value_name = "EPOCH")]
     epoch: Option<u64>,
 }
@@ -34,8 +34,8 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         None => client.get::<Status>("/v1/status")?.epoch,
     };
     let detail = client.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"));
-    let detail =
-        detail.map_err(|error| with_hint(error, 404, "List them with `ganglion epoch list`."))?;
+    let detail = detail
+        .map_err(|error| with_hint(error, 404, "List the epochs with `ganglion epoch list`."))?;
     if !detail.items_kept {
         let sentence = format!("the weights of epoch {epoch} are no longer kept by this node");
         return Err(Failure::input(Code::WEIGHTS_PRUNED, sentence));

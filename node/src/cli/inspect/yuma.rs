@@ -1,4 +1,4 @@
-//! `ganglion yuma`: the epoch function on vector files.
+//! `ganglion yuma`: runs the epoch function on test vector files.
 
 use std::io::{self, BufWriter, Write as _};
 use std::path::PathBuf;
@@ -11,20 +11,20 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::yuma::{self, Report, VectorError};
 
-/// What to do with vector files.
+/// Run or check Yuma test vectors.
 #[derive(Debug, Subcommand)]
 pub(crate) enum YumaCommand {
-    /// Print what each case gives: one JSON line with its id and the result of every step
+    /// Print each case's results: one JSON line with its id and the result of every step
     #[command(after_help = "\
-Each step begins with the bonds and permits that the step before it gave.
+Each step begins with the bonds and permits produced by the previous step.
 
 Examples:
   ganglion yuma run consensus/vectors/small.jsonl.gz > results.jsonl
   gzip -dc cases.jsonl.gz | ganglion yuma run -")]
     Run(Files),
-    /// Compare every step with what the file expects; exit 1 on the first difference
+    /// Compare every step with its expected result; exit 1 on the first difference
     #[command(after_help = "\
-Prints how much was equal and, if anything was not, the first difference.
+Prints the number of matching fields and the first difference, if any.
 
 Examples:
   ganglion yuma check consensus/vectors/*.jsonl.gz")]

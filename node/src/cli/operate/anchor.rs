@@ -1,4 +1,5 @@
-//! `ganglion anchor`.
+//! `ganglion anchor`: monitors anchoring, looks up anchors, reports forks and deploys the EVM
+//! anchor contract.
 
 use std::fmt::Write as _;
 
@@ -13,40 +14,40 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
 
-/// See the module's head.
+/// Inspect and manage anchoring.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AnchorCommand {
-    /// How far anchors are, and what hinders them
+    /// Show anchoring progress and problems
     Status(ApiArgs),
-    /// Anchors under way, and the last hundred that are final
+    /// List pending anchors and the last 100 finalized ones
     List(ApiArgs),
-    /// Try everything again now, and go on after a refusal
+    /// Retry pending anchors now, and resume anchoring after a rejection
     Retry(ApiArgs),
-    /// Who anchored an epoch, compared with the cuts of a node
+    /// Find an epoch's anchors and compare them with this node's cuts
     Find {
-        /// The epoch
+        /// Epoch number
         epoch: u64,
         #[command(flatten)]
         api: ApiArgs,
     },
-    /// Other nodes' logs of anchors, as far as a node keeps copies
+    /// List this node's copies of other nodes' anchor logs
     Witnesses(ApiArgs),
-    /// Show a node another certified cut of one of its epochs: if it holds, the node freezes
+    /// Submit a conflicting certified cut; if the proof is valid, the node freezes
     #[command(after_help = "\
-Somebody anchored other cuts than yours. Without a certificate that is a claim. Who stands behind
-it can write a proof with `ganglion epoch prove`; if that holds a certificate by the committee
-which closed the epoch here too, there are two histories, and this node must not choose: it keeps
-both certificates, signs nothing more, and tells its peers.
+An anchor of cuts that differ from yours proves nothing without a certificate. Its publisher can
+write a proof with `ganglion epoch prove`. If the proof has a certificate from the committee that
+also closed the epoch on this node, the subnet has forked. The node does not choose a history: it
+stores both certificates, stops signing, and notifies its peers.
 
 Example:
   ganglion anchor accuse theirs.json")]
     Accuse {
-        /// A proof file of the other history
+        /// Proof file from the conflicting history
         proof: std::path::PathBuf,
         #[command(flatten)]
         api: ApiArgs,
     },
-    /// Make the contract for anchors on an EVM chain: once for all subnets and publishers
+    /// Deploy the anchor contract on an EVM chain; one contract serves all subnets and publishers
     #[command(after_help = "\
 Example:
   ganglion anchor deploy --rpc http://127.0.0.1:8545 --chain-id 31337 --key-file anchor.key")]
@@ -55,16 +56,16 @@ Example:
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeployArgs {
-    /// The chain's node
+    /// RPC URL of a chain node
     #[arg(long, value_name = "URL")]
     rpc: String,
-    /// Number of the chain
+    /// Chain id
     #[arg(long, value_name = "NUMBER")]
     chain_id: u64,
     /// File with the secp256k1 key that pays, 64 hexadecimal digits, mode 0600
     #[arg(long, value_name = "FILE")]
     key_file: std::path::PathBuf,
-    /// Most per unit of gas, gwei
+    /// Maximum fee per unit of gas, in gwei
     #[arg(long, value_name = "GWEI", default_value_t = 100)]
     fee_cap: u64,
 }
@@ -85,7 +86,7 @@ pub(crate) fn run(global: &Global, command: &AnchorCommand) -> Result<(), Failur
             if global.json {
                 return output::print_json(&value);
             }
-            output::note("Everything is tried again now; see `ganglion anchor status`.");
+            output::note("Retrying all pending anchors; see `ganglion anchor status`.");
             Ok(())
         }
         AnchorCommand::Find { epoch, api } => find(global, *epoch, api),
@@ -114,14 +115,14 @@ fn status(board: &AnchorStatus) -> String {
         let _ = writeln!(text, "{name:11} {value}");
     };
     line("chain", board.chain.clone());
-    let only_read = || "none: anchors are looked for and not made".into();
+    let only_read = || "none: this node reads anchors but does not publish them".into();
     line("publisher", board.publisher.clone().unwrap_or_else(only_read));
     let lag = board.certified.saturating_sub(board.done);
     line("final", format!("up to epoch {} of {}, {lag} behind", board.done, board.certified));
     if let Some((first, last)) = board.queued {
         line("queued", format!("epochs {first} to {last}, rank {}", board.rank));
     }
-    line("under way", board.under_way.len().to_string());
+    line("pending", board.under_way.len().to_string());
     if let (Some(height), Some(finalized)) = (board.height, board.finalized) {
         line("height", format!("{height}, final {finalized}"));
     }
@@ -130,22 +131,25 @@ fn status(board: &AnchorStatus) -> String {
         line("balance", format!("{balance}; an anchor costs {price} at most"));
     }
     if !matches!(board.spent.as_str(), "" | "0") {
-        line("fees", format!("{} for anchors that are final", board.spent));
+        line("fees", format!("{} for finalized anchors", board.spent));
     }
     for (name, value) in [
         ("PARKED", &board.parked),
         ("failure", &board.failure),
         ("warning", &board.warning),
-        ("stranger", &board.stranger),
+        ("conflict", &board.stranger),
     ] {
         if let Some(value) = value {
             line(name, value.clone());
         }
     }
     if board.parked.is_some() {
-        line("help", "Mend it, then run `ganglion anchor retry`.".into());
+        line("help", "Fix the cause, then run `ganglion anchor retry`.".into());
     } else if board.held {
-        line("help", "Fund the account, or raise anchor_fee_cap; it goes on by itself.".into());
+        line(
+            "help",
+            "Fund the account, or raise anchor_fee_cap; anchoring resumes automatically.".into(),
+        );
     }
     text
 }
@@ -178,7 +182,7 @@ fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
     }
     let found: Vec<AnchorFound> = client.typed(value)?;
     if found.is_empty() {
-        output::note("Nobody anchored this epoch on that chain.");
+        output::note("No anchor of this epoch was found on the chain.");
         return Ok(());
     }
     let mut rows = Rows::new(&[">FIRST", ">LAST", "CUTS", "FINALITY", ">HEIGHT", "PUBLISHER"]);
@@ -203,16 +207,13 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     }
     let witnesses: Vec<WitnessSeen> = client.typed(value)?;
     if witnesses.is_empty() {
-        output::note("No copy of another node's log is here yet.");
+        output::note("This node has no copy of another node's anchor log yet.");
         return Ok(());
     }
-    let mut rows = Rows::new(&["WITNESS", ">FROM", ">TO", ">EPOCH", "STANDING"]);
+    let mut rows = Rows::new(&["WITNESS", ">FROM", ">TO", ">EPOCH", "STATUS"]);
     for one in &witnesses {
-        let standing = if one.rewrite.is_some() {
-            "WRITTEN ANEW: --json shows the proof"
-        } else {
-            "as it was"
-        };
+        let standing =
+            if one.rewrite.is_some() { "REWRITTEN: --json shows the proof" } else { "consistent" };
         rows.add(vec![
             Cell::new(&one.hotkey),
             Cell::new(one.first),
@@ -227,9 +228,9 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
 fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(), Failure> {
     let text = crate::files::read_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
     let raw = serde_json::value::RawValue::from_string(text).map_err(|error| {
-        let sentence = format!("{} is no proof file: {error}", proof.display());
+        let sentence = format!("invalid proof file {}: {error}", proof.display());
         Failure::input(Code::PROOF_FORM, sentence)
-            .with_hint("Write it with `ganglion epoch prove` on the other side.")
+            .with_hint("Create the proof with `ganglion epoch prove` on a node that has the conflicting history.")
     })?;
     let value = api.client(global)?.post_value("/v1/forks", &raw, None)?;
     if global.json {
@@ -286,5 +287,5 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
 
 #[cfg(not(feature = "evm"))]
 fn deploy(_: &Global, _: &DeployArgs) -> Result<(), Failure> {
-    Err(Failure::input(Code::FEATURE_MISSING, "this program was built without the feature evm"))
+    Err(Failure::input(Code::FEATURE_MISSING, "this program was built without the evm feature"))
 }

@@ -1,4 +1,4 @@
-//! `ganglion config`.
+//! `ganglion config`: shows a node's effective settings and their sources.
 
 use clap::Subcommand;
 use serde_json::{Value, json};
@@ -7,13 +7,13 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{self, Config, ConfigArgs, Shown, Source};
 
-/// Look at a node's configuration.
+/// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
     /// Print every setting with its value and where it comes from
     #[command(after_help = "\
-A flag goes before an environment variable, that before node.toml in the data directory, that before
-the default. Give the same flags as to `ganglion run` to see what it would do.
+Precedence, highest first: flag, environment variable, node.toml in the data directory, default.
+Pass the same flags as to `ganglion run` to see the settings that it would use.
 
 Examples:
   ganglion config show --node v1

@@ -1,4 +1,4 @@
-//! `ganglion doctor`.
+//! `ganglion doctor`: runs the checks of the `doctor` module and prints their findings.
 
 use std::fmt::Write as _;
 
@@ -11,23 +11,23 @@ use crate::config::ConfigArgs;
 use crate::diagnostics::Code;
 use crate::doctor::{self, Level, Report};
 
-/// Find what hinders a node, and how to mend it.
+/// Diagnose node problems and suggest fixes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Looks at settings, manifest, key, data directory, disk, memory, clock, ports, bootnodes, worker
-and anchors, and at the node itself if it runs. Takes the flags of `ganglion run`. Nothing is
-changed; the worker is started once, and bootnodes and the chain of anchors are asked.
+Checks settings, manifest, key, data directory, disk, memory, clock, ports, bootnodes, worker and
+anchors, and the node itself if it is running. Accepts the flags of `ganglion run`. It changes
+nothing, but starts the worker once and contacts the bootnodes and the anchor chain.
 
-Exit codes: 0 nothing hinders the node, 1 something does, or with --strict a warning.
+Exit codes: 0 if no errors are found; 1 on an error, or on a warning with --strict.
 
 Examples:
   ganglion doctor --node v1
   ganglion doctor --node v1 --offline --json | jq '.findings[] | select(.level == \"error\")'")]
 pub(crate) struct DoctorArgs {
-    /// Ask no other machine
+    /// Skip the checks that contact other machines
     #[arg(long)]
     offline: bool,
-    /// Fail for warnings too
+    /// Treat warnings as failures
     #[arg(long)]
     strict: bool,
     #[command(flatten)]
@@ -54,7 +54,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
         output::print(&text(&report))?;
     }
     if errors > 0 {
-        let sentence = format!("{errors} of {} findings hinder the node", report.findings.len());
+        let sentence = format!("{errors} of {} findings are errors", report.findings.len());
         return Err(Failure::check(Code::NODE_HINDERED, sentence));
     }
     if args.strict && warnings > 0 {

@@ -1,4 +1,4 @@
-//! `ganglion init`.
+//! `ganglion init`: creates a node's data directory from a manifest and a hotkey.
 
 use std::path::PathBuf;
 
@@ -20,14 +20,14 @@ use crate::{manifest, units};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
-given. The node's role is what the manifest, or later a registration, says of its hotkey.
+given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
 
 Examples:
   ganglion init --manifest demo.toml --hotkey v1 --node v1
   ganglion init --manifest demo.toml --hotkey m1 --node m1 --worker digits-knn \\
     --bootnode /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...")]
 pub(crate) struct InitArgs {
-    /// Replace node.toml and the manifest of an existing directory; its store stays
+    /// Replace node.toml and the manifest of an existing directory; its store is kept
     #[arg(long)]
     force: bool,
     #[command(flatten)]

@@ -1,4 +1,5 @@
-//! `ganglion recover`.
+//! `ganglion recover`: diagnoses damage in a stopped node's data, plans the repair steps and applies
+//! them. Damaged files are quarantined, never deleted, and the signing watermark is never lowered.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,24 +22,24 @@ use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::node::NodeError;
 
-/// Find out what is wrong with a node's data, and mend it
+/// Diagnose and repair a node's data
 #[derive(Debug, Args)]
 #[command(after_help = "\
-For a node that does not start, or is silent, or after `ganglion db verify` found something. It
-says what is wrong, what it does, and does it: tables are made again from the certificate log, a
-log that is torn inside keeps the epochs behind the damage if the tables hold, else those before,
-and what is missing then comes from peers once the node runs. Whatever is damaged is put aside
-under a name with `.corrupt-`, never removed. Keys are not touched, and how far the node signed is
-never lowered: it stays silent for as long as it must.
+Use this when a node does not start or does not sign, or when `ganglion db verify` reports damage.
+It reports each problem and repairs it. Tables are rebuilt from the certificate log. A log damaged
+in the middle keeps the epochs after the damage if the tables are intact, otherwise those before it.
+Missing epochs are fetched from peers once the node runs. Damaged files are quarantined under a name
+containing `.corrupt-`, never deleted. Keys are not touched and the signing watermark is never
+lowered: the node does not sign until that is safe.
 
 Examples:
   ganglion recover --node v1 --dry-run
   ganglion recover --node v1")]
 pub(crate) struct RecoverArgs {
-    /// Say what is wrong and what would be done, and do nothing
+    /// Report problems and planned repairs without changing anything
     #[arg(long)]
     dry_run: bool,
-    /// Put the damaged proof of a fork aside, so that the node goes on. Only if other nodes know of no fork
+    /// Quarantine a damaged fork proof to unfreeze the node. Use only if no other node knows of the fork
     #[arg(long, value_name = "EPOCH")]
     clear_fork: Option<u64>,
     #[command(flatten)]
@@ -106,10 +107,10 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
         }))?;
     } else if !args.dry_run && !diagnosis.steps.is_empty() {
         for path in &kept {
-            output::print(&format!("put aside: {path}\n"))?;
+            output::print(&format!("quarantined: {path}\n"))?;
         }
         output::print(&format!(
-            "Done. Start it with `ganglion run {}`; what is missing comes from its peers.\n",
+            "Done. Start the node with `ganglion run {}`; it fetches missing data from its peers.\n",
             args.node.flag()
         ))?;
     }
@@ -126,10 +127,10 @@ fn report(diagnosis: &Diagnosis, dry_run: bool) -> Result<(), Failure> {
         return output::print("Nothing is wrong with this node's data.\n");
     }
     for one in diagnosis.findings.iter().filter(|one| one.stays.is_none()) {
-        output::print(&format!("wrong: {}\n  then: {}\n", one.what, one.then))?;
+        output::print(&format!("problem: {}\n action: {}\n", one.what, one.then))?;
     }
     if dry_run && !diagnosis.steps.is_empty() {
-        output::print("Nothing was changed. Without --dry-run this is done.\n")?;
+        output::print("Nothing was changed. Run without --dry-run to apply these repairs.\n")?;
     }
     Ok(())
 }
@@ -223,7 +224,7 @@ fn parts(
 fn tables(diagnosis: &mut Diagnosis, what: &str) {
     diagnosis.found(
         format!("the tables (state/): {what}"),
-        "they are put aside and made again from the certificate log and snapshots",
+        "they are quarantined and rebuilt from the certificate log and snapshots",
     );
     diagnosis.step(Step::SetAside("state".into()));
     diagnosis.step(Step::Rebuild);
@@ -232,7 +233,7 @@ fn tables(diagnosis: &mut Diagnosis, what: &str) {
 fn bad_snapshot(diagnosis: &mut Diagnosis, epoch: u64, what: &str) {
     diagnosis.found(
         format!("the snapshot of epoch {epoch}: {what}"),
-        "it is put aside; the node makes others",
+        "it is quarantined; the node will take new snapshots",
     );
     diagnosis.step(Step::SetAside(format!("snapshots/{epoch:020}.snapshot")));
 }
@@ -256,8 +257,8 @@ fn log(
         diagnosis.found(
             format!("the certificate log: {damage}"),
             format!(
-                "a copy is put aside and epochs {first} to {last} are kept; the tables hold, and the node \
-                 goes on where it was"
+                "a copy is quarantined and epochs {first} to {last} are kept; the tables are intact, so the \
+                 node resumes where it stopped"
             ),
         );
         diagnosis.step(Step::MendLog(Keep::Behind));
@@ -266,7 +267,7 @@ fn log(
     }
     let kept = match state.whole {
         Some((first, last)) => format!("epochs {first} to {last} are kept"),
-        None => "no epoch of it can be kept".into(),
+        None => "none of its epochs can be kept".into(),
     };
     repair_log(diagnosis, &damage.to_string(), &kept);
     Ok(())
@@ -275,7 +276,7 @@ fn log(
 fn torn(diagnosis: &mut Diagnosis, what: &str, seen: &Contents) {
     let kept = match &seen.certificates {
         Ok(Some((first, last, _))) => format!("epochs {first} to {last} are kept"),
-        _ => "no epoch of it can be kept".into(),
+        _ => "none of its epochs can be kept".into(),
     };
     repair_log(diagnosis, what, &kept);
 }
@@ -284,8 +285,8 @@ fn repair_log(diagnosis: &mut Diagnosis, what: &str, kept: &str) {
     diagnosis.found(
         format!("the certificate log: {what}"),
         format!(
-            "a copy is put aside, {kept}, the tables are made again from them, and the other epochs come \
-             from peers; until it is past the epoch that it signed last, the node signs nothing"
+            "a copy is quarantined, {kept}, the tables are rebuilt, and the other epochs are fetched \
+             from peers; the node does not sign until it is past the last epoch that it signed"
         ),
     );
     diagnosis.step(Step::MendLog(Keep::Before));
@@ -299,26 +300,25 @@ fn signing(seen: &Contents, diagnosis: &mut Diagnosis) {
     let mark = seen.watermark.as_ref().ok().copied().flatten();
     if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
         diagnosis.findings.push(Finding {
-            what: "the signing history of this node was exported: its key may sign elsewhere"
+            what: "this node's slashing-protection data was exported: its key may be signing elsewhere"
                 .into(),
-            then: "If it never will: `ganglion keys history reinstate`.".into(),
+            then: "If the key will never sign elsewhere, run `ganglion keys history reinstate`.".into(),
             stays: Some(Code::RETIRED),
         });
         return;
     }
     match &seen.standing {
         Some(SigningStatus::MuteUnknown) => diagnosis.found(
-            "the watermark is gone or damaged: how far this node signed is unknown",
-            "nothing has to be done: it follows silently until one whole epoch has passed, and signs from \
-             the next one on",
+            "the watermark is missing or damaged: the last epoch that this node signed is unknown",
+            "none needed: the node syncs without signing for one full epoch, then resumes signing",
         ),
         Some(SigningStatus::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.ahead) => diagnosis.found(
-            format!("this node is silent through epoch {epoch}: its data begins again after it signed"),
-            "nothing has to be done: it signs from the epoch after it on",
+            format!("this node does not sign through epoch {epoch}: its data was reset after it signed"),
+            "none needed: the node resumes signing after that epoch",
         ),
         Some(SigningStatus::MuteThrough { epoch }) => diagnosis.found(
-            format!("the agreement log of epoch {epoch} is not whole: what this node said there is unknown"),
-            "nothing has to be done: it follows silently through that epoch, and signs from the next one on",
+            format!("the agreement log of epoch {epoch} is incomplete: this node's votes in it are unknown"),
+            "none needed: the node syncs without signing through that epoch, then resumes signing",
         ),
         Some(SigningStatus::Whole { .. }) | None => {}
     }
@@ -329,31 +329,31 @@ fn forks(seen: &Contents, args: &RecoverArgs, diagnosis: &mut Diagnosis) -> Resu
         if args.clear_fork == Some(*epoch) && !proof {
             diagnosis.found(
                 format!("the proof that epoch {epoch} has two certified cuts is damaged"),
-                "it is put aside as you asked, and the node is frozen no more",
+                "it is quarantined as requested, which unfreezes the node",
             );
             diagnosis.step(Step::SetAside(format!("fork-{epoch:020}")));
             continue;
         }
         let then = match proof {
             true => {
-                "Nothing here can choose between them. Keep this directory: it is the proof of who signed \
-                 both. The subnet's governance restarts it as a new subnet (`parent` in its manifest)."
+                "A fork cannot be repaired locally. Keep this directory: it proves who signed both cuts. \
+                 The subnet's governance must restart it as a new subnet (`parent` in its manifest)."
                     .to_owned()
             }
             false => format!(
                 "Ask other nodes (`GET /v1/forks`). If none of them knows of a fork of epoch {epoch}, the \
-                 file is damage only: ganglion recover {} --clear-fork {epoch}",
+                 file is merely damaged: run `ganglion recover {} --clear-fork {epoch}`.",
                 args.node.flag()
             ),
         };
-        let kept = if *proof { "the proof holds" } else { "its proof is damaged" };
+        let kept = if *proof { "the proof is valid" } else { "its proof is damaged" };
         let what = format!("epoch {epoch} has two certified cuts, and {kept}: the node is frozen");
         diagnosis.findings.push(Finding { what, then, stays: Some(Code::FORKED) });
     }
     match args.clear_fork {
         Some(epoch) if seen.forks.iter().all(|(one, _)| *one != epoch) => Err(Failure::input(
             Code::FORK_UNKNOWN,
-            format!("no fork of epoch {epoch} is known here"),
+            format!("this node has no record of a fork at epoch {epoch}"),
         )),
         _ => Ok(()),
     }
@@ -398,16 +398,16 @@ fn remake(dir: &Path, manifest: &Arc<Manifest>) -> Result<Option<String>, Failur
         }
         let made = restart::recover(&mut store, &found, manifest);
         Ok(made.map(|state| {
-            output::note(&format!("The state after epoch {} is there.", state.epoch()))
+            output::note(&format!("Restored the state after epoch {}.", state.epoch()))
         }))
     };
     match open()? {
         Ok(()) => Ok(None),
         Err(RestartError::NoSnapshot) => {
             output::note(
-                "No snapshot here leads on to the items of the log: the node begins anew, and fetches all \
-                 from its peers. If they have the first epochs no more, set `checkpoint` in node.toml, or give \
-                 it a backup (`ganglion db import`).",
+                "No local snapshot connects to the items in the log, so the node starts over and syncs \
+                 from its peers. If they no longer have the first epochs, set `checkpoint` in node.toml \
+                 or restore a backup (`ganglion db import`).",
             );
             let workshop = Repair::open(dir, subnet).map_err(NodeError::from)?;
             let aside = workshop.repair_log(Keep::Nothing).map_err(NodeError::from)?.aside;

@@ -1,4 +1,4 @@
-//! `ganglion run`.
+//! `ganglion run`: loads the settings, manifest and hotkey, then runs the node until it is stopped.
 
 use clap::Args;
 use ganglion_storage::{OpenError, Store};
@@ -17,7 +17,7 @@ use crate::{files, manifest, telemetry};
 /// Run a node.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The node runs until Ctrl-C or SIGTERM. What it does follows from its hotkey: a validator draws
+The node runs until Ctrl-C or SIGTERM. Its hotkey determines its role: a validator draws
 tasks, scores answers, sets weights and votes; a miner answers with its worker; any other key
 observes.
 
@@ -27,13 +27,13 @@ Examples:
   ganglion run --data-dir ./m2 --worker-command 'python3 miner.py'
   ganglion run --init --data-dir /data --manifest subnet.toml --hotkey /run/hotkey.json")]
 pub(crate) struct RunArgs {
-    /// Create the data directory first if there is none, as a container with a new volume needs it
+    /// Create the data directory if it is missing, for example on a new container volume
     #[arg(long)]
     init: bool,
     /// Stop when standard input ends, as a child process of a test network does
     #[arg(long, hide = true)]
     exit_with_stdin: bool,
-    /// Misbehave, as a node of a testnet can be told to
+    /// Misbehave deliberately (testnet nodes only)
     #[arg(long, hide = true)]
     behaviour: Option<Behaviour>,
     #[command(flatten)]
@@ -53,10 +53,13 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         .worker_threads(2)
         .enable_all()
         .build()
-        .map_err(|source| node::NodeError::System { what: "no runtime", source })?;
+        .map_err(|source| node::NodeError::System {
+            what: "cannot start the async runtime",
+            source,
+        })?;
     runtime.spawn(withheld.report());
     if behaviour != Behaviour::Honest {
-        tracing::warn!(%behaviour, "this node of a testnet is told to break the rules");
+        tracing::warn!(%behaviour, "this testnet node is configured to misbehave");
     }
     let start = Start { config, manifest, hotkey, behaviour };
     let result = runtime.block_on(node::run(start, node::asked_to_stop(args.exit_with_stdin)));
@@ -70,7 +73,7 @@ fn create(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
     let dir = &config.data_dir;
     files::create_private_dir(dir)?;
     match Store::init(dir, *manifest.subnet_id().as_bytes()) {
-        Ok(()) => tracing::info!(dir = %dir.display(), "made a new data directory"),
+        Ok(()) => tracing::info!(dir = %dir.display(), "created a new data directory"),
         Err(OpenError::AlreadyInitialised { .. }) => {}
         Err(error) => return Err(NodeError::from(error).into()),
     }
@@ -85,7 +88,7 @@ fn behaviour(wanted: Option<Behaviour>, config: &Config) -> Result<Behaviour, Fa
         Some(behaviour) => Err(Failure::input(
             Code::BEHAVIOUR_OUTSIDE_TESTNET,
             format!(
-                "--behaviour {behaviour} is for nodes of a testnet, and none made {}",
+                "--behaviour {behaviour} is only for testnet nodes, and {} was not created by a testnet",
                 config.data_dir.display()
             ),
         )),

@@ -1,4 +1,4 @@
-//! `ganglion snapshot`.
+//! `ganglion snapshot`: lists, exports and imports state snapshots.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,25 +20,25 @@ use crate::manifest;
 use crate::node::NodeError;
 use crate::snapshots::{self, BadSnapshot, Checkpoint, Loaded, commit_of};
 
-/// Snapshots of the state.
+/// Manage state snapshots.
 #[derive(Debug, Subcommand)]
 pub(crate) enum SnapshotCommand {
-    /// List the snapshots that a node keeps
+    /// List the snapshots that a node has stored
     List(ListArgs),
     /// Write a snapshot to a file
     #[command(after_help = "\
-The node may be running. Give the file away together with the checkpoint that is printed: whoever
-imports it trusts that cut.
+The node may be running. Share the file together with the printed checkpoint: importing the
+snapshot means trusting that cut.
 
 Examples:
   ganglion snapshot export --node v1 --out state.snapshot
   ganglion snapshot export --node v1 --epoch 1280 --out state.snapshot")]
     Export(ExportArgs),
-    /// Begin a new node with a snapshot from a file
+    /// Initialize a new node from a snapshot file
     #[command(after_help = "\
-The node must have certified nothing yet: it is new (`ganglion init`), or begins anew after
-`ganglion recover`. The checkpoint names the cut of the snapshot itself: compare it with what
-somebody you trust certified.
+The node must have no certified epochs: it is either new (`ganglion init`) or was reset by
+`ganglion recover`. The checkpoint identifies the snapshot's own cut: confirm it with a source that
+you trust.
 
 Example:
   ganglion snapshot import --node v2 state.snapshot --checkpoint 1280:9f0c...")]
@@ -53,13 +53,13 @@ pub(crate) struct ListArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// Which epoch [default: the newest there is]
+    /// Epoch of the snapshot [default: the latest available]
     #[arg(long, value_name = "EPOCH")]
     epoch: Option<u64>,
     /// The file to write
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Replace the file if it is there
+    /// Replace the file if it exists
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -68,7 +68,7 @@ pub(crate) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
-    /// The file
+    /// Snapshot file
     file: PathBuf,
     #[command(flatten)]
     config: ConfigArgs,
@@ -130,8 +130,8 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         return output::print_json(&json!(all));
     }
     if headers.is_empty() {
-        output::note("No snapshot is kept yet.");
-        output::note("  help: A node keeps one every `snapshot_every` epochs.");
+        output::note("No snapshots are stored yet.");
+        output::note("  help: A node takes a snapshot every `snapshot_every` epochs.");
         return Ok(());
     }
     let mut table = Rows::new(&[">EPOCH", "CUT", ">ROWS", ">CHUNKS", ">BYTES"]);
@@ -152,7 +152,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let headers = headers(&files)?;
     let wanted = |header: &&Snapshot| args.epoch.is_none_or(|epoch| header.epoch.get() == epoch);
     let Some(header) = headers.iter().rfind(wanted) else {
-        return Err(Failure::input(Code::SNAPSHOT_MISSING, "there is no such snapshot"));
+        return Err(Failure::input(Code::SNAPSHOT_MISSING, "snapshot not found"));
     };
     let parts = files.parts(header.epoch.get()).map_err(NodeError::from)?;
     let parts = parts.ok_or_else(|| refused(&BadSnapshot::Damaged))?;
@@ -165,13 +165,13 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
 }
 
 fn refused(error: &BadSnapshot) -> Failure {
-    Failure::check(Code::SNAPSHOT_REFUSED, format!("the snapshot is refused: {error}"))
+    Failure::check(Code::SNAPSHOT_REFUSED, format!("invalid snapshot: {error}"))
 }
 
 fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let config = super::config::resolve(global, &args.config)?;
     let Some(Checkpoint::Cut(epoch, cut)) = config.checkpoint else {
-        let sentence = "a snapshot from a file needs the cut that you trust";
+        let sentence = "importing a snapshot requires a trusted checkpoint";
         return Err(Failure::input(Code::SNAPSHOT_TRUST, sentence));
     };
     let manifest = Arc::new(manifest::load(&config.manifest)?);
@@ -182,13 +182,16 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
         let found = Checkpoint::Cut(loaded.cut.epoch, loaded.cut.id());
         return Err(Failure::check(
             Code::SNAPSHOT_REFUSED,
-            format!("the snapshot is of {found}, not of the checkpoint"),
+            format!("the snapshot's cut {found} does not match the checkpoint"),
         ));
     }
     let subnet = *manifest.subnet_id().as_bytes();
     let (mut store, found) = Store::open(&config.data_dir, subnet).map_err(NodeError::from)?;
     if !restart::is_fresh(&found) {
-        return Err(Failure::input(Code::NODE_HAS_EPOCHS, "this node has epochs already"));
+        return Err(Failure::input(
+            Code::NODE_HAS_EPOCHS,
+            "cannot import the snapshot: this node already has epochs",
+        ));
     }
     let number = loaded.cut.epoch.get();
     store.reader().snapshots().write(number, &parts).map_err(NodeError::from)?;
@@ -202,7 +205,7 @@ fn report(global: &Global, loaded: &Loaded) -> Result<(), Failure> {
     }
     let rows = rows(&loaded.header);
     output::print(&format!(
-        "epoch {} with {rows} rows; `ganglion run` goes on from there\n",
+        "epoch {} with {rows} rows; `ganglion run` continues from there\n",
         loaded.cut.epoch
     ))
 }

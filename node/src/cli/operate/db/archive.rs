@@ -1,4 +1,4 @@
-//! `ganglion db export` and `import`.
+//! `ganglion db export` and `import`: back up and restore certified epochs as one archive file.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
@@ -24,7 +24,7 @@ pub(in crate::cli) struct ExportArgs {
     /// The file to write; - for standard output
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Replace the file if it is there
+    /// Replace the file if it exists
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -33,9 +33,9 @@ pub(in crate::cli) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ImportArgs {
-    /// The file; - for standard input
+    /// Archive file; - for standard input
     file: PathBuf,
-    /// Cut to trust, of the snapshot that the file begins with
+    /// Trusted cut of the snapshot at the start of the archive
     #[arg(long, value_name = "EPOCH:CUTID")]
     checkpoint: Option<Checkpoint>,
     #[command(flatten)]
@@ -128,7 +128,7 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
         })
         .map_err(refused)?;
     pace.end();
-    report(global, &moved, "new here", false)
+    report(global, &moved, "imported", false)
 }
 
 fn report(global: &Global, moved: &Moved, verb: &str, aside: bool) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! `ganglion db info`.
+//! `ganglion db info`: summarizes a data directory without changing it.
 
 use std::fmt::Write as _;
 
@@ -78,19 +78,19 @@ fn ask(config: &Config) -> Applied {
         None => Applied {
             epoch: None,
             signing: None,
-            trouble: Some("the running node does not answer, so its tables cannot be seen".into()),
+            trouble: Some("the running node does not respond, so its tables cannot be read".into()),
         },
     }
 }
 
 fn standing(seen: &Contents) -> (&'static str, String) {
     if seen.standing.as_ref().is_some_and(SigningStatus::is_retired) {
-        return ("retired", "signs nothing: its history was exported".into());
+        return ("retired", "does not sign: its slashing-protection data was exported".into());
     }
     if let Ok(Some(mark)) = &seen.watermark
         && mark.ahead
     {
-        let text = format!("mute through epoch {}: then it signs again by itself", mark.epoch);
+        let text = format!("mute through epoch {}: signing then resumes automatically", mark.epoch);
         return ("mute", text);
     }
     match &seen.standing {
@@ -98,13 +98,12 @@ fn standing(seen: &Contents) -> (&'static str, String) {
         Some(SigningStatus::MuteThrough { epoch }) => (
             "mute",
             format!(
-                "mute through epoch {epoch}: its own votes there are not whole; then it signs again"
+                "mute through epoch {epoch}: the record of its votes in that epoch is incomplete; signing then resumes"
             ),
         ),
-        Some(SigningStatus::MuteUnknown) => (
-            "mute",
-            "mute: its watermark is gone; it signs again once one whole epoch has passed".into(),
-        ),
+        Some(SigningStatus::MuteUnknown) => {
+            ("mute", "mute: its watermark is missing; signing resumes after one full epoch".into())
+        }
         None => ("unknown", "written by a newer release".into()),
     }
 }
@@ -204,7 +203,7 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
                 mark.epoch, mark.round, mark.item_seq_reserved
             ),
         ),
-        Ok(None) => line("signed", "unknown: the watermark is gone".into()),
+        Ok(None) => line("signed", "unknown: the watermark is missing".into()),
         Err(error) => line("signed", format!("unknown: {error}")),
     }
     let means = applied.signing.clone().unwrap_or_else(|| standing(seen).1);
@@ -213,14 +212,14 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
         |epochs: Vec<String>| if epochs.is_empty() { "none".into() } else { epochs.join(", ") };
     line("snapshots", list(seen.snapshots.iter().map(u64::to_string).collect()));
     for (epoch, proof) in &seen.forks {
-        let proof = if *proof { "the proof holds" } else { "the proof is damaged" };
+        let proof = if *proof { "the proof is valid" } else { "the proof is damaged" };
         line("FORK", format!("epoch {epoch} has two certified cuts, {proof}: the node is frozen"));
     }
     for path in &seen.set_aside {
-        line("put aside", format!("{}: remove it when you need it no more", path.display()));
+        line("quarantined", format!("{}: remove it when you no longer need it", path.display()));
     }
     for path in &seen.strays {
-        line("stray", format!("{}: not of this program", path.display()));
+        line("stray", format!("{}: not created by ganglion", path.display()));
     }
     let mut rows = Rows::new(&["PART", ">FILES", ">BYTES", ">"]);
     for group in &seen.groups {
@@ -229,6 +228,6 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
         rows.add([name, files, bytes, Cell::new(show_bytes(group.bytes))]);
     }
     let _ = write!(text, "\n{}", rows.render());
-    let _ = writeln!(text, "in all {}", show_bytes(total(seen)));
+    let _ = writeln!(text, "total {}", show_bytes(total(seen)));
     text
 }

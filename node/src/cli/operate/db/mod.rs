@@ -1,4 +1,4 @@
-//! `ganglion db`.
+//! `ganglion db`: inspects, verifies, exports and imports a node's stored data.
 
 mod archive;
 mod info;
@@ -9,39 +9,39 @@ use clap::Subcommand;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 
-/// A node's data.
+/// Inspect, verify and back up a node's data.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DbCommand {
-    /// Show what a data directory holds: epochs, sizes, how far the node signed, what was put aside
+    /// Summarize a data directory: epochs, sizes, signing watermark and quarantined files
     #[command(after_help = "\
-Changes nothing, and works beside a running node.
+Changes nothing, and works while the node is running.
 
 Examples:
   ganglion db info --node v1
   ganglion db info --data-dir /var/lib/ganglion --json")]
     Info(info::InfoArgs),
-    /// Check every file of a stopped node against the others, and name the first that is wrong
+    /// Cross-check all files of a stopped node and report any damage
     #[command(after_help = "\
 Reads everything: the chain and each payload of the certificate log, certificates against their
 committees, items and their signatures, tables against the log, the state against the applied cut,
-snapshots, agreement log and watermark. Exit code 1 if something is wrong; the cure is named.
+snapshots, agreement log and watermark. Exits with code 1 and a hint if a check fails.
 
 Example:
   ganglion db verify --node v1")]
     Verify(verify::VerifyArgs),
     /// Write the certified epochs of a stopped node to one file, for a backup
     #[command(after_help = "\
-The file is checksummed. It holds no keys and not how far the node signed: a backup of those is
-dangerous, see `ganglion keys history`.
+The file is checksummed. It contains no keys or slashing-protection data, because restoring an old
+copy of those is dangerous; see `ganglion keys history`.
 
 Examples:
   ganglion db export --node v1 --out v1.archive
   ganglion db export --node v1 --out - | zstd > v1.archive.zst")]
     Export(archive::ExportArgs),
-    /// Begin a node with certified epochs from a file; each is checked and executed
+    /// Import certified epochs from an archive, verifying and executing each
     #[command(after_help = "\
-The data directory is new (`ganglion init`), or has epochs of the file already: an import that was
-broken off goes on where it was. It is refused if this node signed later than the file ends.
+The data directory must be new (`ganglion init`) or contain earlier epochs of the same history: an
+interrupted import resumes. The import is rejected if this node signed after the archive ends.
 
 Examples:
   ganglion db import --node v2 v1.archive

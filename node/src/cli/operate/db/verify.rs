@@ -1,4 +1,4 @@
-//! `ganglion db verify`.
+//! `ganglion db verify`: checks the integrity of a stopped node's data.
 
 use std::fmt::Write as _;
 use std::time::{Duration, Instant};
@@ -44,7 +44,7 @@ impl Pace {
         let left = all.saturating_sub(done);
         #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
         let to_go = if rate > 0.0 { left as f64 / rate } else { 0.0 };
-        self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s to go"));
+        self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s left"));
     }
 
     /// Another thing begins.
@@ -109,7 +109,7 @@ fn signing(found: &Recovered) -> Option<Diagnostic> {
             "agreement log, epoch {epoch}: it lacks votes that this node may have sent"
         )),
         (SigningStatus::MuteUnknown, _) => {
-            fault("watermark: it is gone, or both its slots are damaged".into())
+            fault("watermark: it is missing, or both its slots are damaged".into())
         }
     }
 }
@@ -143,12 +143,12 @@ fn end(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<()
         );
         if verified.committee_unknown > 0 {
             let many = verified.committee_unknown;
-            let _ = writeln!(text, "{many} certificates are of a committee that is not known here");
+            let _ = writeln!(text, "{many} certificates are from a committee unknown to this node");
         }
         text.push_str(if faults.is_empty() {
-            "everything holds\n"
+            "all checks passed\n"
         } else {
-            "NOT everything holds\n"
+            "some checks FAILED\n"
         });
         output::print(&text)?;
     }
