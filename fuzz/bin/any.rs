@@ -1,5 +1,5 @@
-//! All targets behind libFuzzer; `FUZZ_TARGET` says which. One program, because linking forty takes
-//! longer than feeding them.
+//! The libFuzzer entry point for all targets; `FUZZ_TARGET` selects one. A single binary avoids
+//! linking each target separately.
 #![no_main]
 
 use std::sync::OnceLock;

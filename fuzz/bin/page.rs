@@ -1,4 +1,4 @@
-//! Writes the page of evidence from the lines that `fuzz/run` left in its folder of runs.
+//! Writes a Markdown summary of the results that `fuzz/run` recorded.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -53,7 +53,7 @@ impl Page {
     fn text(&self) -> String {
         let mut out = String::from(
             "# Fuzzing of every decoder\n\nMade by `fuzz/run page` from the lines that these runs left; \
-             [FUZZING.md](../FUZZING.md) says what a target is and what must hold.\n\n```text\n",
+             `docs/TESTING.md` describes the targets and their properties.\n\n```text\n",
         );
         for run in &self.runs {
             let _ = writeln!(out, "{run}");

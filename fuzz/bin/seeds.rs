@@ -1,4 +1,4 @@
-//! Writes the seeds of `corpus/` anew, or lists the targets with `--list`.
+//! Regenerates the seeds in `corpus/`, or lists the targets with `--list`.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Inputs that change a valid file a little: most of its form holds, so what lies behind is reached.
+//! Applies small edits to a valid file, so that inputs get past the format checks.
 
 /// Applies the edits that `script` spells to `valid`: five bytes each, three of position, one of what
 /// is done and one of how. What is left of the script is dropped.

@@ -1,9 +1,9 @@
-//! What is fed with arbitrary bytes: every decoder that a socket, a file or an HTTP body reaches, and
-//! the pure functions that work on what they decode.
+//! Fuzz targets for every decoder reachable from a socket, a file or an HTTP body, and for the pure
+//! functions that process the decoded values.
 //!
-//! A target is a function of bytes that panics when a property does not hold; [`run`] adds a bound on
-//! memory. The same functions are fed by libFuzzer (`bin/any.rs`) and, with the inputs kept in
-//! `corpus/`, by an ordinary test. `docs/FUZZING.md` says how to run them and how to add one.
+//! A target takes bytes and panics when a property is violated; [`run`] adds a memory limit.
+//! Targets are driven by libFuzzer (`bin/any.rs`) and by an ordinary test that replays `corpus/`.
+//! `docs/TESTING.md` explains how to run them.
 #![allow(clippy::missing_panics_doc, reason = "a panic is how a target speaks")]
 
 pub mod edit;

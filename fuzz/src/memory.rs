@@ -1,4 +1,4 @@
-//! How much memory a call held at once, by counting what is allocated.
+//! Measures the peak memory of a call by counting allocations.
 #![allow(unsafe_code, reason = "an allocator is unsafe by its nature; no node has this one")]
 
 use std::alloc::{GlobalAlloc, Layout, System};

@@ -1,4 +1,4 @@
-//! The inputs to begin with: the frozen encodings of every format, and a little text of each kind.
+//! Seed inputs: the frozen encodings of every format, and short samples of each text format.
 
 use std::collections::BTreeMap;
 

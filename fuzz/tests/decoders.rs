@@ -1,5 +1,5 @@
-//! That nothing which decodes is without a target: `decoders.txt` names every place of the sources that reads a form, and
-//! the targets that feed it. A place that it does not have makes this red.
+//! Checks that every decoder has a fuzz target. `decoders.txt` lists each decoding site in the
+//! sources with its targets; an unlisted site fails the test.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What is to happen: by time, and at one time in the order in which it was planned.
+//! The event queue, ordered by time and then by insertion.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::{BinaryHeap, VecDeque};
@@ -30,7 +30,7 @@ impl<T> Ord for Entry<T> {
     }
 }
 
-/// See the module's head. Times are milliseconds.
+/// The queue of scheduled events. Times are milliseconds.
 #[derive(Debug)]
 pub(crate) struct Agenda<T> {
     heap: BinaryHeap<Reverse<Entry<T>>>,

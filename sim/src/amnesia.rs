@@ -1,12 +1,12 @@
-//! The fork that leaves no trace: validators that sign one vote per slot and forget their locks.
+//! The amnesia attack: validators sign one vote per slot but ignore their locks.
 //!
 //! ```text
 //! round 0   half + forgetful prevote and precommit a cut ─► the half decides it
 //!           other half: no proposal, no polka in sight, only votes of the forgetful ─► nil, round 1
 //! round r   the other half proposes another cut; the forgetful prevote and precommit it ─► decided as well
 //! ```
-//! No key signs two things of one slot, so there is nothing to show but the two certificates. Who was
-//! honest could show the polka that freed it from its lock, and nobody asks for that here.
+//! No key signs twice for one slot, so the two certificates are the only evidence. An honest
+//! validator could show the polka that released its lock, but nothing here requests it.
 
 use ganglion_subnet::Channel;
 use ganglion_types::{

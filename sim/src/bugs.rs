@@ -1,4 +1,4 @@
-//! `--planted`: known mistakes, made until they are found.
+//! `--planted`: runs simulations with an injected bug until a checker detects it.
 
 use std::process::ExitCode;
 use std::time::Instant;

@@ -1,7 +1,8 @@
-//! What a dishonest node sends instead of, and beside, what the production code in it would.
+//! Messages that a Byzantine node sends instead of, or in addition to, those of its production
+//! code.
 //!
-//! The dishonest share one brain: who equivocates votes for the same two cuts as its like, one towards
-//! each half of the others. That is the strongest attack on safety there is.
+//! Byzantine nodes collude: all equivocators vote for the same two cuts, sending one to each half
+//! of the other nodes. This is the strongest attack on safety.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! What is tried, and listened to, once the faults have stopped.
+//! Actions and observations in the phase after faults have stopped.
 
 use ganglion_subnet::Channel;
 use ganglion_types::{AgreementMessage, Canonical as _, limits};

@@ -1,4 +1,4 @@
-//! Trouble: faults of processes, disks, clocks and the network while a world has any, and restarts.
+//! Injects process, disk, clock and network faults, and restarts nodes.
 
 use ganglion_persist::RestartError;
 use ganglion_storage::StoreError;

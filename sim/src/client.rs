@@ -1,4 +1,5 @@
-//! Owners of coldkeys: they move stake, bring validators in and take them out, and decide on the subnet's rules.
+//! Simulated coldkey owners: they move stake, add and remove validators, and vote on the subnet's
+//! rules.
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};

@@ -1,4 +1,4 @@
-//! What time a node believes it is.
+//! A node's local clock.
 
 use ganglion_subnet::Now;
 

@@ -1,7 +1,7 @@
-//! What the process in a dishonest node never hears: statements with its own key that it did not make.
+//! Hides from a Byzantine node's process the statements that were forged with its own key.
 //!
-//! It is production code and stops for good when it hears of them, as it should. Then whoever equivocates would be mute
-//! from its first offence on.
+//! The process runs production code, which halts on seeing such statements. Without this filter, an
+//! equivocator would fall silent after its first offence.
 
 use ganglion_subnet::{Channel, Input};
 use ganglion_types::proto::{self, request::Request, response::Response};

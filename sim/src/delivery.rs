@@ -1,4 +1,5 @@
-//! What leaves a process and what reaches it: by gossip, in requests and in answers, past liars and the network.
+//! Delivers gossip, requests and responses between processes, through Byzantine nodes and the
+//! network.
 
 use std::sync::Arc;
 

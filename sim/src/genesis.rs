@@ -1,4 +1,4 @@
-//! The manifest and the machines that a plan begins with.
+//! Builds the initial manifest and machines of a plan.
 
 use std::collections::BTreeMap;
 

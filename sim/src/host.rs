@@ -1,4 +1,4 @@
-//! One process's world: production storage over a disk that fails, and a tray for what it sends.
+//! The host of one process: production storage on a faulty disk, and an outbox for its messages.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -78,7 +78,7 @@ pub(crate) struct Committed {
     pub(crate) header: Vec<u8>,
 }
 
-/// See the module's head.
+/// The storage and outbox of one simulated process.
 #[derive(Debug)]
 pub(crate) struct SimHost {
     keeper: StoreWriter,

@@ -1,7 +1,7 @@
-//! A process that joins by a snapshot: the production code for it, with made-up peers and time.
+//! Joining from a snapshot: the production code, with simulated peers and time.
 //!
-//! The code waits for answers and for moments. Both are kept on a desk until the world brings them; then it is polled,
-//! and nothing but the world ever makes it go on.
+//! The code awaits responses and timers. Both stay pending until the simulation delivers them and
+//! polls the future; nothing else wakes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -91,7 +91,7 @@ impl Surroundings for Outside {
     }
 }
 
-/// See the module's head.
+/// A process that is joining from a snapshot.
 pub(crate) struct Joining {
     future: Pin<Box<dyn Future<Output = Result<Fetched, JoinError>>>>,
     outside: Outside,

@@ -1,11 +1,11 @@
-//! Whole subnets from one seed: the production code of consensus, subnet, persistence and storage over a
-//! clock, a network and disks that exist in memory only and fail as they are told to.
+//! Deterministic simulation of a subnet: the production consensus, subnet, persistence and storage
+//! code runs on in-memory clocks, network and disks with injected faults.
 //!
 //! ```text
 //! seed ─► Plan ─► World ─► Outcome: trace hash, violations, figures
 //! ```
-//! One generator decides everything, so one seed is one run, on every machine and in every build. What
-//! must hold is checked by [`checkers`], which share no code with what they check. `docs/SIMULATION.md`
+//! One generator decides everything, so one seed is one run, on every machine and in every build. The
+//! invariants are checked by [`checkers`], which share no code with the node. `docs/TESTING.md`
 //! has the fault model and how to replay a seed.
 
 mod agenda;

@@ -1,4 +1,4 @@
-//! The command line: runs seeds, or shows one.
+//! The command line: runs a range of seeds, or traces one.
 #![allow(clippy::print_stdout, reason = "a command line: its output is its purpose")]
 
 use std::num::NonZero;
@@ -20,42 +20,42 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// What is tried for a planted bug if nothing is said: all that are known are found by fewer.
 const HUNT: Range<u64> = 0..2000;
 
-/// Simulates whole subnets with faults, from seeds. Exit code 1 if anything did not hold
+/// Simulate subnets with faults, from seeds. Exits with 1 if an invariant is violated
 #[derive(Clone, Debug, Parser)]
 #[command(name = "ganglion-sim", version, max_term_width = 100)]
 struct Arguments {
-    /// Every seed from A to B, B not included; each is run twice
+    /// Run every seed from A up to but excluding B, twice each
     #[arg(long, value_name = "A..B", value_parser = range, required_unless_present_any = ["seed", "planted"])]
     seeds: Option<Range<u64>>,
-    /// One seed
+    /// Run one seed
     #[arg(long, value_name = "N", conflicts_with = "seeds")]
     seed: Option<u64>,
-    /// All that happens in the world of --seed, in lines
+    /// Print every event of the run selected by --seed
     #[arg(long, requires = "seed", conflicts_with_all = ["seeds", "json"])]
     trace: bool,
-    /// Threads [default: as many as there are processors]
+    /// Threads [default: the number of processors]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
-    /// Epochs of each world, at least
+    /// Minimum number of epochs per run
     #[arg(long, value_name = "N", default_value_t = EPOCHS, value_parser = clap::value_parser!(u64).range(EPOCHS..))]
     epochs: u64,
-    /// What is asked of the worlds
+    /// The fault model and the expected outcome
     #[arg(long, value_enum, default_value_t = Mode::Bounded)]
     mode: Mode,
-    /// Round format of every world [default: 2 for a fifth of the seeds, else 1]
+    /// Round format of every run [default: 2 for a fifth of the seeds, else 1]
     #[arg(long, value_enum, conflicts_with = "planted")]
     format: Option<Format>,
-    /// Goes on after a violation
+    /// Continue after a violation
     #[arg(long)]
     keep_going: bool,
-    /// One JSON value on standard output, in place of text
+    /// Print one JSON value instead of text
     #[arg(long)]
     json: bool,
-    /// Makes a known mistake in the production code until a checker finds it: `list` names them, `all` takes each in
-    /// turn (docs/PLANTED.md). Only if built with the feature planted-bugs
+    /// Inject a known bug and run until a checker detects it: `list` names the bugs, `all` tries each in
+    /// turn (docs/TESTING.md). Requires the planted-bugs feature
     #[arg(long, value_name = "NAME")]
     planted: Option<String>,
-    /// Tries first the seed that found the mistake before
+    /// Start with the seed that detected the bug before
     #[arg(long, requires = "planted")]
     known: bool,
 }

@@ -1,4 +1,4 @@
-//! Many seeds at once: progress while they run, and a summary.
+//! Runs many seeds in parallel, with progress output and a summary.
 
 use std::fmt;
 use std::ops::Range;

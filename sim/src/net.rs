@@ -1,4 +1,4 @@
-//! What becomes of a message on its way.
+//! The simulated network, which decides whether and when a message arrives.
 
 use crate::plan::{EPOCH_MS, Weather};
 use crate::random::Random;

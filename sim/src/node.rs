@@ -1,4 +1,4 @@
-//! One simulated machine: a disk that outlives its processes, clocks, and the process that runs now.
+//! One simulated machine: a persistent disk, clocks, and the current process.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

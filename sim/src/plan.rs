@@ -1,4 +1,4 @@
-//! What a seed means: who takes part, who lies and how, and which faults there will be.
+//! Derives a plan from a seed: the participants, their Byzantine behaviours, and the faults.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -232,11 +232,11 @@ impl Fault {
 /// What is asked of a world.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Mode {
-    /// Dishonest stake below 1/3: everything must hold.
+    /// Byzantine stake below 1/3: every invariant must hold.
     Bounded,
-    /// Equivocators with more than 1/3 of stake: forks must be found, and their makers named.
+    /// Equivocators with more than 1/3 of stake: forks must be detected and attributed.
     Equivocators,
-    /// As many that only forget their locks: forks must be found, and nobody can be named.
+    /// More than 1/3 of stake ignores its locks: forks must be detected but cannot be attributed.
     Amnesia,
 }
 

@@ -1,4 +1,4 @@
-//! What the dishonest propose: two cuts of one round, roots that are wrong, cuts that leave something out.
+//! Byzantine proposals: two cuts in one round, wrong roots, and cuts that omit items.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The one generator of a world: everything that could go either way is drawn from here.
+//! The random generator from which a simulation run draws every choice.
 
 /// `SplitMix64`: small, fast, and one number is its whole state.
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! Figures of a world, and of many.
+//! Statistics of one simulation run and of many.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

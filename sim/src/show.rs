@@ -1,4 +1,4 @@
-//! Messages as lines for people.
+//! Formats messages as readable lines.
 
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;

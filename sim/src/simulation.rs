@@ -1,12 +1,12 @@
-//! One subnet in virtual time: what is on its way, who runs, and what may happen next.
+//! The event loop of one subnet in virtual time.
 //!
 //! ```text
 //! Plan ─► World ─► advance: the next event or timer ─► Runner (production) ─► notes ─► checkers
-//!           ▲                                             └─► out ─► liar? ─► Net ─► events
+//!           ▲                                             └─► out ─► Byzantine? ─► Net ─► events
 //!           └ chaos: faults, operations, newcomers
 //! ```
-//! A run has two halves. While there are faults, only safety is demanded. Then every process is up, the
-//! network mends, and each honest node must certify a new epoch within two epoch lengths.
+//! A run has two phases. While there are faults, only safety is required. Then every process is up, the
+//! network heals, and each honest node must certify a new epoch within two epoch lengths.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -105,7 +105,7 @@ pub(crate) enum Event {
     },
 }
 
-/// See the module's head.
+/// The state of one simulation run.
 #[derive(Debug)]
 pub struct Simulation {
     pub(crate) plan: Plan,

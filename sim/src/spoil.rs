@@ -1,4 +1,4 @@
-//! True answers made false, in one of seven ways each.
+//! Corrupts valid responses, each in one of seven ways.
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};

@@ -1,4 +1,4 @@
-//! What happened, as one hash, and as lines for people.
+//! The trace of a run, as a hash and as readable lines.
 
 use std::fmt::Write as _;
 

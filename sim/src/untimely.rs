@@ -1,5 +1,6 @@
-//! Messages that no honest node would make, at moments when some nodes can judge them and others cannot: those have not
-//! begun with the height, or are rounds further. Whoever takes such a message and hands it on must not be blamed for it.
+//! Invalid messages, timed so that only some nodes can validate them: the others have not reached
+//! the height or are rounds ahead. A node that accepts and forwards such a message must not be
+//! blamed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

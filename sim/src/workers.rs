@@ -1,4 +1,4 @@
-//! Models and scorers: a task is a number, the right answer is the number.
+//! Trivial miners and scorers: a task is a number, and the correct answer is that number.
 
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;

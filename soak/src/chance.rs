@@ -1,4 +1,4 @@
-//! What is drawn, from a seed: `SplitMix64` (Steele, Lea, Flood: Fast splittable pseudorandom number
+//! Seeded random numbers: `SplitMix64` (Steele, Lea, Flood: Fast splittable pseudorandom number
 //! generators, OOPSLA 2014).
 
 /// A generator.

@@ -56,7 +56,7 @@ pub(crate) struct Node {
     started: Option<Instant>,
 }
 
-/// See the module. Processes end with it: each holds the end of a pipe that closes with us.
+/// A subnet of real processes. Each exits when its pipe to this program closes.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) layout: Layout,

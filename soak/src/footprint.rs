@@ -1,4 +1,4 @@
-//! What a validator takes of its machine while nobody asks anything of it: memory, processor, and what a scrape costs.
+//! Measures an idle validator's memory and CPU use, and the cost of a metrics scrape.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! What nodes have shown as certified, held against what they show later.
+//! Records the epochs that nodes report as certified and compares them with later reports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

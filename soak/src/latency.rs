@@ -1,4 +1,4 @@
-//! How long an epoch needs from its deadline to its certificate, on four nodes and nothing else.
+//! Measures the time from an epoch's deadline to its certificate, on four nodes without faults.
 
 use std::time::Duration;
 

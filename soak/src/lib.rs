@@ -1,8 +1,9 @@
-//! Faults on the real binary: whole subnets of `ganglion` processes that are killed, cut off and flooded.
+//! Fault tests on the real binary: subnets of `ganglion` processes are killed, partitioned and
+//! flooded.
 //!
-//! Each command starts its own subnet on this machine, does its harm for a number of rounds, and says
-//! what became of it. Exit code 0 if everything held, 1 if something did not, 2 if it could not be tried.
-//! `docs/SOAK.md` says what each of them shows.
+//! Each command starts its own subnet on this machine, injects faults for a number of rounds and
+//! reports the result. The exit code is 0 if all checks passed, 1 if one failed, and 2 if the test
+//! could not run. See `docs/TESTING.md`.
 
 mod chance;
 mod clocks;
@@ -41,7 +42,7 @@ use crate::cluster::note;
 use crate::floods::attack::Attack;
 use crate::report::Report;
 
-/// Does harm to real nodes and says what became of it.
+/// Inject faults into real nodes and report the results.
 #[derive(Debug, Parser)]
 #[command(name = "ganglion-soak", version, max_term_width = 100)]
 struct Cli {
@@ -51,31 +52,31 @@ struct Cli {
     options: Options,
 }
 
-/// What all trials take.
+/// Options common to all trials.
 #[derive(Clone, Debug, Args)]
 struct Options {
-    /// The long set, for evidence: minutes to an hour for each trial [default: the quick set of CI]
+    /// Run the long set: minutes to an hour for each trial [default: the quick set of CI]
     #[arg(long, global = true)]
     long: bool,
-    /// Rounds of harm, in place of the set's own number
+    /// Number of fault rounds, overriding the set's default
     #[arg(long, global = true, value_name = "N")]
     count: Option<usize>,
-    /// Trials of `all` that run at the same time; figures of time are only worth something with one
+    /// Number of trials that `all` runs in parallel; timings are meaningful only with 1
     #[arg(long, global = true, value_name = "N", default_value = "1")]
     jobs: NonZero<usize>,
-    /// Decides what is drawn: victims, instants, places
+    /// Seed for the choice of nodes, times and locations of faults
     #[arg(long, global = true, value_name = "N", default_value_t = 1)]
     seed: u64,
-    /// One JSON object on standard output in place of a table
+    /// Print one JSON object instead of a table
     #[arg(long, global = true)]
     json: bool,
-    /// Also writes the evidence, as Markdown: to a file, or to a directory under the trial's name
+    /// Also write the report as Markdown: to a file, or to a directory under the trial's name
     #[arg(long, global = true, value_name = "PATH")]
     out: Option<PathBuf>,
-    /// The binary that is tried [default: the `ganglion` beside this one]
+    /// The binary to test [default: the `ganglion` next to this program]
     #[arg(long, global = true, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Keeps the nodes' directories here [default: a temporary one, removed when all held]
+    /// Keep the nodes' directories here [default: a temporary one, removed on success]
     #[arg(long, global = true, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
@@ -90,29 +91,29 @@ impl Options {
 /// What can be done to a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Subcommand)]
 enum Trial {
-    /// Nothing: how long four nodes need from the deadline of an epoch to its certificate
+    /// No faults: measure the time from an epoch's deadline to its certificate on four nodes
     Latency,
     /// Nodes are killed (SIGKILL) at random instants, one by one and all at once
     Kills,
-    /// The network is cut: 2-2, 3-1, one way, flapping
+    /// The network is partitioned: 2-2, 3-1, one way, flapping
     Partitions,
     /// Nodes are behind routers: they find relays, and each other directly where routers allow it
     Nat,
     /// Clocks jump and drift, on one node and on all
     Clocks,
-    /// A validator's disk is full, read-only, or fails, and is mended
+    /// A validator's disk is full, read-only, or fails, and is repaired
     Disk,
     /// One file of a data directory is damaged: bits, pages, lengths, names, older copies
     Corruption,
     /// Power is lost at any write that a node really made, with any un-synced part gone
     PowerLoss,
-    /// Strangers flood one validator: junk, useless items, sybils, slow readers
+    /// Unregistered peers flood one validator: junk, useless items, sybils, slow readers
     Floods,
     /// Every validator is stopped (SIGTERM) and started again, one after the other, as in an upgrade
     Restarts,
-    /// Nothing: the memory and processor that a validator takes with few peers and with many
+    /// No faults: measure a validator's memory and CPU use with few and with many peers
     Footprint,
-    /// All of them that do harm, one after the other, and latency
+    /// Run every fault trial, and latency
     All,
 }
 

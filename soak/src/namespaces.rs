@@ -1,4 +1,4 @@
-//! A network of namespaces: each node has an address of its own, and what it hears can be cut by rules.
+//! A network of namespaces: each node has an address of its own, and firewall rules can drop its incoming traffic.
 //!
 //! ```text
 //!  parent namespace: bridge 10.77.0.254 ── veth ── node 1: 10.77.0.1, nft input

@@ -1,5 +1,5 @@
-//! Miners and a validator behind routers: found out by themselves, reached through relays, connected directly where
-//! their routers allow it.
+//! Miners and a validator behind NAT: they detect it, are reached through relays, and connect
+//! directly where their routers allow it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Networks that are cut between real nodes, and mended.
+//! Partitions the network between real nodes, then heals it.
 
 use std::time::{Duration, Instant};
 

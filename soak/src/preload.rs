@@ -1,4 +1,5 @@
-//! C that is loaded into a node with `LD_PRELOAD`: what no command can do to a process from outside.
+//! C libraries loaded into a node with `LD_PRELOAD`, for effects that cannot be produced from
+//! outside the process.
 
 use std::fs;
 use std::path::{Path, PathBuf};

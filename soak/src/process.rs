@@ -1,4 +1,4 @@
-//! What the kernel tells of a process.
+//! Reads process statistics from the kernel.
 
 /// Processor time of a process, in milliseconds: fields 14 and 15 of `/proc/PID/stat`, ticks of 10 ms.
 pub(crate) fn processor_ms(pid: u32) -> u64 {

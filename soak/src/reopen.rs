@@ -1,6 +1,6 @@
-//! What a node's files must still hold, whatever happened to them, and the start that tells.
+//! Restarts a node from its files after a fault and checks that the required data survived.
 //!
-//! The start is [`ganglion::node::resume`], the very function of the running node up to its network.
+//! The restart uses [`ganglion::node::resume`], the node's own startup code without the network.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,4 @@
-//! What a trial showed, for people and programs.
+//! The report of a trial, as text, Markdown or JSON.
 
 use std::fmt;
 use std::process::Command;
@@ -85,7 +85,7 @@ impl Report {
         );
     }
 
-    /// As a page of `docs/evidence/`.
+    /// Renders the report as a Markdown page.
     pub(crate) fn markdown(&self) -> String {
         let mut text = format!("# {}\n\n```text\n{}\n```\n", self.title, self.command);
         text += &format!("At commit {}; {}.\n\n| | |\n|---|---|\n", self.commit, self.machine);
@@ -128,8 +128,7 @@ fn commit() -> String {
         let output = Command::new("git").args(arguments).output().ok()?;
         output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
     };
-    // Pages that earlier trials of the same run wrote are no change of the source.
-    let status = git(&["status", "--porcelain", "--", ":/", ":/!docs/evidence"]);
+    let status = git(&["status", "--porcelain", "--", ":/"]);
     let changed = status.is_some_and(|list| !list.is_empty());
     let commit = git(&["rev-parse", "--short=12", "HEAD"]).unwrap_or_else(|| "unknown".into());
     format!("{commit}{}", if changed { "+" } else { "" })

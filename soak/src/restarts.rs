@@ -1,4 +1,4 @@
-//! A rolling restart: every validator is asked to end and started again, one after the other, as in an upgrade.
+//! A rolling restart: each validator is stopped and restarted in turn, as in an upgrade.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

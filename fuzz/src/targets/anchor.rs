@@ -1,4 +1,4 @@
-//! What anchors are made of: bytes on a chain, entries that nodes give out, and the file of anchors under way.
+//! Targets for anchors: on-chain bytes, entries served by nodes, and the file of pending anchors.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Messages with one encoding: what decodes, encodes to the same bytes.
+//! Targets for canonical messages: any input that decodes must re-encode to the same bytes.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;

@@ -1,5 +1,5 @@
-//! The first epochs of a subnet, certified by its committee: what archives, data directories and answers about
-//! cuts hold. Nobody without the committee's keys can make others.
+//! The first certified epochs of a subnet, as found in archives, data directories and responses
+//! about cuts. Other valid epochs cannot be made without the committee's keys.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};

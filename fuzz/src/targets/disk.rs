@@ -1,4 +1,4 @@
-//! Files of the data directory, on a disk in memory.
+//! Targets for the files of the data directory, on an in-memory disk.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Answers of an EVM chain's node: whatever it says, a question ends, in an answer that fits it or an error with a reason.
+//! Target for responses of an EVM node: every query must end in a matching result or an explained
+//! error.
 //!
 //! ```text
 //! input = question u8 ‖ height u64 BE ‖ block 32 ‖ place u32 BE ‖ transaction 32 ‖ answers, one a line

@@ -1,4 +1,4 @@
-//! Requests to the server of a node that has a few epochs, as its routes get them.
+//! Target for HTTP requests to the routes of a node with a few epochs.
 
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The ledger under any items: it refuses them or keeps its books.
+//! Target for the ledger: arbitrary items are either rejected or leave the accounts balanced.
 
 use std::sync::{Arc, LazyLock};
 

@@ -1,4 +1,4 @@
-//! A participant among peers that say anything, in any order, at any time.
+//! Target for a participant whose peers send arbitrary messages in any order and at any time.
 
 use std::collections::BTreeMap;
 

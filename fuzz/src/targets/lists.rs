@@ -1,4 +1,4 @@
-//! The rule of inclusion against a second opinion that counts in the plainest way.
+//! Compares the inclusion rule with a naive reference implementation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

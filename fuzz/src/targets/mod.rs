@@ -1,4 +1,4 @@
-//! The targets by where their bytes come from.
+//! The fuzz targets, grouped by the source of their input.
 
 mod anchor;
 mod canonical;

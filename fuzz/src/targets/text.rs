@@ -1,4 +1,4 @@
-//! Text: files that people write, bodies of HTTP, lines of workers.
+//! Targets for text: hand-written files, HTTP bodies and worker output.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Files that hold whole epochs, and what a node makes of a data directory with a damaged one.
+//! Targets for files that contain complete epochs, and for starting a node when one is damaged.
 
 use ganglion_persist::archive::{ArchiveError, import};
 use ganglion_persist::{restart, verify};

@@ -1,4 +1,4 @@
-//! What peers send over a connection.
+//! Targets for the messages that peers send over a connection.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! The epoch function against the specification written down as plainly as possible.
+//! Compares the epoch function with a literal implementation of the specification.
 
 use arbitrary::{Arbitrary, Result, Unstructured};
 use ganglion_consensus::yuma::{EpochInput, Hyperparameters, SparseRow, run};

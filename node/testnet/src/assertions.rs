@@ -1,6 +1,7 @@
-//! `[[assert]]`: what a testnet's file says about how its run has to end.
+//! `[[assert]]`: conditions in a testnet file that a run must meet.
 //!
-//! Here they are read and checked against the nodes there are; [`super::measure`] finds the figures.
+//! This module parses them and validates them against the node list; [`super::measure`] computes
+//! the values.
 
 use std::fmt;
 
@@ -224,28 +225,41 @@ impl Epochs {
     }
 }
 
-const NAME: Field = field!("name", "text", "1 to 80 characters", "", "What is claimed.");
-const METRIC: Field = field!("metric", "word", "a metric of docs/TESTNET.md", "", "The figure.");
+const NAME: Field = field!("name", "text", "1 to 80 characters", "", "The name of the assertion.");
+const METRIC: Field =
+    field!("metric", "word", "a metric of docs/TESTNET.md", "", "The metric to check.");
 const ROLE: Field =
     field!("role", "word", "bootnode, validator, miner or observer", "", "Only nodes of a role.");
 const NODE: Field = field!("node", "word", "the name of a node", "", "Only this node.");
 const BEHAVIOUR: Field =
-    field!("behaviour", "word", "a behaviour of some node", "", "Only nodes that behave so.");
-const MODEL: Field = field!("model", "text", "the model of some miner", "", "Only its miners.");
-const OF: Field =
-    field!("of", "word", "mean, each, any, sum, min or max", "\"mean\"", "Of several figures.");
-const COMPARISON: Field =
-    field!("comparison", "sign in quotes", ">=, <=, >, < or ==", "", "How it has to compare.");
+    field!("behaviour", "word", "the behaviour of a node", "", "Only nodes with this behaviour.");
+const MODEL: Field =
+    field!("model", "text", "the model of a miner", "", "Only miners with this model.");
+const OF: Field = field!(
+    "of",
+    "word",
+    "mean, each, any, sum, min or max",
+    "\"mean\"",
+    "How the values of several nodes are combined."
+);
+const COMPARISON: Field = field!(
+    "comparison",
+    "operator in quotes",
+    ">=, <=, >, < or ==",
+    "",
+    "The comparison operator."
+);
 const AGAINST: Field = field!(
     "against",
     "a number, or a table such as { behaviour = \"honest\", factor = 0.9 }",
     "any",
     "",
-    "With what it is compared."
+    "The value to compare with."
 );
-const FACTOR: Field = field!("factor", "number", "any", "1.0", "Times this.");
+const FACTOR: Field =
+    field!("factor", "number", "any", "1.0", "Multiplies the value to compare with.");
 const EPOCHS: Field =
-    field!("epochs", "text", "\"all\", \"last\" or \"5..30\"", "\"all\"", "Over which epochs.");
+    field!("epochs", "text", "\"all\", \"last\" or \"5..30\"", "\"all\"", "The epochs to measure.");
 
 /// Reads every `[[assert]]`; whether somebody is meant is checked once all nodes are known.
 pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
@@ -255,13 +269,13 @@ pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
     }
     for (index, one) in all.iter().enumerate() {
         if all.iter().take(index).any(|earlier: &Assertion| earlier.name == one.name) {
-            let rule = format!("{:?} is the name of another assertion too", one.name);
-            notes.problem(one.line, "assert", None, rule, "Choose another.".into());
+            let rule = format!("duplicate assertion name {:?}", one.name);
+            notes.problem(one.line, "assert", None, rule, "Choose another name.".into());
         }
     }
     if all.len() > ASSERTIONS_MAX {
-        let rule = format!("there are {}, more than {ASSERTIONS_MAX}", all.len());
-        notes.broken("assert", rule, "Put some into a file of their own.".into());
+        let rule = format!("too many assertions: {}, the limit is {ASSERTIONS_MAX}", all.len());
+        notes.broken("assert", rule, "Move some assertions to another testnet file.".into());
     }
     all
 }
@@ -291,12 +305,12 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
         other.finish(notes);
         let at = format!("assert[{index}].against");
         if subject.is_everybody() {
-            let rule = "names nobody to compare with".to_owned();
+            let rule = "selects no nodes to compare with".to_owned();
             let hint = "Add role, node, behaviour or model, or write a number.".to_owned();
             notes.broken(&at, rule, hint);
         }
         if matches!(subject.of, Of::Each | Of::Any) {
-            let rule = "has to be one figure".to_owned();
+            let rule = "must yield a single value".to_owned();
             notes.broken(&format!("{at}.of"), rule, "Use mean, sum, min or max.".into());
         }
         Some(Against::Other { subject, factor })
@@ -316,8 +330,11 @@ fn read_metric(found: &Found<'_>) -> Result<Metric, String> {
     known.ok_or_else(|| {
         let names = || Metric::ALL.into_iter().map(Metric::name);
         match nearest(&word, names()) {
-            Some(meant) => format!("is no metric; did you mean {meant}?"),
-            None => format!("is no metric; there are {}", names().collect::<Vec<_>>().join(", ")),
+            Some(meant) => format!("unknown metric; did you mean {meant}?"),
+            None => format!(
+                "unknown metric; expected one of {}",
+                names().collect::<Vec<_>>().join(", ")
+            ),
         }
     })
 }
@@ -360,7 +377,7 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
             let (first, last) =
                 first.trim().parse().ok().zip(last.trim().parse().ok()).ok_or_else(rule)?;
             if first == 0 || last < first {
-                return Err("must begin with epoch 1 or later, and end no earlier".into());
+                return Err("must start at epoch 1 or later and not end before it starts".into());
             }
             Ok(Epochs::Range(first, last))
         }
@@ -390,7 +407,7 @@ fn check_subject(
     let scope = one.metric.scope();
     if scope == Scope::Subnet {
         if !subject.is_everybody() {
-            let rule = format!("{} is a figure of the whole subnet", one.metric.name());
+            let rule = format!("{} is a metric of the whole subnet", one.metric.name());
             wrong("metric", rule, "Remove role, node, behaviour and model.".into());
         }
         return;
@@ -413,12 +430,12 @@ fn check_subject(
     };
     let meant: Vec<&NodeSpec> = nodes.iter().filter(is_meant).collect();
     if meant.is_empty() {
-        let rule = format!("there is no node that is {subject}");
-        wrong("behaviour", rule, "Add such a node, or name another.".into());
+        let rule = format!("no node matches {subject}");
+        wrong("behaviour", rule, "Add a matching node, or change the selection.".into());
     } else if !meant.iter().any(|node| scope.includes(node.role)) {
-        let rule = format!("{} is a figure of {}", one.metric.name(), scope.name());
+        let rule = format!("{} is a metric of {}", one.metric.name(), scope.name());
         let what = meant.first().map_or("", |node| node.role.name());
-        wrong("metric", rule, format!("Name those; this means a {what}."));
+        wrong("metric", rule, format!("Select such nodes; the current selection is a {what}."));
     }
 }
 
@@ -489,15 +506,15 @@ mod tests {
         };
         for (body, parts) in [
             (of("\"incentives\"", ""), ["t.toml:3: assert[0].metric", "did you mean incentive?"]),
-            (of("\"speed\"", ""), ["is no metric; there are incentive, dividends", "docs/TESTNET.md"]),
+            (of("\"speed\"", ""), ["unknown metric; expected one of incentive, dividends", "docs/TESTNET.md"]),
             (with("node = \"miner-9\""), ["t.toml:1: assert \"a\": node: there is no node", "Did you mean miner-"]),
             (with("model = \"digits-kn\""), ["no miner runs \"digits-kn\"", "Did you mean digits-knn?"]),
-            (with("behaviour = \"copier\""), ["there is no node that is copier", "Add such a node"]),
+            (with("behaviour = \"copier\""), ["no node matches copier", "Add a matching node"]),
             (with("behaviour = \"thief\""), ["t.toml:6: assert[0].behaviour", "must be one of honest, copier"]),
-            (with("role = \"validator\""), ["incentive is a figure of miners", "this means a validator"]),
-            (of("\"rounds\"", "role = \"miner\""), ["rounds is a figure of the whole subnet", "Remove"]),
+            (with("role = \"validator\""), ["incentive is a metric of miners", "the current selection is a validator"]),
+            (of("\"rounds\"", "role = \"miner\""), ["rounds is a metric of the whole subnet", "Remove"]),
             (with("epochs = \"5-9\""), ["t.toml:6: assert[0].epochs", "\"5..30\""]),
-            (with("epochs = \"0..9\""), ["must begin with epoch 1", "\"all\""]),
+            (with("epochs = \"0..9\""), ["must start at epoch 1", "\"all\""]),
             (with("of = \"most\""), ["must be mean, each", "\"mean\""]),
             (with("treshold = 1"), ["assert[0].treshold: is no field", "Remove it"]),
             (
@@ -506,11 +523,11 @@ mod tests {
             ),
             (
                 "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = {}\n".into(),
-                ["assert[0].against = {}: names nobody", "write a number"],
+                ["assert[0].against = {}: selects no nodes", "write a number"],
             ),
             (
                 "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = { node = \"x\" }\n".into(),
-                ["assert \"a\": against.node: there is no node \"x\"", "There are bootnode"],
+                ["assert \"a\": against.node: there is no node \"x\"", "Choose one of bootnode"],
             ),
             ("name = \"a\"\ncomparison = \">=\"\nagainst = 1\n".into(), ["t.toml:1: assert[0].metric: is missing", "metric"]),
             (
@@ -530,7 +547,10 @@ mod tests {
     fn two_assertions_of_one_name_are_refused() {
         let one = "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = 0\n";
         let problems = parse(&format!("{one}[[assert]]\n{one}")).unwrap_err();
-        assert!(problems[0].starts_with("t.toml:6: assert: \"a\" is the name"), "{problems:?}");
+        assert!(
+            problems[0].starts_with("t.toml:6: assert: duplicate assertion name \"a\""),
+            "{problems:?}"
+        );
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What a node of a testnet does, besides what the rules ask.
+//! Behaviours of testnet nodes: honest, or a deliberate deviation from the protocol.
 
 use ganglion_subnet::Twice;
 use ganglion_types::Epoch;
@@ -148,7 +148,8 @@ mod twice {
 
     pub(super) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<Twice, D::Error> {
         let text = String::deserialize(input)?;
-        Twice::of(text.split('+')).ok_or_else(|| D::Error::custom("names no statements"))
+        Twice::of(text.split('+'))
+            .ok_or_else(|| D::Error::custom("expected at least one message kind"))
     }
 }
 

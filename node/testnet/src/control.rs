@@ -1,7 +1,8 @@
-//! Orders to a running testnet from other terminals.
+//! The control socket, through which other terminals send commands to a running testnet.
 //!
-//! One connection to a Unix socket is one order: a JSON line there, then JSON lines back, any number
-//! of notes and one end. Who may connect is who may enter the testnet's private directory.
+//! Each Unix socket connection carries one command: one JSON request line, answered by any number
+//! of progress lines and one final line. Access is limited by the permissions of the testnet's
+//! private directory.
 
 use std::io;
 use std::time::Duration;
@@ -72,7 +73,7 @@ pub enum Line {
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
     /// No testnet runs there.
-    #[error("no testnet runs in {dir}")]
+    #[error("no testnet is running in {dir}")]
     NotRunning {
         /// The directory.
         dir: String,
@@ -88,7 +89,7 @@ pub enum ControlError {
         input: bool,
     },
     /// It went away, or is of another version.
-    #[error("the testnet in {dir} gave no answer: {reason}")]
+    #[error("the testnet in {dir} did not respond: {reason}")]
     Broken {
         /// The directory.
         dir: String,
@@ -142,7 +143,7 @@ pub async fn give(
     let mut lines = BufReader::new(read.take(LINE_BYTES_MAX)).lines();
     loop {
         let line = lines.next_line().await.map_err(|error| broken(error.to_string()))?;
-        let line = line.ok_or_else(|| broken("it ended before the order was done".into()))?;
+        let line = line.ok_or_else(|| broken("it exited before the command completed".into()))?;
         match serde_json::from_str(&line).map_err(|error| broken(error.to_string()))? {
             Line::Note(text) => note(&text),
             Line::Done(value) => return Ok(value),

@@ -1,4 +1,4 @@
-//! What a testnet's nodes are given when something else starts them: containers, pods, units.
+//! Deployment bundles: the files for testnet nodes that run as containers, pods or service units.
 //!
 //! ```text
 //! DIR/                 mode 0700
@@ -74,7 +74,8 @@ pub enum DeploymentError {
     },
     /// A node that breaks rules is told so by the process that starts it.
     #[error(
-        "node {name:?} has the behaviour {}, and what is handed out is for honest nodes",
+        "cannot deploy node {name:?} with behaviour {}: deployment bundles support only \
+         honest nodes",
         behaviour.name()
     )]
     Dishonest {
@@ -84,7 +85,7 @@ pub enum DeploymentError {
         behaviour: Behaviour,
     },
     /// A file cannot be given to another user.
-    #[error("cannot give {} to user {uid}: {source}", path.display())]
+    #[error("cannot change the owner of {} to user {uid}: {source}", path.display())]
     Owner {
         /// The file.
         path: PathBuf,

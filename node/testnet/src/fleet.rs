@@ -1,4 +1,4 @@
-//! The nodes of a running testnet, and what can be done with them.
+//! The nodes of a running testnet, and the operations that start, stop and add them.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -161,7 +161,7 @@ impl Fleet {
     /// Writes the state file. It is for people and scripts: the lock says whether something runs.
     pub fn save(&self) {
         if let Err(error) = self.state().write(&self.layout) {
-            tracing::warn!(target: LOG, %error, "the state file is not up to date");
+            tracing::warn!(target: LOG, %error, "cannot update the testnet state file");
         }
     }
 
@@ -226,7 +226,7 @@ impl Fleet {
         let process = self.processes().remove(name);
         let Some(process) = process.filter(|_| life == Life::Running) else {
             let hint = format!("Start it with `ganglion testnet start {name}`.");
-            return Err(refused(format!("{name} does not run"), hint));
+            return Err(refused(format!("{name} is not running"), hint));
         };
         if let Some(node) = self.seen().node_mut(name) {
             node.end_life(Life::Stopped);
@@ -261,7 +261,7 @@ impl Fleet {
         let _change = self.changes.lock().await;
         if self.life(name)? == Life::Running {
             let hint = format!("Stop it with `ganglion testnet stop {name}`.");
-            return Err(refused(format!("{name} runs already"), hint));
+            return Err(refused(format!("{name} is already running"), hint));
         }
         self.launch_for(name).await
     }
@@ -283,18 +283,18 @@ impl Fleet {
         name: &str,
         look: impl Fn(&Observation) -> Option<T>,
     ) -> Result<T, ControlError> {
-        let logs = || Some(format!("Look at its log with `ganglion testnet logs {name}`."));
+        let logs = || Some(format!("Read its log with `ganglion testnet logs {name}`."));
         let deadline = Instant::now() + limit;
         loop {
             if let Some(found) = look(&self.seen()) {
                 return Ok(found);
             }
             if let Life::Ended { how } = self.life(name)? {
-                return Err(failed(format!("{name} ended: {how}"), logs()));
+                return Err(failed(format!("{name} exited: {how}"), logs()));
             }
             if Instant::now() >= deadline {
                 let seconds = limit.as_secs();
-                return Err(failed(format!("{name} is not there after {seconds} s"), logs()));
+                return Err(failed(format!("{name} is not ready after {seconds} s"), logs()));
             }
             sleep(LOOK).await;
         }
@@ -309,7 +309,7 @@ impl Fleet {
         if command.is_empty() {
             return Err(refused(
                 "the command is empty",
-                "Give it as --command 'python3 miner.py'.",
+                "Pass a command, for example --command 'python3 miner.py'.",
             ));
         }
         self.free_name(name.clone())?;
@@ -326,11 +326,13 @@ impl Fleet {
         // Registering takes epochs, and must not hold up a stop.
         drop(change);
         orderer
-            .send_line(&Line::Note(format!("{name} runs, its registration is worked out")))
+            .send_line(&Line::Note(format!(
+                "{name} is running; computing the proof of work for its registration"
+            )))
             .await;
         self.register(&record).await?;
         orderer
-            .send_line(&Line::Note("the registration is sent, it counts with the next cut".into()))
+            .send_line(&Line::Note("registration sent; it takes effect with the next cut".into()))
             .await;
         let epoch = Duration::from_millis(self.seen().epoch_ms);
         let live = |seen: &Observation| {
@@ -360,7 +362,7 @@ impl Fleet {
                 Some(_) => format!("Try `ganglion worker check -- {}`.", model.name()),
                 None => trial::start_hint(&reason).into(),
             };
-            refused(format!("the miner does not work: {reason}"), hint)
+            refused(format!("the miner's worker failed: {reason}"), hint)
         };
         let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
         orderer.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
@@ -378,7 +380,10 @@ impl Fleet {
         if let Some(pack) = launcher.pack() {
             let measured = trial.measure(pack).await.map_err(broken)?.accuracy;
             orderer
-                .send_line(&Line::Note(format!("it is right in {measured} {}", pack.inputs())))
+                .send_line(&Line::Note(format!(
+                    "the miner correctly answers {measured} {}",
+                    pack.inputs()
+                )))
                 .await;
             accuracy = Some(measured.ratio());
         }
@@ -401,10 +406,10 @@ impl Fleet {
         let is_free = |name: &str| seen.node(name).is_none();
         if let Some(name) = wanted {
             if let Err(error) = self.layout.home().node(&name) {
-                return Err(refused(error.to_string(), "Choose another with --name."));
+                return Err(refused(error.to_string(), "Choose another name with --name."));
             }
             if !is_free(&name) {
-                let sentence = format!("there is a node {name} already");
+                let sentence = format!("a node named {name} already exists");
                 return Err(refused(sentence, "Choose another name with --name."));
             }
             return Ok(name);
@@ -458,7 +463,10 @@ impl Fleet {
             Ok(output) => output.map_err(|error| failed(error.to_string(), again.clone()))?,
             Err(_) => {
                 let minutes = REGISTER.as_secs() / 60;
-                return Err(failed(format!("no registration in {minutes} minutes"), again));
+                return Err(failed(
+                    format!("the registration did not complete within {minutes} minutes"),
+                    again,
+                ));
             }
         };
         if output.status.success() {

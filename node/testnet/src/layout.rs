@@ -1,4 +1,4 @@
-//! Where a testnet keeps what.
+//! The directory layout of a testnet.
 //!
 //! ```text
 //! testnet/             a ganglion home: `ganglion --home testnet keys list` works

@@ -1,7 +1,7 @@
-//! A whole subnet on one machine: `ganglion testnet`.
+//! Runs a complete subnet on one machine: `ganglion testnet`.
 //!
-//! `up` stays in the foreground and owns every node's process. Orders from other terminals reach it
-//! through a socket; what it knows it reads from the nodes' HTTP interfaces, like anybody else.
+//! `up` stays in the foreground and owns every node process. It receives commands from other
+//! terminals through a socket and observes the nodes only through their HTTP APIs.
 //!
 //! ```text
 //!  spec ─► setup ─► keys, manifest, nodes/NAME/

@@ -1,8 +1,8 @@
-//! What is known of a running testnet, from its nodes' HTTP interfaces.
+//! Observes a running testnet through its nodes' HTTP APIs.
 //!
-//! [`ask`] talks to one node and never fails: a node that is down is simply unreachable.
-//! [`Observation`] is plain data, fed with the answers, and the source of the table, the sentences
-//! and the verdict alike.
+//! [`ask`] queries one node and never fails: a node that is down is reported as unreachable.
+//! [`Observation`] accumulates the responses and is the source of the table, the epoch summaries
+//! and the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Relative paths in worker commands.
+//! Resolves relative paths in worker commands.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Ports of loopback that are still free when their node starts.
+//! Allocates loopback ports that are still free when their node starts.
 
 use std::collections::BTreeSet;
 use std::fs;

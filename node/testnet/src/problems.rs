@@ -131,7 +131,7 @@ pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
     }
     let longest = up_to(seen, last).into_iter().rev().max_by_key(|problem| problem.epochs.len());
     let why = longest.map(|problem| format!(" ({})", problem.sentence())).unwrap_or_default();
-    Some(format!("some miner scores above zero: none did in {last} epochs{why}"))
+    Some(format!("no miner scored above zero in {last} epochs{why}"))
 }
 
 #[cfg(test)]
@@ -170,6 +170,10 @@ mod tests {
         assert_eq!(nobody_scored(&seen, 3), None);
         seen.nodes[0].averages.clear();
         let failure = nobody_scored(&seen, 3).unwrap();
-        assert!(failure.ends_with("none did in 3 epochs (m1, epochs 1 to 2: too [2Jslow)"));
+        assert!(
+            failure.ends_with(
+                "no miner scored above zero in 3 epochs (m1, epochs 1 to 2: too [2Jslow)"
+            )
+        );
     }
 }

@@ -1,8 +1,8 @@
-//! The nodes' processes.
+//! Starts and stops node processes.
 //!
-//! A node is started with `--exit-with-stdin` and holds the reading end of a pipe from us: when we
-//! close it, it stops in order, and when we are killed, the system closes it for us. So no node ever
-//! outlives its testnet, and none needs a signal.
+//! Each node runs with `--exit-with-stdin` and reads from a pipe that the testnet owns. Closing the
+//! pipe shuts the node down cleanly, and the kernel closes it if the testnet is killed. No node
+//! outlives its testnet, and no signal is needed.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _};

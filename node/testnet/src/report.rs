@@ -1,4 +1,4 @@
-//! The one object of `testnet up --epochs N --json`.
+//! The final report of `testnet up --epochs N`, as text or as one JSON object.
 
 use ganglion_api::types::{Amount, EpochDetail, Offence};
 use ganglion_types::Rao;
@@ -234,7 +234,7 @@ impl Report {
         ));
         let others = self.metagraph.iter().filter(|row| row.name.is_none()).count();
         if others > 0 {
-            text.push_str(&format!(" and {others} uids that no node of the testnet holds\n"));
+            text.push_str(&format!(" and {others} uids that belong to no testnet node\n"));
         }
         if self.behaviours.iter().any(|group| group.behaviour != "honest") {
             text.push('\n');
@@ -278,15 +278,16 @@ impl Report {
             let OffenceReport { offender, kind, epoch, proven_in } = offence;
             let kind = kind.replace('_', " ");
             text.push_str(&format!(
-                "{offender} said two things as {kind} in epoch {epoch}: proven in epoch {proven_in}.\n"
+                "{offender} equivocated ({kind}) in epoch {epoch}: proven in epoch \
+                 {proven_in}.\n"
             ));
         }
         if let Some(state) = &self.state {
             let (balanced, looks) = state.balanced;
             text.push_str(&format!(
-                "The state has {} rows, {:.1} KiB. The supply is {} units: in {balanced} of {looks} \
-                 looks at nodes it was to the rao what there was at genesis and was emitted, burned \
-                 and slashed since.\n",
+                "The state has {} rows, {:.1} KiB. The supply is {} units; in {balanced} of \
+                 {looks} checks it exactly matched the genesis supply plus emission, minus \
+                 burned and slashed amounts.\n",
                 state.rows,
                 kib(state.bytes),
                 Rao::new(state.supply_rao.0)
@@ -301,10 +302,10 @@ impl Report {
             seconds_of(self.longest_gap_ms)
         ));
         for failure in &self.failures {
-            text.push_str(&format!("DOES NOT HOLD: {failure}\n"));
+            text.push_str(&format!("FAILED: {failure}\n"));
         }
         if self.held {
-            text.push_str("Every node holds the same cuts and the same results: the run held.\n");
+            text.push_str("All nodes have the same cuts and the same results: the run passed.\n");
         }
         text
     }
@@ -409,7 +410,7 @@ fn outcome_words(outcome: &Outcome) -> Vec<String> {
         figure(outcome.measured),
         outcome.comparison.clone(),
         figure(outcome.against),
-        if outcome.held { "holds" } else { "DOES NOT HOLD" }.into(),
+        if outcome.held { "passed" } else { "FAILED" }.into(),
     ]
 }
 
@@ -471,15 +472,15 @@ epochs = \"last\"
         let failures: Vec<String> = outcomes.iter().filter_map(Outcome::failure).collect();
         assert_eq!(
             failures,
-            ["the miner earns little: incentive of miner in epochs 1 to 1 is 1, and not < 0.5"]
+            ["the miner earns little: incentive of miner in epochs 1 to 1 is 1, expected < 0.5"]
         );
         let report = Report::of(&seen, 1, failures, outcomes);
         let text = report.text();
         for line in [
             " assertion               metric     of     epochs  measured      against",
-            " all agree               agreement  min    1..1           1  ==        1  holds",
-            " the miner earns little  incentive  miner  1..1           1  <       0.5  DOES NOT HOLD",
-            "DOES NOT HOLD: the miner earns little: incentive of miner",
+            " all agree               agreement  min    1..1           1  ==        1  passed",
+            " the miner earns little  incentive  miner  1..1           1  <       0.5  FAILED",
+            "FAILED: the miner earns little: incentive of miner",
         ] {
             assert!(text.contains(line), "{text}\nlacks\n{line}");
         }

@@ -1,4 +1,4 @@
-//! What the person who runs a testnet sees.
+//! Terminal output of a testnet: progress notes, epoch summaries and the live table.
 
 use std::io::{self, IsTerminal as _, Write};
 use std::time::{Duration, Instant};

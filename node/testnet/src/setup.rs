@@ -1,4 +1,4 @@
-//! Makes keys, manifest and data directories.
+//! Creates the keys, the manifest and the data directories.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problem, Problems};
@@ -158,10 +158,10 @@ pub enum SetupError {
     #[error(transparent)]
     Node(#[from] NodeError),
     /// No free port.
-    #[error("this machine gives no free port: {0}")]
+    #[error("cannot find a free port: {0}")]
     Port(std::io::Error),
     /// The state file was edited or is of another version.
-    #[error("{path} is no testnet's state: {source}")]
+    #[error("invalid testnet state file {path}: {source}")]
     State {
         /// The file.
         path: String,

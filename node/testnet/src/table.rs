@@ -1,4 +1,4 @@
-//! The live table and the sentence of each epoch. Pure: text from an observation.
+//! Renders the live table and each epoch's summary from an observation. No I/O.
 
 use std::collections::BTreeMap;
 
@@ -135,7 +135,7 @@ fn head(seen: &Observation, now_ms: u64) -> String {
     let validators = seen.nodes.iter().filter(|node| node.record.role == Role::Validator);
     let statuses = validators.filter_map(|node| node.status.as_ref());
     let Some(status) = statuses.max_by_key(|status| status.closing) else {
-        return format!("subnet {subnet}  no validator answers\n");
+        return format!("subnet {subnet}  no validator responds\n");
     };
     let deadline = match status.deadline_in_ms {
         0 => String::new(),
@@ -161,7 +161,7 @@ fn ready(seen: &Observation) -> String {
     let workers = seen.nodes.iter().filter(has_worker);
     let is_ready = |node: &&NodeView| node.worker_is("ready");
     let (ready, of) = (workers.clone().filter(is_ready).count(), workers.count());
-    format!("{up}/{all} nodes answer, {ready}/{of} workers are ready")
+    format!("{up}/{all} nodes respond, {ready}/{of} workers are ready")
 }
 
 fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<String> {
@@ -177,7 +177,7 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
     let state = match (&node.life, &node.status) {
         (Life::Running, None) => "starting".to_owned(),
         (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
-        (Life::Running, Some(status)) if status.worker == "failing" => "worker fails".into(),
+        (Life::Running, Some(status)) if status.worker == "failing" => "worker failing".into(),
         (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
         (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
         (life, _) => life.word().into(),
@@ -233,7 +233,7 @@ pub fn agreement(seen: &Observation) -> String {
     for ((cut, _), holders) in &cuts {
         let cut = cut.get(..8).unwrap_or(cut);
         let all = running.len();
-        text.push_str(&format!("{holders}/{all} nodes hold cut {cut} of epoch {epoch}\n"));
+        text.push_str(&format!("{holders}/{all} nodes have cut {cut} of epoch {epoch}\n"));
     }
     if cuts.len() > 1 {
         text.push_str("THE NODES DO NOT AGREE\n");
@@ -265,7 +265,7 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
         0 => String::new(),
         all => {
             let done = detail.operations.iter().filter(|one| one.outcome == "done").count();
-            format!(" Of {all} operations {done} were done.")
+            format!(" Of {all} operations, {done} succeeded.")
         }
     };
     format!("Epoch {}: {earned}; {who}.{operations}", summary.epoch)
@@ -279,21 +279,21 @@ fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
         .unwrap_or_default();
     let accuracy = node.and_then(|node| node.accuracy);
     let right = accuracy
-        .map(|share| format!(", and is right in {:.1} % of our own test", share * 100.0))
+        .map(|share| format!(", and it scores {:.1} % on an independent test", share * 100.0))
         .unwrap_or_default();
     let top = detail.rows.iter().map(|row| row.consensus).max();
     let why = if top == Some(row.consensus) {
-        "the validators weigh its answers highest"
+        "the validators rank its answers highest"
     } else {
-        "validators value its answers beyond the agreed weight"
+        "some validators weight it above the consensus weight"
     };
     format!(
-        "{}{model} earned most, {} units, because {why}, at {}{right}",
+        "{}{model} earned the most, {} units, because {why}; its share is {}{right}",
         name_of(seen, &row.hotkey),
         units(row.paid_rao.0),
         match share(row.incentive) {
             text if text.is_empty() => "0 %".to_owned(),
-            text => format!("{text} of the miners' part"),
+            text => format!("{text} of miner rewards"),
         },
     )
 }
@@ -307,7 +307,7 @@ pub fn name_of(seen: &Observation, hotkey: &str) -> String {
 
 fn list(names: &[String]) -> String {
     match names {
-        [] => "nobody known".into(),
+        [] => "unknown validators".into(),
         [one] => one.clone(),
         [all @ .., last] => format!("{} and {last}", all.join(", ")),
     }
@@ -458,7 +458,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
    0  v1        validator                              280.0               100.0 %     50.000       0.000  running
    1  m1        miner      digits-knn    96.1 %        0.950    100.0 %                50.000      50.000  running
       observer  observer                                                                                   running
-3/3 nodes hold cut ab12cd34 of epoch 1
+3/3 nodes have cut ab12cd34 of epoch 1
 ";
         assert_eq!(text, expected, "\n{text}");
     }
@@ -479,7 +479,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
         let first = text.lines().next().unwrap();
         assert_eq!(
             first,
-            "subnet 01234567  genesis in 4 s  3/3 nodes answer, 2/2 workers are ready"
+            "subnet 01234567  genesis in 4 s  3/3 nodes respond, 2/2 workers are ready"
         );
     }
 
@@ -488,8 +488,8 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
         let mut seen = observation();
         seen.nodes[2].held.get_mut(&1).unwrap().cut = "ffffffffff".into();
         let text = agreement(&seen);
-        assert!(text.contains("2/3 nodes hold cut ab12cd34 of epoch 1\n"), "{text}");
-        assert!(text.contains("1/3 nodes hold cut ffffffff of epoch 1\n"), "{text}");
+        assert!(text.contains("2/3 nodes have cut ab12cd34 of epoch 1\n"), "{text}");
+        assert!(text.contains("1/3 nodes have cut ffffffff of epoch 1\n"), "{text}");
         assert!(text.contains("DO NOT AGREE"), "{text}");
     }
 
@@ -499,9 +499,9 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
         let detail = seen.epochs[&1].clone();
         assert_eq!(
             sentence(&seen, &detail),
-            "Epoch 1: m1 (digits-knn) earned most, 50.000 units, because the validators weigh its \
-             answers highest, at 100.0 % of the miners' part, and is right in 96.1 % of our own \
-             test; v1 decided in the first round 0.4 s after its deadline."
+            "Epoch 1: m1 (digits-knn) earned the most, 50.000 units, because the validators rank \
+             its answers highest; its share is 100.0 % of miner rewards, and it scores 96.1 % on \
+             an independent test; v1 decided in the first round 0.4 s after its deadline."
         );
         let nobody = EpochDetail { rows: vec![result("v1", 50, 0)], ..detail };
         seen.nodes[0].held.clear();

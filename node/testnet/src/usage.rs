@@ -1,4 +1,4 @@
-//! What nodes use: memory, disk, network; and whether what they hold adds up. Pure, but for [`ask`].
+//! Memory, disk and network usage of nodes, and the supply check. Only [`ask`] performs I/O.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Whether a run held, from what was seen of it. Pure.
+//! Decides from the observation of a run whether it passed. No I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -177,25 +177,22 @@ impl Evidence {
 
     fn check_certified(&self, failures: &mut Vec<String>) {
         if self.wanted == 0 || !self.nodes.iter().any(|node| node.role == Role::Validator) {
-            failures.push("every run certifies: there was nothing to certify".into());
+            failures.push("nothing was certified: the run has no epochs or no validators".into());
         }
         for node in &self.nodes {
             match &node.life {
                 Life::Stopped => continue,
                 Life::Ended { how } if node.damaged.is_some() && how == DIVERGED => continue,
                 Life::Ended { how } => {
-                    failures.push(format!(
-                        "every node runs until it is stopped: {} ended by itself, {how}",
-                        node.name
-                    ));
+                    failures.push(format!("{} exited unexpectedly: {how}", node.name));
                     continue;
                 }
                 Life::Running => {}
             }
             if let Some((epoch, false)) = node.damaged {
                 failures.push(format!(
-                    "a node that was damaged stops: the state of {} was changed in epoch {epoch}, and \
-                     it runs on",
+                    "state damage went undetected: the state of {} was changed in epoch \
+                     {epoch}, but it is still running",
                     node.name
                 ));
             }
@@ -206,7 +203,7 @@ impl Evidence {
                 .collect();
             if !lacking.is_empty() {
                 failures.push(format!(
-                    "every running node holds every epoch: {} lacks {}",
+                    "epochs are missing on a running node: {} lacks {}",
                     node.name,
                     lacking.join(", ")
                 ));
@@ -218,7 +215,7 @@ impl Evidence {
         for node in self.nodes.iter().filter(|node| node.role == Role::Validator) {
             for epoch in &node.missed {
                 failures.push(format!(
-                    "no epoch is missed: {} had no certificate of epoch {epoch} two epoch lengths \
+                    "missed epoch: {} had no certificate of epoch {epoch} two epoch lengths \
                      after its deadline",
                     node.name
                 ));
@@ -242,7 +239,7 @@ impl Evidence {
                 ] {
                     if here != there {
                         failures.push(format!(
-                            "every node has the same {what}: of epoch {epoch}, {} has {here} and \
+                            "nodes disagree on the {what} of epoch {epoch}: {} has {here} and \
                              {other} has {there}",
                             node.name
                         ));
@@ -258,7 +255,7 @@ impl Evidence {
             let Some(one) = held.find(|one| one.epoch == epoch) else { continue };
             if one.emitted_rao != self.budget_rao {
                 failures.push(format!(
-                    "each epoch pays out its budget: epoch {epoch} paid {} of {} rao",
+                    "emission differs from the budget: epoch {epoch} paid {} of {} rao",
                     one.emitted_rao, self.budget_rao
                 ));
             }
@@ -269,8 +266,8 @@ impl Evidence {
         for node in &self.nodes {
             for (epoch, (supply, expected)) in &node.unbalanced {
                 failures.push(format!(
-                    "nothing is made or lost: after epoch {epoch} {} holds {supply} rao in all, and \
-                     {expected} were there, emitted, and neither burned nor slashed",
+                    "supply mismatch: after epoch {epoch}, {} has a supply of {supply} rao, \
+                     expected {expected} from genesis, emission, burns and slashing",
                     node.name
                 ));
             }
@@ -282,8 +279,8 @@ impl Evidence {
         for miner in self.miners.iter().filter(|miner| miner.throughout) {
             if miner.scored < least {
                 failures.push(format!(
-                    "validators score what they draw: {} was scored on {} tasks in {} epochs, and \
-                     at least {least} of {} were due",
+                    "too few tasks were scored: {} was scored on {} tasks in {} epochs, \
+                     expected at least {least} of {}",
                     miner.name, miner.scored, self.wanted, self.drawn
                 ));
             }
@@ -304,8 +301,8 @@ impl Evidence {
                 for (worse, low) in &rated {
                     if high - low > SWAP && better.incentive <= worse.incentive {
                         failures.push(format!(
-                            "miners rank as they answer: {} is right in {:.1} % and has incentive \
-                             {}, {} is right in {:.1} % and has {}",
+                            "incentives do not follow accuracy: {} has {:.1} % accuracy and \
+                             incentive {}, {} has {:.1} % and incentive {}",
                             better.name,
                             high * 100.0,
                             better.incentive,
@@ -325,8 +322,8 @@ impl Evidence {
             let others = rated.iter().any(|(miner, _)| !is_baseline(miner));
             if others && best.paid_rao < floor.paid_rao.saturating_mul(BEST_TO_MAJORITY).max(1) {
                 failures.push(format!(
-                    "the best miner earns at least {BEST_TO_MAJORITY} times what the majority-class \
-                     miner does: {} was paid {} rao, {} {} rao",
+                    "the best miner earned less than {BEST_TO_MAJORITY} times as much as the \
+                     majority-class miner: {} was paid {} rao, {} {} rao",
                     best.name, best.paid_rao, floor.name, floor.paid_rao
                 ));
             }
@@ -408,7 +405,7 @@ mod tests {
         let mut run = good();
         run.nodes[1].damaged = Some((4, false));
         let [failure] = &run.failures()[..] else { panic!("{:?}", run.failures()) };
-        assert!(failure.starts_with("a node that was damaged stops: the state of v1"), "{failure}");
+        assert!(failure.starts_with("state damage went undetected: the state of v1"), "{failure}");
         run.nodes[1].life = Life::Ended { how: DIVERGED.into() };
         run.nodes[1].held.truncate(3);
         assert_eq!(run.failures(), [""; 0]);
@@ -426,36 +423,38 @@ mod tests {
         let cases: [(&str, Break); 15] = [
             ("v2 lacks 8", |run| drop(run.nodes[2].held.pop())),
             ("v2 lacks 3", |run| drop(run.nodes[2].held.remove(2))),
-            ("v1 ended by itself, exit code 3", |run| {
+            ("v1 exited unexpectedly: exit code 3", |run| {
                 run.nodes[1].life = Life::Ended { how: "exit code 3".into() };
             }),
-            ("no epoch is missed: v1 had no certificate of epoch 5", |run| {
+            ("missed epoch: v1 had no certificate of epoch 5", |run| {
                 run.nodes[1].missed.insert(5);
             }),
-            ("the same cut: of epoch 4, v2 has x", |run| run.nodes[2].held[3].cut = "x".into()),
-            ("the same result root: of epoch 4", |run| {
+            ("disagree on the cut of epoch 4: v2 has x", |run| {
+                run.nodes[2].held[3].cut = "x".into()
+            }),
+            ("disagree on the result root of epoch 4", |run| {
                 run.nodes[2].held[3].result_root = "x".into();
             }),
-            ("the same state root: of epoch 1", |run| {
+            ("disagree on the state root of epoch 1", |run| {
                 run.nodes[1].held[0].state_root = "x".into();
             }),
             ("epoch 2 paid 99 of 100 rao", |run| {
                 run.nodes.iter_mut().for_each(|node| node.held[1].emitted_rao = 99);
             }),
-            ("after epoch 6 v1 holds 99 rao in all, and 98 were", |run| {
+            ("after epoch 6, v1 has a supply of 99 rao, expected 98", |run| {
                 run.nodes[1].unbalanced.insert(6, (99, 98));
             }),
             ("m2 was scored on 1599 tasks", |run| run.miners[1].scored = 1_599),
-            ("m2 is right in 95.0 % and has incentive 99, m1 is right in 10.0 %", |run| {
+            ("m2 has 95.0 % accuracy and incentive 99, m1 has 10.0 %", |run| {
                 run.miners[1].incentive = 99;
             }),
-            ("m3 is right in 93.0 % and has incentive 100", |run| run.miners[2].incentive = 100),
+            ("m3 has 93.0 % accuracy and incentive 100", |run| run.miners[2].incentive = 100),
             ("m3 was paid 2399 rao, m1 800 rao", |run| {
                 run.miners[1].paid_rao = 0;
                 run.miners[2].paid_rao = 2_399;
             }),
-            ("nothing to certify", |run| run.wanted = 0),
-            ("nothing to certify", |run| run.nodes.truncate(1)),
+            ("nothing was certified", |run| run.wanted = 0),
+            ("nothing was certified", |run| run.nodes.truncate(1)),
         ];
         for (part, spoil) in cases {
             let mut run = good();

@@ -1,4 +1,4 @@
-//! A checker that cannot fail is none: each is shown what it must not let pass.
+//! Tests that each checker detects the violations it is responsible for.
 
 mod later;
 mod workloads;

@@ -1,4 +1,4 @@
-//! Checker: evidence names only who broke a rule.
+//! Checker: evidence names only nodes that broke a rule.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,9 @@
-//! Checker: who signs two votes for one slot, and has everybody hear of both, is slashed and loses its seat.
+//! Checker: a validator that publicly signs two votes for one slot is slashed and leaves the
+//! committee.
 //!
-//! Asked once the faults have stopped. An offence counts if each of the two votes has arrived at two honest nodes while
-//! these were closing the epoch of the votes, and is of a round that nodes read. It helps nobody to leave, to become a miner
-//! or to take another name.
+//! Checked after faults have stopped. An offence counts if each vote reached two honest nodes while
+//! they were closing that epoch, and belongs to a round that nodes accept. Leaving, becoming a
+//! miner or changing identity must not avoid the penalty.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Checker: what an epoch did to the rows of state leads to its root, and no rao appears or is lost.
+//! Checker: an epoch's state changes produce its state root, and no rao is created or lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -146,7 +146,7 @@ impl Ledger {
     }
 
     /// No more becomes stake in one epoch than a tenth of the committee's, which is at most that of all
-    /// (`docs/spec/operations.md`, "Stake on its way"). A hotkey may be another one's successor, so what
+    /// (`docs/spec/operations.md`, "Stake in transit"). A hotkey may be another one's successor, so what
     /// left under one name makes room for what came under another.
     fn churn(&self, before: &Stakes) -> Option<String> {
         let now = self.stakes();
@@ -211,7 +211,7 @@ impl Ledger {
     }
 
     /// Accounts go when their coldkeys own nothing and no participant, and not before
-    /// (`docs/spec/operations.md`, "Stake on its way").
+    /// (`docs/spec/operations.md`, "Stake in transit").
     fn accounts(&self, changes: &[RowChange]) -> Option<String> {
         let owners = self.participants().map(|(_, row)| row.coldkey);
         // Keys of amounts end with the coldkey.

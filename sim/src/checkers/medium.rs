@@ -1,8 +1,8 @@
-//! Checker: what a node says of itself is on its medium before it leaves.
+//! Checker: a node's signed messages are durable before they are sent.
 //!
-//! Asked at the very moment of sending, against the bytes that would survive the worst crash now. Of a
-//! vote, a proposal or a list it is the signature that must be in the agreement log of its epoch; of a
-//! numbered item that its number is below the reserved one in the watermark file.
+//! Checked at the moment of sending, against the bytes that would survive the worst crash. The
+//! signature of a vote, proposal or list must be in its epoch's agreement log; the number of a
+//! numbered item must be below the one reserved in the watermark file.
 
 use std::path::PathBuf;
 

@@ -1,25 +1,25 @@
-//! What must hold, said again without the code that is meant to make it hold.
+//! Invariant checkers, implemented independently of the code under test.
 //!
-//! Checkers see bytes: what left a process, what it wrote, what it stored. They read the published
-//! messages and restate every rule from `docs/spec`; no predicate of the code under test is called.
+//! Checkers see only the bytes that a process sent, wrote or stored. They decode the published
+//! messages and restate every rule from `docs/spec`; they call no predicate of the code under test.
 //!
-//! | checker | it must hold that |
+//! | checker | invariant |
 //! |---|---|
 //! | [`chain`] | one cut per epoch, on every honest node, with the same rows; a certificate of a quorum of real precommits; nothing certified is lost |
-//! | [`ledger`] | the rows lead to the cut's state root; amounts are conserved; what is emitted is the budget or nothing; stake moves within its bound; nothing outlives the holder of a uid; no operation can be executed again; accounts stand for who owns something |
-//! | [`reveals`] | a row that a cut shows is the one that was committed to |
+//! | [`ledger`] | the rows lead to the cut's state root; amounts are conserved; what is emitted is the budget or nothing; stake moves within its bound; nothing outlives the holder of a uid; no operation can be executed again; accounts exist only for owners |
+//! | [`reveals`] | weights revealed in a cut match their commitment |
 //! | [`signatures`] | no honest key contradicts itself or its lock, whatever restarts there were |
 //! | [`inclusion`] | cited lists are of a quorum and of the epoch, what more than 1/3 of stake listed is in, the time is their median |
-//! | `secrecy` | no honest node shows a hidden row before its commit is certified |
+//! | `secrecy` | no honest node reveals weights before their commit is certified |
 //! | [`opening`] | an honest validator opens what it has committed to |
 //! | [`evidence`] | only the guilty are named, in evidence and in blame |
-//! | [`justice`] | who signs two votes that all hear of is slashed and loses its seat |
-//! | `medium` | nothing is sent that is not on the medium |
+//! | [`justice`] | a public equivocator is slashed and leaves the committee |
+//! | `medium` | nothing is sent before it is durable |
 //! | `window` | no honest node lists long before its time, unless more than 1/3 of stake did |
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
 //!
-//! Liveness is demanded by the world itself ([`crate::simulation`]).
+//! Liveness is checked by [`crate::simulation`].
 
 #[cfg(test)]
 mod awake;

@@ -1,7 +1,8 @@
-//! Checker: who keeps to the rules opens the rows that it has committed to, whatever restarts there were.
+//! Checker: an honest validator reveals the weights it committed to, even across restarts.
 //!
-//! Asked of commits that expire once the faults have stopped and every honest node has gone on since: in a fair epoch
-//! whoever still has its row gets the reveal into the cut.
+//! Checked for commits that expire after faults have stopped and every honest node has made
+//! progress: in a fault-free epoch, a validator that still has its weights gets the reveal into the
+//! cut.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Checker: what a cut holds of a hidden row is what its signer committed to in an earlier one.
+//! Checker: weights revealed in a cut match their signer's commitment in an earlier cut.
 
 use std::collections::{BTreeMap, BTreeSet};
 

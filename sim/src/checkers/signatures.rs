@@ -1,4 +1,4 @@
-//! Checker: no honest key contradicts itself or its lock, however often its process began again.
+//! Checker: no honest key equivocates or violates its lock, however often its process restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
-//! Checker: an epoch lasts. Less than 1/3 of stake cannot end its window by listing early.
+//! Checker: less than 1/3 of stake cannot shorten an epoch's window by listing early.
 //!
-//! The least window is 0.65 of an epoch length, on a clock that may be 5 % too fast.
+//! The minimum window is 0.65 of an epoch length, on a clock that may be 5 % too fast.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,4 @@
-//! The wire as `docs/spec` publishes it, read without the code under test: protobuf messages, and the
-//! hashes restated from the documents.
+//! Independent decoding of the wire format in `docs/spec`: protobuf messages and hashes.
 
 use ganglion_types::proto;
 use prost::Message as _;

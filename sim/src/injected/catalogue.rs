@@ -1,4 +1,4 @@
-//! Where each bug sits, and where it was seen first.
+//! The location of each injected bug, and where it was first detected.
 
 use super::Bug;
 

@@ -1,5 +1,5 @@
-//! Shows that the simulator finds bugs: known mistakes are made in the production code, one at a time, and worlds are
-//! simulated until a checker objects. `docs/PLANTED.md` has what came of it.
+//! Shows that the simulator finds bugs: known bugs are injected into the production code one at a
+//! time, and simulations run until a checker reports a violation. See `docs/TESTING.md`.
 
 mod catalogue;
 mod table;

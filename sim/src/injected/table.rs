@@ -1,4 +1,4 @@
-//! Hunts as a table, and as JSON.
+//! Results of injected-bug searches, as a table and as JSON.
 
 use std::fmt::Write as _;
 

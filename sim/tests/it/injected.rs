@@ -1,4 +1,5 @@
-//! The bugs of `docs/PLANTED.md`: that each is described, that some are found, and that without one nothing is.
+//! Tests that each injected bug is described, that some are detected, and that a run without one
+//! passes.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Whole worlds from seeds. The long set is `cargo run --release -p ganglion-sim -- --seeds A..B`.
+//! Complete simulation runs. The long set is `cargo run --release -p ganglion-sim -- --seeds A..B`.
 
 #[cfg(feature = "planted-bugs")]
 mod injected;

@@ -1,4 +1,5 @@
-//! A few worlds of each kind, some more in the binary `slow`. Hundreds are what the binary is for.
+//! A few simulation runs of each kind. The `slow` tests run more; use the simulator binary for
+//! hundreds.
 
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
 use ganglion_sim::{remember, run_plan_twice, run_twice};

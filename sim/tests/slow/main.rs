@@ -1,4 +1,4 @@
-//! More worlds of each kind: `cargo test --workspace --test slow`.
+//! More simulation runs of each kind: `cargo test --workspace --test slow`.
 
 #[path = "../it/seeds.rs"]
 mod seeds;

@@ -1,4 +1,4 @@
-//! One thing done to one file of a data directory.
+//! Applies one kind of damage to one file of a data directory.
 
 use std::fmt;
 use std::fs;

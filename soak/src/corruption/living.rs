@@ -1,4 +1,4 @@
-//! Damage to the directory of a node that goes on in its subnet.
+//! Damages the directory of a node that then rejoins its subnet.
 
 use std::collections::BTreeMap;
 use std::fs;

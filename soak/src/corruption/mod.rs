@@ -5,8 +5,8 @@
 //!                                                                                       └► `ganglion recover` if it says so
 //!  every tenth case, and each that damages settings: the process itself, in its subnet, on its one directory
 //! ```
-//! A start without a network is the node's own ([`ganglion::node::resume`]). In the subnet the damage befalls the
-//! directory that the node goes on with, for a copy that is started twice would contradict itself.
+//! A start without a network is the node's own ([`ganglion::node::resume`]). In the subnet, the
+//! node's live directory is damaged, because starting a copy twice would make the node equivocate.
 
 mod damage;
 mod living;

@@ -1,10 +1,10 @@
-//! Disks that are full, read-only or broken, under one validator of a subnet that goes on.
+//! Disks that are full, read-only or broken, under one validator of a subnet that keeps running.
 //!
 //! ```text
-//!  the victim's directory: a tmpfs of its own ─► filled, read-only ─► waits, signs nothing ─► room ──► signs again
-//!                                             └► EIO, or at a start ─► ends with the cure ─► mended, started ─► signs
+//!  the victim's directory: a tmpfs of its own ─► filled, read-only ─► waits, signs nothing ─► space ─► signs again
+//!                                             └► EIO, or at a start ─► exits with a hint ─► repaired, started ─► signs
 //! ```
-//! What counts as signing is what others can prove: the victim's name in a certificate, or all lists in a cut.
+//! Signing is judged by what other nodes can prove: the victim's name in a certificate, or all lists in a cut.
 
 mod small;
 

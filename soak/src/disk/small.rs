@@ -1,4 +1,4 @@
-//! A file system of its own for one node: small, so that it can be filled, and broken at will.
+//! A small private file system for one node, which can be filled or made to fail.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -29,7 +29,7 @@ pub(super) enum Fault {
     Fails(&'static str),
 }
 
-/// See the module. This program must be in a mount namespace of its own, with which the file system goes.
+/// A small file system. Requires a private mount namespace, and disappears with it.
 #[derive(Debug)]
 pub(super) struct SmallDisk {
     pub(super) dir: PathBuf,

@@ -1,4 +1,4 @@
-//! The attacker's side: what a stranger with one machine can send.
+//! The traffic that an unregistered peer can send from one machine.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;

@@ -1,4 +1,4 @@
-//! Strangers that flood one validator, from a process of their own, while the subnet goes on.
+//! Unregistered peers in a separate process flood one validator of a running subnet.
 
 pub(crate) mod attack;
 

@@ -47,7 +47,7 @@ struct Naming {
 
 type Names = BTreeMap<PathBuf, Behind>;
 
-/// See the module. Paths are relative to the directory that was traced.
+/// A model of a disk under power loss. Paths are relative to the directory that was traced.
 #[derive(Debug, Default)]
 pub(crate) struct Drive {
     files: Vec<File>,

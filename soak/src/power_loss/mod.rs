@@ -1,10 +1,10 @@
-//! Power loss, from what a real node really wrote.
+//! Simulates power loss by replaying the recorded writes of a real node.
 //!
 //! ```text
 //!  a validator of a running subnet ── every write, sync and rename below its directory ──► trace    (recorder.c)
 //!  its API, asked all the time ── "epoch 7 is certified", and when ──► what it has acknowledged
 //!  trace up to any call ── un-synced part dropped, kept in part, or torn ──► a directory             (drive.rs)
-//!  the directory ── the node's own start ──► held against what was acknowledged and signed by then
+//!  the directory ── the node's own start ──► compared with what was acknowledged and signed by then
 //! ```
 //! Before that, the whole trace is played and compared with the directory that the node left: a write that the recorder
 //! missed would show there.

@@ -1,4 +1,4 @@
-//! What `recorder.c` wrote down.
+//! Parses the trace written by `recorder.c`.
 
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;

@@ -1,4 +1,4 @@
-//! Which operation comes next, and who signs it. Follows from a seed and what the ledger shows.
+//! Chooses the next operation and its signer from a seed and the ledger state.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;

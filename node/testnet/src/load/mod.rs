@@ -1,8 +1,8 @@
 //! Random operations on a running testnet, signed with its own keys: `[load]` and `testnet load`.
 //!
-//! Once per epoch it draws operations of all thirteen kinds, gives each to a random running node, and an
-//! epoch later asks what became of them. The draw follows from a seed; what the subnet does with it
-//! depends on timing. Nothing it does takes a node of the testnet out of work.
+//! Once per epoch, the generator draws operations of all thirteen kinds, submits each to a random
+//! running node, and queries the outcomes an epoch later. The draw is determined by a seed; the
+//! outcomes depend on timing. No operation takes a testnet node out of service.
 
 mod draw;
 mod report;
@@ -63,7 +63,7 @@ pub enum LoadError {
     #[error(transparent)]
     Api(#[from] ApiError),
     /// Nothing runs.
-    #[error("no node of the testnet in {0} runs")]
+    #[error("no node of the testnet in {0} is running")]
     Nobody(String),
 }
 
@@ -164,7 +164,7 @@ impl Load {
             let before = self.open.len();
             let sent = self.send(plan.operations)?;
             let (epoch, taken) = (self.draw.sight.epoch, self.open.len() - before);
-            note(&format!("load: {sent} operations sent in epoch {epoch}, {taken} taken"));
+            note(&format!("load: {sent} operations sent in epoch {epoch}, {taken} accepted"));
             self.next_epoch()?;
             self.settle()?;
         }

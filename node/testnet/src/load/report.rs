@@ -1,4 +1,4 @@
-//! What a load did, and what became of it.
+//! The operations that a load run sent, and their outcomes.
 
 use std::collections::BTreeMap;
 

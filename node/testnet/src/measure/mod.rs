@@ -1,4 +1,4 @@
-//! The figures that assertions are about, from what was seen of a run. Pure.
+//! Computes the metrics used by assertions from the observation of a run. No I/O.
 
 use std::collections::BTreeMap;
 
@@ -194,7 +194,7 @@ impl Outcome {
         let (first, last) = self.epochs;
         let figure = |figure: Option<f64>| figure.map_or("unknown".into(), show);
         Some(format!(
-            "{}: {} of {} in epochs {first} to {last} is {}, and not {} {}",
+            "{}: {} of {} in epochs {first} to {last} is {}, expected {} {}",
             self.name,
             self.metric,
             self.subject,

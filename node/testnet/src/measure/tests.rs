@@ -140,7 +140,7 @@ fn every_metric_fails_every_comparison_that_its_figure_breaks() {
             let failure = failure.unwrap_or_else(|| panic!("{name} {sign} {broken} holds"));
             assert!(!held);
             let seen = format!("in epochs 1 to 4 is {}", show(figure));
-            let expected = format!("and not {sign} {}", show(broken));
+            let expected = format!("expected {sign} {}", show(broken));
             for said in [&format!("claim: {name} of "), &seen, &expected] {
                 assert!(failure.contains(said), "{said} in {failure}");
             }
@@ -182,7 +182,7 @@ fn a_figure_is_compared_with_others_times_a_factor() {
     assert!((outcome.against.unwrap() - 0.8 / 3.0).abs() < 1e-4, "{outcome:?}");
     one.against = Against::Other { subject: node("v1"), factor: 0.6 };
     let failure = judge_one(&run(), &one, 4).failure().unwrap();
-    assert_eq!(failure, "a: dividends of copier in epochs 1 to 4 is 0.3333, and not >= 0.4");
+    assert_eq!(failure, "a: dividends of copier in epochs 1 to 4 is 0.3333, expected >= 0.4");
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn what_was_not_seen_does_not_hold() {
     seen.epochs.remove(&3);
     let outcome = judge_one(&seen, &one(Metric::Paid, node("m1"), Epochs::All), 4);
     assert_eq!((outcome.measured, outcome.held), (None, false));
-    assert!(outcome.failure().unwrap().contains("is unknown, and not >= 0"), "{outcome:?}");
+    assert!(outcome.failure().unwrap().contains("is unknown, expected >= 0"), "{outcome:?}");
     seen.nodes[1].accuracy = None;
     assert_eq!(figures(&seen, Metric::Accuracy, &node("m1"), (4, 4)), None);
 }

@@ -1,4 +1,4 @@
-//! Why a file makes no testnet.
+//! Errors in a testnet file or its flags.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problems, nearest};
@@ -16,7 +16,7 @@ pub enum SpecError {
     #[error(transparent)]
     Problems(#[from] Problems),
     /// A flag says how many, and the file which.
-    #[error("{flag} cannot stand beside {file}, which lists every {} itself", role.name())]
+    #[error("{flag} cannot be combined with {file}, which already lists every {}", role.name())]
     Listed {
         /// The flag.
         flag: &'static str,
@@ -36,7 +36,9 @@ pub enum SpecError {
         task: String,
     },
     /// An assertion about epochs that the run will not have.
-    #[error("{file}:{line}: {name:?} is about epoch {needs}, and the run ends with epoch {epochs}")]
+    #[error(
+        "{file}:{line}: assertion {name:?} needs epoch {needs}, but the run ends at epoch {epochs}"
+    )]
     Short {
         /// The file.
         file: String,
@@ -77,7 +79,7 @@ impl Diagnose for SpecError {
             Self::File(error) => error.hint(),
             Self::Problems(error) => error.hint(),
             Self::Listed { flag, role, .. } => {
-                format!("Leave {flag} out, or every [[node]] that is a {}.", role.name())
+                format!("Omit {flag}, or remove every [[node]] that is a {}.", role.name())
             }
             Self::NoWorker { role, .. } => format!(
                 "Built-in workers serve only built-in tasks. List every {role} as a [[node]] with role = \
@@ -86,7 +88,7 @@ impl Diagnose for SpecError {
                 role = role.name()
             ),
             Self::Short { needs, .. } => {
-                format!("Give --epochs {needs}, or change the assertion's epochs.")
+                format!("Pass --epochs {needs}, or change the assertion's epochs.")
             }
         }
     }
@@ -104,6 +106,6 @@ impl Diagnose for SpecError {
 pub fn did_you_mean<'n>(wrong: &str, names: impl Iterator<Item = &'n str> + Clone) -> String {
     match nearest(wrong, names.clone()) {
         Some(meant) => format!("Did you mean {meant}?"),
-        None => format!("There are {}.", names.collect::<Vec<_>>().join(", ")),
+        None => format!("Choose one of {}.", names.collect::<Vec<_>>().join(", ")),
     }
 }

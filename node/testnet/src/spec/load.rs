@@ -6,10 +6,16 @@ use super::{EPOCH_MAX, field};
 use crate::load::{OPERATIONS_MAX, Plan};
 
 const OPERATIONS: Field =
-    field!("operations", "operations", "1 to 1000", "50", "Operations in each epoch.");
-const EPOCHS: Field =
-    field!("epochs", "epochs", "1 to 1000000", "10", "In how many epochs, from the first on.");
-const SEED: Field = field!("seed", "number", "from 0", "1", "Of the draw.");
+    field!("operations", "operations", "1 to 1000", "50", "Operations per epoch.");
+const EPOCHS: Field = field!(
+    "epochs",
+    "epochs",
+    "1 to 1000000",
+    "10",
+    "Number of epochs under load, starting with the first."
+);
+const SEED: Field =
+    field!("seed", "number", "from 0", "1", "Seed for the random choice of operations.");
 
 /// The load that the file asks for, if it does.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Plan> {

@@ -1,4 +1,4 @@
-//! The testnet's own file, and the flags that go before it.
+//! Parses the testnet file and applies the flags that override it.
 
 mod error;
 mod load;
@@ -181,10 +181,15 @@ macro_rules! field {
 
 pub(super) use field;
 
-const VALIDATORS: Field =
-    field!("validators", "nodes", "1 to 32", "4", "Validators, where no [[node]] is one.");
+const VALIDATORS: Field = field!(
+    "validators",
+    "nodes",
+    "1 to 32",
+    "4",
+    "Number of validators, if no [[node]] is a validator."
+);
 const MINERS: Field =
-    field!("miners", "nodes", "0 to 64", "5", "Miners, where no [[node]] is one.");
+    field!("miners", "nodes", "0 to 64", "5", "Number of miners, if no [[node]] is a miner.");
 impl Spec {
     /// Puts flags, the file and defaults together.
     ///
@@ -231,7 +236,7 @@ impl Spec {
             [(validators, "validators", Role::Validator), (miners, "miners", Role::Miner)]
         {
             if count.is_some() && listed(role) {
-                let rule = format!("cannot stand beside a [[node]] that is a {}", role.name());
+                let rule = format!("cannot be combined with a [[node]] that is a {}", role.name());
                 notes.broken(&format!("testnet.{key}"), rule, "Remove one of the two.".into());
             }
         }

@@ -1,4 +1,4 @@
-//! `[[node]]`, and the nodes that are there without one.
+//! `[[node]]` tables, and the default nodes used without them.
 
 use std::collections::BTreeSet;
 
@@ -34,24 +34,30 @@ pub struct NodeSpec {
 const NAME: Field =
     field!("name", "word", "letters, digits, . _ -", "", "The node's name and directory.");
 const ROLE: Field =
-    field!("role", "word", "bootnode, validator, miner or observer", "", "What the node is.");
+    field!("role", "word", "bootnode, validator, miner or observer", "", "The node's role.");
 const STAKE: Field = field!("stake", "units", "above 0", "\"100\"", "A validator's stake.");
 const WORKER: Field =
     field!("worker", "word", "a name of `ganglion worker list`", "", "A built-in worker.");
 const COMMAND: Field =
     field!("command", "list of texts", "a program and its arguments", "", "The worker's command.");
 const BEHAVIOUR: Field =
-    field!("behaviour", "word", "see docs/TESTNET.md", "\"honest\"", "How it behaves.");
-const FROM_EPOCH: Field =
-    field!("from_epoch", "epoch", "1 to 1000000", "1", "When an equivocator begins, or one ends.");
+    field!("behaviour", "word", "see docs/TESTNET.md", "\"honest\"", "The node's behaviour.");
+const FROM_EPOCH: Field = field!(
+    "from_epoch",
+    "epoch",
+    "1 to 1000000",
+    "1",
+    "The epoch in which an equivocator, damaged or offline behaviour starts."
+);
 const EQUIVOCATES: Field = field!(
     "equivocates",
     "list of words",
     "some of votes, proposals, weights",
     "all three",
-    "What an equivocator says twice."
+    "The message kinds that an equivocator signs twice."
 );
-const COUNT: Field = field!("count", "nodes", "1 to 64", "1", "So many nodes like this one.");
+const COUNT: Field =
+    field!("count", "nodes", "1 to 64", "1", "Number of nodes with these settings.");
 
 /// What a `[[node]]` says, before it is known whether it fits together.
 struct Draft {
@@ -145,7 +151,7 @@ fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
         notes.broken(&at("stake"), "must be above zero".into(), "Write \"100\".".into());
     }
     if draft.worker.is_some() && draft.command.is_some() {
-        let rule = "cannot stand beside worker".to_owned();
+        let rule = "cannot be combined with worker".to_owned();
         notes.broken(&at("command"), rule, "Remove one of the two.".into());
     }
 }
@@ -186,26 +192,27 @@ fn settle_behaviour(
         notes.broken(&at("behaviour"), format!("is for a {others}, and this is a {is}"), hint);
     }
     if role == Role::Bootnode && behaviour != Behaviour::Honest {
-        let rule = "the others find each other through this one".to_owned();
+        let rule = "a bootnode must be honest, because other nodes discover each other through it"
+            .to_owned();
         notes.broken(&at("behaviour"), rule, "Remove it.".into());
     }
     if behaviour == Behaviour::Clone && draft.count.is_none() {
-        let hint = "Add `count = 3`: as many hotkeys for one model.".to_owned();
-        notes.broken(&at("behaviour"), "one alone is no clone".into(), hint);
+        let hint = "Add `count = 3` to run one model under three hotkeys.".to_owned();
+        notes.broken(&at("behaviour"), "the clone behaviour requires a count".into(), hint);
     }
-    let no_meaning = || format!("has no meaning for one that is {name}");
+    let no_meaning = || format!("does not apply to the behaviour {name}");
     if let Some(from_epoch) = draft.from_epoch {
         match behaviour.starting(from_epoch) {
             Some(later) => behaviour = later,
             None => {
-                let hint =
-                    "Remove it; equivocator, damaged and offline have a beginning.".to_owned();
+                let hint = "Remove it; only equivocator, damaged and offline take a start epoch."
+                    .to_owned();
                 notes.broken(&at("from_epoch"), no_meaning(), hint);
             }
         }
     }
     if behaviour == (Behaviour::Damaged { from_epoch: 1 }) {
-        let rule = "it is whole when it starts".to_owned();
+        let rule = "a node cannot be damaged in its first epoch".to_owned();
         notes.broken(&at("from_epoch"), rule, "Write 2 or more.".into());
     }
     match (&mut behaviour, draft.equivocates) {
@@ -223,8 +230,8 @@ pub(super) fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
     let mut seen = BTreeSet::new();
     for (index, node) in nodes.iter().enumerate() {
         if !seen.insert(node.name.as_str()) {
-            let rule = "is the name of another node too".to_owned();
-            notes.broken(&format!("node[{index}].name"), rule, "Choose another.".into());
+            let rule = "is already used by another node".to_owned();
+            notes.broken(&format!("node[{index}].name"), rule, "Choose another name.".into());
         }
     }
 }

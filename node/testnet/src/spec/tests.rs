@@ -62,7 +62,7 @@ fn a_file_lists_some_roles_and_the_others_are_filled() {
     assert_eq!((spec.overrides[0].key, spec.overrides[0].line), ("kappa", 6));
     let flags = Flags { miners: Some(2), ..Flags::default() };
     let error = Spec::parse("t.toml", text, &flags).unwrap_err();
-    assert!(error.to_string().contains("--miners cannot stand beside t.toml"), "{error}");
+    assert!(error.to_string().contains("--miners cannot be combined with t.toml"), "{error}");
 }
 
 #[test]
@@ -93,11 +93,11 @@ fn every_problem_of_a_file_is_named_with_its_line() {
         ),
         (
             node("\"bootnode\"\nbehaviour = \"offline\""),
-            "t.toml:4: node[0].behaviour = \"offline\": the others find each other through",
+            "t.toml:4: node[0].behaviour = \"offline\": a bootnode must be honest",
         ),
         (
             node("\"miner\"\nworker = \"digits-knn\"\nbehaviour = \"clone\""),
-            "t.toml:5: node[0].behaviour = \"clone\": one alone is no clone",
+            "t.toml:5: node[0].behaviour = \"clone\": the clone behaviour requires a count",
         ),
         (
             node("\"miner\"\nworker = \"digits-knn\"\nbehaviour = \"lazy\""),
@@ -105,16 +105,16 @@ fn every_problem_of_a_file_is_named_with_its_line() {
         ),
         (
             node("\"validator\"\nbehaviour = \"copier\"\nfrom_epoch = 3"),
-            "t.toml:5: node[0].from_epoch = 3: has no meaning for one that is copier",
+            "t.toml:5: node[0].from_epoch = 3: does not apply to the behaviour copier",
         ),
         (node("\"observer\"\ncount = 65"), "t.toml:4: node[0].count = 65: must be a whole"),
         (
             format!("{0}{0}", node("\"observer\"")),
-            "t.toml:5: node[1].name = \"a\": is the name of another",
+            "t.toml:5: node[1].name = \"a\": is already used by another",
         ),
         (
             format!("[testnet]\nvalidators = 3\n{}", node("\"validator\"")),
-            "t.toml:2: testnet.validators = 3: cannot stand beside",
+            "t.toml:2: testnet.validators = 3: cannot be combined with",
         ),
         ("[manifest.task]\nalhpa = 5\n".into(), "manifest.task.alhpa: is no field"),
     ] {
@@ -160,8 +160,8 @@ fn a_run_that_is_too_short_for_an_assertion_does_not_begin() {
     let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
     assert!(spec.fits(30).is_ok());
     let error = spec.fits(29).unwrap_err();
-    assert!(error.to_string().starts_with("t.toml:1: \"a\" is about epoch 30"), "{error}");
-    assert!(error.hint().starts_with("Give --epochs 30"), "{error:?}");
+    assert!(error.to_string().starts_with("t.toml:1: assertion \"a\" needs epoch 30"), "{error}");
+    assert!(error.hint().starts_with("Pass --epochs 30"), "{error:?}");
 }
 
 #[test]

@@ -83,7 +83,11 @@ impl Timing {
             notes.broken(&field, rule, "Remove one of the two.".into());
         }
         round::derive_schedule(self.answer, self.scoring, task).unwrap_or_else(|error| {
-            notes.broken(&format!("testnet.{key}"), error.to_string(), "Shorten them.".into());
+            notes.broken(
+                &format!("testnet.{key}"),
+                error.to_string(),
+                "Shorten the answer time or the scoring time.".into(),
+            );
             plain
         })
     }

@@ -1,4 +1,4 @@
-//! Why there is no testnet.
+//! Errors that prevent a testnet from starting.
 
 use std::io;
 
@@ -22,7 +22,7 @@ pub enum UpError {
     #[error(transparent)]
     Spec(#[from] SpecError),
     /// One runs there.
-    #[error("a testnet runs in {dir}: {what}")]
+    #[error("a testnet is already running in {dir}: {what}")]
     Running {
         /// The directory.
         dir: String,
@@ -30,13 +30,13 @@ pub enum UpError {
         what: String,
     },
     /// The directory is somebody else's.
-    #[error("{dir} has files in it and no testnet")]
+    #[error("{dir} is not empty and is not a testnet directory")]
     Foreign {
         /// The directory.
         dir: String,
     },
     /// A model that does not work.
-    #[error("{name} cannot mine: {reason}")]
+    #[error("the miner worker {name} failed: {reason}")]
     Model {
         /// The model.
         name: String,
@@ -57,7 +57,7 @@ pub enum UpError {
     #[error("{0} before the nodes were started")]
     Interrupted(&'static str),
     /// A node that did not live to see genesis.
-    #[error("{name} ended while the testnet was starting: {how}{log}")]
+    #[error("{name} exited while the testnet was starting: {how}{log}")]
     Ended {
         /// Its name.
         name: String,
@@ -67,7 +67,7 @@ pub enum UpError {
         log: String,
     },
     /// A bootnode that does not open its interface.
-    #[error("{name} does not answer after {seconds} s")]
+    #[error("{name} did not respond within {seconds} s")]
     Silent {
         /// Its name.
         name: String,
@@ -121,20 +121,21 @@ impl Diagnose for UpError {
             Self::Setup(error) => error.hint(),
             Self::Spec(error) => error.hint(),
             Self::Worker { reason, .. } => trial::start_hint(reason).into(),
-            Self::Interrupted(_) => "Start it again.".into(),
+            Self::Interrupted(_) => "Run the command again.".into(),
             Self::Running { dir, .. } => {
                 let dir = shell_word(dir);
                 format!(
-                    "Look at it with `ganglion testnet status --dir {dir}`, stop it with Ctrl-C where \
-                     it runs or with `ganglion testnet down --dir {dir}`, or start another with --dir."
+                    "Inspect it with `ganglion testnet status --dir {dir}`, stop it with \
+                     Ctrl-C in its terminal or with `ganglion testnet down --dir {dir}`, or \
+                     start another with --dir."
                 )
             }
             Self::Foreign { .. } | Self::System { .. } => self.code().hint().into(),
             Self::Model { name, .. } => {
-                format!("Try it alone: `ganglion worker check -- {name}`.")
+                format!("Test the worker on its own: `ganglion worker check -- {name}`.")
             }
             Self::Ended { name, .. } | Self::Silent { name, .. } => {
-                format!("Read its whole log: `ganglion testnet logs {name} --lines 1000`.")
+                format!("Read its log: `ganglion testnet logs {name} --lines 1000`.")
             }
         }
     }

@@ -1,4 +1,4 @@
-//! When a run is over, and whether it held.
+//! Decides when a run is over and whether it passed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,7 +24,10 @@ fn load_failure(report: &load::Report) -> Option<String> {
     let enough = report.total().sent >= OPERATIONS_OF_ALL_KINDS;
     (enough && !never.is_empty()).then(|| {
         let sent = report.total().sent;
-        format!("every operation is done now and then: of {sent}, no {} was", never.join(", no "))
+        format!(
+            "some operation kinds never succeeded: of {sent} operations sent, no {} succeeded",
+            never.join(", no ")
+        )
     })
 }
 
@@ -94,7 +97,7 @@ impl Run {
                     .map(|node| node.record.name.as_str())
                     .collect();
                 return Some(End::Late(format!(
-                    "every node follows: {} did not within {} s",
+                    "nodes fell behind: {} did not catch up within {} s",
                     late.join(", "),
                     first.elapsed().as_secs()
                 )));
@@ -104,7 +107,7 @@ impl Run {
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
         if since_genesis > limit {
             return Some(End::Late(format!(
-                "{wanted} epochs certify in time: {} did in {}",
+                "timed out waiting for {wanted} epochs: {} certified in {}",
                 seen.newest(),
                 units::show_ms(since_genesis / 1_000 * 1_000)
             )));
@@ -128,9 +131,12 @@ impl Run {
             End::Late(sentence) => failures.insert(0, sentence.clone()),
             End::Asked(how) => failures.insert(
                 0,
-                format!("a run is not interrupted: {how}, with {} epochs certified", seen.newest()),
+                format!(
+                    "the run was stopped early: {how}, with {} epochs certified",
+                    seen.newest()
+                ),
             ),
-            End::Alone => failures.insert(0, "some node runs to the end: none did".into()),
+            End::Alone => failures.insert(0, "all nodes exited before the run ended".into()),
         }
         if !self.fleet.digits && *end == End::Epochs {
             failures.extend(problems::nobody_scored(&seen, wanted));
@@ -138,7 +144,7 @@ impl Run {
         let outcomes = measure::judge(&seen, &self.assertions, wanted);
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
         let load = self.loading.report();
-        failures.extend(load.as_ref().err().map(|why| format!("the load runs to its end: {why}")));
+        failures.extend(load.as_ref().err().map(|why| format!("the load did not complete: {why}")));
         let load = load.ok().flatten();
         failures.extend(load.and_then(load_failure));
         let mut report = Report::of(&seen, wanted, failures, outcomes);
@@ -183,7 +189,7 @@ impl Run {
                 Ok(now) => {
                     let first = node.accuracy.replace(now.accuracy.ratio()).unwrap_or(0.0);
                     screen.note(&format!(
-                        "{} learned: right in {:.1} % at first, in {} now",
+                        "{} learned: accuracy was {:.1} % at the start and is {} now",
                         node.record.name,
                         first * 100.0,
                         now.accuracy

@@ -1,4 +1,4 @@
-//! The load of a testnet's file, beside the nodes.
+//! Runs the `[load]` of a testnet file alongside the nodes.
 
 use std::sync::Arc;
 
@@ -60,8 +60,8 @@ impl Loading {
     pub(super) fn report(&self) -> Result<Option<&Report>, String> {
         match self {
             Self::None => Ok(None),
-            Self::Waiting(_) => Err("it never began".into()),
-            Self::Running(_) => Err("it was not done when the run ended".into()),
+            Self::Waiting(_) => Err("it never started".into()),
+            Self::Running(_) => Err("it was still running when the run ended".into()),
             Self::Ended(ended) => ended.as_ref().map(Some).map_err(Clone::clone),
         }
     }

@@ -1,4 +1,5 @@
-//! `ganglion testnet up`: measures, sets up, starts, watches, judges, ends.
+//! `ganglion testnet up`: checks workers, sets up and starts nodes, monitors them, evaluates the
+//! run and shuts down.
 
 mod error;
 mod judge;
@@ -89,11 +90,13 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     let Some(lock) = Lock::take(layout)? else { return Err(running(layout)?) };
     foreign()?;
     let mut screen = Screen::new(options.show);
-    let ganglion = std::env::current_exe()
-        .map_err(|source| UpError::System { what: "find our own program".into(), source })?;
+    let ganglion = std::env::current_exe().map_err(|source| UpError::System {
+        what: "find the ganglion executable".into(),
+        source,
+    })?;
     if State::read(layout)?.is_some() {
         screen.note(&format!(
-            "the testnet that ended in {} makes room for a new one; keep one with --dir",
+            "replacing the stopped testnet in {}; use another --dir to keep an earlier testnet",
             layout.dir().display()
         ));
         layout.purge()?;
@@ -112,8 +115,10 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
     };
-    let listener = control::listen(&run.fleet.layout)
-        .map_err(|source| UpError::System { what: "listen for orders".into(), source })?;
+    let listener = control::listen(&run.fleet.layout).map_err(|source| UpError::System {
+        what: "listen on the control socket".into(),
+        source,
+    })?;
     let ended = run.live(&listener, signals, &mut screen).await;
     screen.leave();
     let seen = run.fleet.seen().clone();
@@ -125,9 +130,9 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     let _ = std::fs::remove_file(run.fleet.layout.socket());
     let end = ended?;
     match &end {
-        End::Asked(how) => screen.note(&format!("{how}: every node is stopped")),
-        End::Alone => screen.note("no node runs any more"),
-        End::Epochs | End::Late(_) => screen.note("every node is stopped"),
+        End::Asked(how) => screen.note(&format!("{how}: all nodes stopped")),
+        End::Alone => screen.note("no node is running any more"),
+        End::Epochs | End::Late(_) => screen.note("all nodes stopped"),
     }
     run.report(seen, &end, &mut screen).await
 }
@@ -191,7 +196,7 @@ impl Run {
                         });
                     }
                 }
-                () = fleet.down() => return Ok(End::Asked("asked by `testnet down`")),
+                () = fleet.down() => return Ok(End::Asked("requested by `testnet down`")),
                 how = asked_to_end(&mut signals) => return Ok(End::Asked(how)),
             }
         }
@@ -210,7 +215,7 @@ impl Run {
             if units::now_ms() < self.fleet.seen().genesis_ms {
                 return Err(UpError::Ended { name, how, log });
             }
-            screen.note(&format!("{name} ended by itself: {how}{log}"));
+            screen.note(&format!("{name} exited unexpectedly: {how}{log}"));
             self.fleet.save();
         }
         Ok(())
@@ -248,7 +253,8 @@ type Signals = (Signal, Signal, Signal);
 
 fn watch_signals() -> Result<Signals, UpError> {
     let handler = |kind| {
-        signal(kind).map_err(|source| UpError::System { what: "watch signals".into(), source })
+        signal(kind)
+            .map_err(|source| UpError::System { what: "install signal handlers".into(), source })
     };
     Ok((
         handler(SignalKind::interrupt())?,
@@ -261,7 +267,7 @@ async fn asked_to_end(signals: &mut Signals) -> &'static str {
     tokio::select! {
         _ = signals.0.recv() => "interrupted",
         _ = signals.1.recv() => "terminated",
-        _ = signals.2.recv() => "the terminal is gone",
+        _ = signals.2.recv() => "terminal closed",
     }
 }
 

@@ -1,4 +1,4 @@
-//! What is printed while a testnet runs: epochs, loading and failing workers, causes of lost score.
+//! Progress output of a running testnet: epochs, loading and failing workers, causes of lost score.
 
 use std::collections::BTreeSet;
 

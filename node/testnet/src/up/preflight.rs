@@ -89,7 +89,7 @@ impl Preflight {
                 trials[0].1.stop().await;
                 let measured = measured.map_err(failed)?;
                 screen.note(&format!(
-                    "{} is right in {} {}, ready after {:.1} s",
+                    "{} correctly answers {} {}, ready after {:.1} s",
                     model.name(),
                     measured.accuracy,
                     pack.inputs(),

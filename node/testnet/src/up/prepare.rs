@@ -1,4 +1,4 @@
-//! Everything up to the first process: models are measured, keys made, directories written.
+//! Preparation before any node starts: measures models, creates keys and writes directories.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -37,11 +37,15 @@ impl Run {
         let has_pack = launcher.pack().is_some();
         let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
         let dir = layout.dir().display().to_string();
-        screen.note(&format!("making keys and directories of {} nodes in {dir}", spec.nodes.len()));
+        screen.note(&format!(
+            "creating keys and directories for {} nodes in {dir}",
+            spec.nodes.len()
+        ));
         let mut ports = Ports::default();
         if epochs.is_none() && !spec.assertions.is_empty() {
             screen.note(
-                "assertions are judged after --epochs N; this testnet runs until it is stopped",
+                "assertions are checked only with --epochs N; this testnet runs until it is \
+                 stopped",
             );
         }
         let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));

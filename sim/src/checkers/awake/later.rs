@@ -1,4 +1,4 @@
-//! Checkers of what must follow in later epochs.
+//! Tests of the checkers for obligations in later epochs.
 
 use ganglion_types::proto::{self, agreement_message::Message};
 use prost::Message as _;

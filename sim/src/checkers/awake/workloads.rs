@@ -1,4 +1,4 @@
-//! The checkers of round format 2 and of task params.
+//! Tests of the checkers for round format 2 and task params.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Checkers that look at whole worlds.
+//! Tests of the checkers that need a complete simulation run.
 
 use crate::host::home;
 
