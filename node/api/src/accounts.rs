@@ -1,4 +1,4 @@
-//! What a coldkey owns, and what it waits for.
+//! API types for a coldkey's balance, stake and pending amounts.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -10,43 +10,43 @@ use super::types::{Amount, MetagraphRow};
 pub struct Account {
     /// Coldkey, SS58.
     pub coldkey: String,
-    /// Last certified epoch, which all this is of.
+    /// Last certified epoch, to which all values refer.
     pub epoch: u64,
     /// Free balance.
     pub balance_rao: Amount,
     /// Nonce of its next operation.
     pub nonce: u64,
-    /// The first nonce after those of its operations that were submitted to this node and wait; none
-    /// if they take the whole window.
+    /// The first nonce not used by a pending operation submitted to this node; null if the nonce
+    /// window is full.
     pub next_nonce: Option<u64>,
-    /// Balance, own stakes, delegations, and what enters or unbonds.
+    /// Sum of balance, own stake, delegations, and entering and unbonding amounts.
     pub total_rao: Amount,
     /// Its participants.
     pub participants: Vec<MetagraphRow>,
-    /// What it has at stake behind others' validators, by uid.
+    /// Delegations to other owners' validators, by uid.
     pub delegations: Vec<Delegation>,
-    /// What waits to become stake, by uid.
+    /// Amounts queued to become stake, by uid.
     pub entering: Vec<Waiting>,
-    /// What waits to leave stake, by uid; still part of it.
+    /// Amounts queued for unstaking, by uid; they still count as stake.
     pub leaving: Vec<Waiting>,
-    /// What has left stake and is not balance yet, by epoch: one page, which ends with a whole epoch.
+    /// One page of unbonding amounts, by release epoch. A page never splits an epoch.
     pub unbonding: Vec<Unbonding>,
-    /// All that unbonds, on this page or not.
+    /// Total unbonding amount, across all pages.
     pub unbonding_rao: Amount,
     /// `from` of the next page, if there is one.
     pub unbonding_next: Option<u64>,
 }
 
-/// Stake of a coldkey behind somebody else's validator.
+/// Stake that a coldkey delegated to another owner's validator.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Delegation {
     /// Uid of the validator.
     pub uid: u16,
     /// Its hotkey, SS58.
     pub hotkey: String,
-    /// How much.
+    /// The amount.
     pub amount_rao: Amount,
-    /// What the validator's owner keeps of the dividends, /65535.
+    /// The validator owner's share of the dividends, out of 65535.
     pub take: u16,
 }
 
@@ -57,18 +57,18 @@ pub struct Waiting {
     pub uid: u16,
     /// Its hotkey, SS58.
     pub hotkey: String,
-    /// How much still waits.
+    /// Amount still queued.
     pub amount_rao: Amount,
-    /// The epoch by whose end all of it has moved, if nobody else joins the queue.
+    /// The epoch by whose end the full amount will have moved, if the queue does not grow.
     pub moved_by: u64,
 }
 
-/// An amount that has left stake.
+/// An unbonding amount.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Unbonding {
-    /// The hotkey that it stood behind, SS58: evidence against that one can still reach it.
+    /// The hotkey it was staked on, SS58. Evidence against that hotkey can still slash it.
     pub hotkey: String,
-    /// How much.
+    /// The amount.
     pub amount_rao: Amount,
     /// The epoch at whose end it becomes balance.
     pub release_epoch: u64,

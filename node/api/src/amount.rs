@@ -1,4 +1,4 @@
-//! An amount as JSON has it.
+//! JSON encoding of amounts.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -14,7 +14,7 @@ impl utoipa::PartialSchema for Amount {
     fn schema() -> RefOr<Schema> {
         let number = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
         let text = ObjectBuilder::new().schema_type(Type::String).pattern(Some("^[0-9]{16,20}$"));
-        let what = "rao, 10^9 of which are a unit: a number up to 2^53, text above it";
+        let what = "Amount in rao (10^9 per unit): a number up to 2^53, a string above that.";
         OneOfBuilder::new()
             .item(number.maximum(Some(SAFE)))
             .item(text)

@@ -1,4 +1,4 @@
-//! What the API says of anchors, beside the board.
+//! API types for anchors found on a chain and for witness logs.
 
 use ganglion_chain::Finality;
 use ganglion_chain::outbox::{Judged, Truth};
@@ -6,32 +6,34 @@ use ganglion_types::{Canonical as _, MerkleProof, hex};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// One of `GET /v1/anchors/find/{epoch}`: an anchor of anybody's that speaks about the epoch.
+/// One of `GET /v1/anchors/find/{epoch}`: an anchor from any publisher that covers the epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AnchorFound {
     /// First epoch.
     pub first: u64,
     /// Last epoch.
     pub last: u64,
-    /// Cut of the last epoch, as it says.
+    /// Cut of the last epoch, according to the anchor.
     pub cut: String,
-    /// `same`: as this node's cuts; `other`; `unknown`: this node does not hold all of them.
+    /// `same`: matches this node's cuts; `other`: differs; `unknown`: this node lacks some of the
+    /// cuts.
     pub truth: String,
-    /// Who put it there.
+    /// The publisher.
     pub publisher: String,
     /// Height of the block.
     pub height: u64,
     /// Hash of the block.
     pub block: String,
-    /// Place of the transaction in it.
+    /// Index of the transaction in the block.
     pub index: u32,
     /// Hash of the transaction.
     pub transaction: String,
-    /// `final`, or blocks on top of it and its own.
+    /// `final`, or the number of confirmations, counting its own block.
     pub finality: String,
     /// The payload's 184 bytes, hexadecimal.
     pub payload: String,
-    /// Path of the epoch's cut to the range root, a canonical Merkle proof in hexadecimal; where this node holds the cuts.
+    /// Canonical Merkle proof from the epoch's cut to the range root, hex; null if this node lacks
+    /// the cuts.
     pub path: Option<String>,
 }
 
@@ -65,12 +67,12 @@ impl AnchorFound {
     }
 }
 
-/// What a node knows of another one's log of anchors.
+/// Summary of this node's copy of another node's witness log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WitnessSeen {
     /// The witness.
     pub hotkey: String,
-    /// Number of the oldest entry that is kept here.
+    /// Number of the oldest stored entry.
     pub first: u64,
     /// Number of the newest one.
     pub last: u64,
@@ -78,14 +80,15 @@ pub struct WitnessSeen {
     pub epoch: u64,
     /// The witness's clock then, Unix milliseconds.
     pub time: u64,
-    /// Two signed entries after the same one, hex, 328 bytes each: it has written its log anew.
+    /// Proof that the witness rewrote its log: two signed entries with the same predecessor, hex,
+    /// 328 bytes each.
     pub rewrite: Option<String>,
 }
 
 /// One of `GET /v1/anchors/entries`: an entry of this node's own log.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AnchorEntry {
-    /// Place in the log, from 0.
+    /// Position in the log, from 0.
     pub number: u64,
     /// The witness's clock, Unix milliseconds.
     pub time: u64,
@@ -95,10 +98,10 @@ pub struct AnchorEntry {
     pub last: u64,
     /// Cut of the last epoch.
     pub cut: String,
-    /// Id of the entry, which the next one names.
+    /// Id of the entry, referenced by the next one.
     pub id: String,
     /// The witness.
     pub hotkey: String,
-    /// The 328 bytes, hexadecimal: whoever keeps them can prove that the log was written anew.
+    /// The 328 signed bytes, hex. They serve as evidence if the log is later rewritten.
     pub bytes: String,
 }

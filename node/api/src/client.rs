@@ -1,4 +1,4 @@
-//! Asks a node over HTTP.
+//! Blocking HTTP client for a node's API.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
@@ -31,7 +31,7 @@ pub fn reachable(address: SocketAddr) -> SocketAddr {
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
     /// Not an address of an API.
-    #[error("{text:?} is no address of a node's API")]
+    #[error("invalid node API address {text:?}")]
     Address {
         /// What was given.
         text: String,
@@ -45,7 +45,7 @@ pub enum ApiError {
         reason: String,
     },
     /// Somebody else is there.
-    #[error("what answers at {base} is no Ganglion node: {reason}")]
+    #[error("the server at {base} is not a Ganglion node: {reason}")]
     Foreign {
         /// The API asked.
         base: String,
@@ -199,7 +199,7 @@ impl Client {
             self.body(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
         match status {
             200..300 => Ok(body),
-            _ => Err(self.foreign(format!("{path} gives status {status}"))),
+            _ => Err(self.foreign(format!("{path} returned status {status}"))),
         }
     }
 
@@ -252,7 +252,7 @@ impl Client {
             self.answer(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
         // A 503 with this body is an answer, no refusal.
         serde_json::from_value(value.clone()).map_err(|_| match self.accept(status, value) {
-            Ok(_) => self.foreign("/readyz has another form".into()),
+            Ok(_) => self.foreign("/readyz returned an unexpected body".into()),
             Err(error) => error,
         })
     }

@@ -1,18 +1,18 @@
-//! What `GET /v1/epochs/N/explain` says.
+//! Response types of `GET /v1/epochs/N/explain`.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::types::Amount;
 
-/// How each reward of an epoch came about, in sentences.
+/// Plain-text explanation of an epoch's rewards.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Explanation {
     /// The epoch.
     pub epoch: u64,
     /// Its cut id.
     pub cut: String,
-    /// What holds for the epoch as a whole.
+    /// Paragraphs about the epoch as a whole.
     pub summary: Vec<String>,
     /// By uid.
     pub rows: Vec<ExplainedRow>,
@@ -25,9 +25,9 @@ pub struct ExplainedRow {
     pub uid: u16,
     /// Hotkey, SS58.
     pub hotkey: String,
-    /// What it was paid.
+    /// Amount paid.
     pub paid_rao: Amount,
-    /// Why.
+    /// Explanation of the amount.
     pub text: String,
 }
 

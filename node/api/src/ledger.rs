@@ -1,4 +1,4 @@
-//! The state as a whole: how large it is, and what all that is owned adds up to.
+//! API type for the size of the ledger state and its supply totals.
 
 use std::collections::BTreeMap;
 
@@ -24,21 +24,21 @@ pub struct Ledger {
     pub bytes: u64,
     /// Free balances.
     pub balances_rao: Amount,
-    /// Stakes, with what others delegated and what waits to leave.
+    /// Stake, including delegations and stake queued to leave.
     pub stakes_rao: Amount,
-    /// On its way from balance to stake.
+    /// Queued to become stake.
     pub entering_rao: Amount,
-    /// On its way from stake to balance.
+    /// Unbonding: no longer stake, not yet balance.
     pub unbonding_rao: Amount,
-    /// The four together.
+    /// Sum of balances, stakes, entering and unbonding amounts.
     pub supply_rao: Amount,
-    /// The supply that the subnet began with.
+    /// Supply at genesis.
     pub genesis_rao: Amount,
     /// Paid out since genesis.
     pub emitted_rao: Amount,
     /// Burned for registrations since genesis.
     pub burned_rao: Amount,
-    /// Taken for offences since genesis.
+    /// Slashed for offences since genesis.
     pub slashed_rao: Amount,
 }
 

@@ -1,7 +1,7 @@
-//! The node's HTTP interface: what it says and how to ask it.
+//! Types and client for the node's HTTP API.
 //!
-//! [`types`] is the contract that the server, the command line and the testnet share, [`Client`]
-//! asks a node by it.
+//! [`types`] is the contract shared by the server, the command line and the testnet. [`Client`]
+//! uses it to query a node.
 
 mod accounts;
 mod amount;

@@ -26,6 +26,6 @@ pub trait AskMiners: Send + Sync {
     /// # Errors
     /// In words for people, if no validator gives one.
     fn sample(&self, _number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {
-        Box::pin(std::future::ready(Err("this node cannot ask validators".into())))
+        Box::pin(std::future::ready(Err("this node cannot query validators".into())))
     }
 }

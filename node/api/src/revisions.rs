@@ -1,14 +1,14 @@
-//! The parameters in force, and what is to become of them.
+//! API types for current subnet parameters and pending revisions.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::types::Amount;
 
-/// `GET /v1/parameters`: what holds in the next epoch.
+/// `GET /v1/parameters`: the parameters that apply in the next epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct InForce {
-    /// The epoch being closed, which they hold in.
+    /// The epoch being closed, to which they apply.
     pub epoch: u64,
     /// By number.
     pub parameters: Vec<ParameterRow>,
@@ -25,34 +25,35 @@ pub struct ParameterRow {
     pub number: u32,
     /// Its key in the manifest.
     pub name: String,
-    /// The value as a revision holds it: rao, milliseconds, 0 and 1.
+    /// The value as encoded in a revision: rao, milliseconds, or 0 or 1.
     pub value: Amount,
-    /// The same as the manifest writes it.
+    /// The value in manifest notation.
     pub text: String,
     /// The manifest's unit.
     pub unit: String,
-    /// What the subnet began with, as the manifest writes it.
+    /// The genesis value, in manifest notation.
     pub genesis: String,
     /// Who may change it: `owner` alone, or the `committee`.
     pub class: String,
 }
 
-/// `GET /v1/revisions`: proposals that wait.
+/// `GET /v1/revisions`: pending proposals.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Revisions {
     /// The epoch being closed.
     pub epoch: u64,
     /// The owner's coldkey, SS58.
     pub owner: Option<String>,
-    /// Epochs that an approved revision waits at least, and one of the owner.
+    /// Minimum epochs before an approved revision takes effect; also applies to one proposed by the
+    /// owner.
     pub revision_delay: u64,
-    /// The same for one that the owner decides alone.
+    /// Minimum delay for a revision that the owner decides alone.
     pub owner_delay: u64,
     /// Stake of the committee.
     pub committee_rao: Amount,
     /// The least stake that is more than two thirds of it.
     pub needed_rao: Amount,
-    /// Who may approve, largest stake first.
+    /// Eligible voters, largest stake first.
     pub approvers: Vec<Approver>,
     /// By number.
     pub revisions: Vec<RevisionRow>,
@@ -67,16 +68,16 @@ pub struct Approver {
     pub stake_rao: Amount,
 }
 
-/// A proposal that waits.
+/// A pending proposal.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct RevisionRow {
     /// Its number.
     pub id: u64,
-    /// Who proposed it, SS58.
+    /// The proposer, SS58.
     pub proposer: String,
-    /// Epoch of the cut that holds it.
+    /// Epoch of the cut that includes it.
     pub proposed_at: u64,
-    /// The first epoch it is meant to hold in; once decided, the one it does hold in.
+    /// The requested first epoch; once decided, the epoch in which it takes effect.
     pub effective: u64,
     /// Who decides it: `owner` or `committee`.
     pub class: String,
@@ -86,7 +87,7 @@ pub struct RevisionRow {
     pub lapses_at: u64,
     /// What changes, by number.
     pub changes: Vec<ChangeRow>,
-    /// Who approves it, largest stake first.
+    /// Approvals, largest stake first.
     pub approvals: Vec<Approver>,
     /// Their stake.
     pub support_rao: Amount,
@@ -101,7 +102,7 @@ pub struct ChangeRow {
     pub number: u32,
     /// Its key in the manifest.
     pub name: String,
-    /// The new value as the manifest writes it.
+    /// The new value, in manifest notation.
     pub to: String,
     /// The value in force.
     pub from: String,

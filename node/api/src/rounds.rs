@@ -1,4 +1,4 @@
-//! `GET /v1/rounds`: what happened in this node's recent rounds of tasks, and what cost it score.
+//! `GET /v1/rounds`: reports on this node's recent task rounds and problems that lowered its score.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 /// Answer to `GET /v1/rounds`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Rounds {
-    /// What keeps this node from doing its work right now.
+    /// The problem that currently prevents this node from working, if any.
     pub problem: Option<RoundProblem>,
     /// Rounds since the node started, newest first. The first one may still be running.
     pub rounds: Vec<RoundReport>,
@@ -21,28 +21,28 @@ pub struct RoundReport {
     pub role: String,
     /// Whether the epoch has ended.
     pub finished: bool,
-    /// The figures in one line.
+    /// One-line summary.
     pub summary: String,
     /// What went wrong, at most one entry per cause.
     pub problems: Vec<RoundProblem>,
-    /// A miner's figures.
+    /// Miner statistics.
     pub miner: Option<MinerRound>,
-    /// A validator's figures.
+    /// Validator statistics.
     pub validator: Option<ValidatorRound>,
 }
 
-/// Something that costs score, with what to do about it.
+/// A problem that lowers the score, with a hint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RoundProblem {
     /// `late`, `too_large`, `exception`, `loading`, `worker_down`, `wrong_task`, `no_worker`,
     /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_incentive`,
     /// `no_tasks`, `no_answers`, `scorer_failed` or `scorer_slow`. Later versions may add causes.
     pub cause: String,
-    /// The cause and the remedy, for people.
+    /// Human-readable cause and hint.
     pub message: String,
 }
 
-/// What a miner did in a round.
+/// A miner's statistics for one round.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MinerRound {
     /// Validators whose tasks arrived in time.
@@ -63,14 +63,14 @@ pub struct MinerRound {
     pub fetched_by: Vec<String>,
 }
 
-/// What a validator did in a round.
+/// A validator's statistics for one round.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ValidatorRound {
-    /// Tasks made.
+    /// Tasks generated.
     pub tasks: u32,
     /// Tasks that the scorer gave at least one score for.
     pub scored_tasks: u32,
-    /// Whether the round moved no average.
+    /// Whether the round was void and left all averages unchanged.
     pub void: bool,
     /// Every miner, by uid.
     pub miners: Vec<MinerOutcome>,
@@ -83,7 +83,7 @@ pub struct MinerOutcome {
     pub uid: u16,
     /// Its hotkey.
     pub hotkey: String,
-    /// Tasks that this validator has its answer to.
+    /// Tasks for which this validator received the miner's answer.
     pub answered: u32,
     /// Its mean score, 0 to 1; null until the round is scored, and in a void round.
     pub score: Option<f64>,

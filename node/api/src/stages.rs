@@ -1,4 +1,4 @@
-//! What an epoch is made of, row by row, and whether it comes out again.
+//! API types for an epoch's stages, their rows, and replay reports.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -32,9 +32,9 @@ pub struct StageRows {
     pub epoch: u64,
     /// Name of the stage.
     pub stage: String,
-    /// Rows, rising by key.
+    /// Rows in ascending key order.
     pub rows: Vec<StageRow>,
-    /// Whether more follow: ask again with `after` = the last key.
+    /// Whether more rows follow; request them with `after` set to the last key.
     pub more: bool,
 }
 
@@ -60,7 +60,7 @@ pub struct ReplayReport {
     pub roots: Vec<RootReport>,
     /// By stage.
     pub stages: Vec<StageReport>,
-    /// The first row that differs: stored here, and there as executed again.
+    /// The first differing row: `ours` is stored, `theirs` is re-executed.
     pub difference: Option<RowReport>,
 }
 
@@ -69,9 +69,9 @@ pub struct ReplayReport {
 pub struct RootReport {
     /// Its name.
     pub name: String,
-    /// What the cut says.
+    /// The root in the certified cut.
     pub certified: String,
-    /// What the execution gave.
+    /// The root computed by re-execution.
     pub executed: String,
 }
 
@@ -80,11 +80,11 @@ pub struct RootReport {
 pub struct StageReport {
     /// Its name.
     pub name: String,
-    /// Rows that the execution gave.
+    /// Number of rows produced by re-execution.
     pub rows: u64,
     /// Their digest.
     pub executed: String,
-    /// Digest of what is stored; none if the rows of that epoch are not.
+    /// Digest of the stored rows; null if that epoch's rows are not stored.
     pub stored: Option<String>,
 }
 
@@ -93,12 +93,12 @@ pub struct StageReport {
 pub struct RowReport {
     /// Name of the stage.
     pub stage: String,
-    /// Its key, as people read it.
+    /// Its key, human-readable.
     pub item: String,
     /// Its key, hex.
     pub key: String,
-    /// Value here, hex; none without such a row.
+    /// Local value, hex; null if the row is absent.
     pub ours: Option<String>,
-    /// Value there.
+    /// The value compared against, hex; null if the row is absent.
     pub theirs: Option<String>,
 }

@@ -1,7 +1,7 @@
-//! The token that whoever changes a node's state through its API shows.
+//! The bearer token required by API routes that change node state.
 //!
-//! A node makes it at its first start, in `api.token` of its data directory, readable by its owner only. Commands on the same
-//! machine find it there. What only reads, and what asks miners, needs none.
+//! A node creates it on first start, as `api.token` in its data directory, readable only by its
+//! owner. Local commands read it from there. Read-only routes and task calls need no token.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -93,13 +93,13 @@ pub enum TokenError {
     #[error(transparent)]
     File(#[from] FileError),
     /// Not a token.
-    #[error("{} holds no token of 16 to 128 visible ASCII characters", path.display())]
+    #[error("invalid API token in {}: expected 16 to 128 visible ASCII characters", path.display())]
     Form {
         /// The file.
         path: PathBuf,
     },
     /// No randomness to make one of.
-    #[error("the system gives no random bytes: {0}")]
+    #[error("cannot get random bytes from the system: {0}")]
     Random(String),
 }
 

@@ -1,4 +1,4 @@
-//! Messages of the HTTP interface, version 1.
+//! Request and response types of the HTTP API, version 1.
 //!
 //! Amounts are rao: a number up to 2^53, a string above it, so that no JSON reader rounds. Hashes are
 //! lower-case hexadecimal, keys SS58, times unix milliseconds, fractions `0..=65535` as in Yuma.
@@ -15,16 +15,16 @@ pub use super::stages::{
     ReplayReport, RootReport, RowReport, StageDigest, StageReport, StageRow, StageRows, Stages,
 };
 
-/// How far catching up is.
+/// Sync progress.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct SyncStatus {
-    /// Epochs verified and executed since it began.
+    /// Epochs verified and executed since syncing began.
     pub verified: u64,
-    /// Epochs still to be fetched, as far as peers claim.
+    /// Epochs left to fetch, according to peers.
     pub left: u64,
-    /// Epochs verified per second; none before the first answer.
+    /// Epochs verified per second; null before the first response.
     pub epochs_per_second: Option<f64>,
-    /// Seconds until it is done at this rate.
+    /// Estimated seconds remaining.
     pub eta_s: Option<u64>,
 }
 
@@ -37,15 +37,15 @@ pub struct Status {
     pub subnet: String,
     /// Name in the manifest.
     pub name: String,
-    /// Own hotkey, SS58.
+    /// This node's hotkey, SS58.
     pub hotkey: String,
-    /// Own libp2p peer id.
+    /// This node's libp2p peer id.
     pub peer_id: String,
-    /// `validator`, `miner` or `registry_watcher` (no uid).
+    /// `validator`, `miner` or `observer` (no uid).
     pub role: String,
-    /// Own uid.
+    /// This node's uid.
     pub uid: Option<u16>,
-    /// Addresses that this node listens on, and those at relays, with `/p2p/`.
+    /// Listen and relay addresses, including `/p2p/`.
     pub listen: Vec<String>,
     /// Whether others can connect to this node: `unknown`, `public` or `behind_nat`.
     #[serde(default)]
@@ -64,33 +64,33 @@ pub struct Status {
     pub epoch_ms: u64,
     /// Genesis time.
     pub genesis_time: u64,
-    /// Round of agreement at this height, once it began.
+    /// Agreement round at this height, once started.
     pub round: Option<u32>,
     /// Whether this node signs votes, lists and weights.
     pub signing: bool,
-    /// Why, or why not.
+    /// Reason for the signing status.
     pub signing_reason: String,
     /// Connected peers.
     pub peers: usize,
     /// Epochs that this node missed while it ran.
     pub missed: u64,
-    /// Best epoch a peer has shown, when it is past ours.
+    /// Highest epoch reported by a peer, if it is ahead of this node.
     pub behind: Option<u64>,
-    /// How far catching up is, while it lasts.
+    /// Sync progress, while syncing.
     #[serde(default)]
     pub sync: Option<SyncStatus>,
-    /// How far joining by a snapshot is, while it lasts.
+    /// Snapshot sync progress, while joining from a snapshot.
     #[serde(default)]
     pub joining: Option<JoinStatus>,
-    /// Stake whose lists came in the last epoch.
+    /// Stake of the validators whose lists arrived in the last epoch.
     pub stake_seen_rao: Amount,
-    /// All stake of the committee.
+    /// Total stake of the committee.
     pub stake_total_rao: Amount,
-    /// Stake that can halt the subnet by being away.
+    /// Stake that halts the subnet if it goes offline.
     pub stake_to_halt_rao: Amount,
     /// Stake needed to certify.
     pub stake_to_certify_rao: Amount,
-    /// Budget of an epoch.
+    /// Emission budget per epoch.
     pub budget_rao: Amount,
     /// Difficulty of a registration in the next epoch, in expected hashes.
     pub difficulty: u64,
@@ -108,22 +108,22 @@ pub struct Status {
     pub forks: Vec<ForkSeen>,
 }
 
-/// How far joining by a snapshot is.
+/// Progress of joining from a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoinStatus {
-    /// The last epoch whose certified cut has held.
+    /// The last epoch whose certified cut has been verified.
     pub cut: u64,
     /// The epoch of the snapshot.
     pub epoch: u64,
-    /// Chunks that are here.
+    /// Chunks downloaded.
     pub chunks: usize,
-    /// All of them; 0 until the cuts have led to the snapshot's.
+    /// Total chunks; 0 until the cuts up to the snapshot's epoch are verified.
     pub chunks_all: usize,
-    /// Bytes that are here.
+    /// Bytes downloaded.
     pub bytes: u64,
-    /// All of them.
+    /// Total bytes.
     pub bytes_all: u64,
-    /// How many come per second; none before the first.
+    /// Download rate; null before the first chunk.
     pub bytes_per_second: Option<u64>,
     /// Seconds left at this rate.
     pub eta_s: Option<u64>,
@@ -134,7 +134,7 @@ pub struct JoinStatus {
 pub struct ForkSeen {
     /// The epoch.
     pub epoch: u64,
-    /// The ids of both cuts; empty if the kept proof is damaged.
+    /// The ids of both cuts; empty if the stored proof is corrupt.
     pub cuts: Vec<String>,
     /// The encoded `Fork`, hex: both cuts with their certificates.
     pub proof: String,
@@ -143,11 +143,11 @@ pub struct ForkSeen {
 /// `GET /readyz`: 200 if `ready`, else 503.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Ready {
-    /// Whether the node does its part.
+    /// Whether the node is ready to perform its role.
     pub ready: bool,
-    /// Why not, each with its cure.
+    /// Reasons why it is not ready, each with a hint.
     pub reasons: Vec<String>,
-    /// What an operator should know all the same, such as a single key that can halt the subnet.
+    /// Warnings that do not affect readiness, such as a single key that can halt the subnet.
     pub warnings: Vec<String>,
 }
 
@@ -168,22 +168,22 @@ pub struct Peer {
     pub peer_id: String,
     /// Uid, if registered.
     pub uid: Option<u16>,
-    /// `validator`, `miner` or `registry_watcher`.
+    /// `validator`, `miner` or `observer`.
     pub role: String,
     /// Known addresses.
     pub addresses: Vec<String>,
     /// Whether connected now.
     pub connected: bool,
-    /// Whether only through relays.
+    /// Whether connected only through relays.
     #[serde(default)]
     pub relayed: bool,
     /// Gossip score, 0 is neutral.
     pub score: f64,
     /// Round-trip time in milliseconds.
     pub rtt_ms: Option<f64>,
-    /// Program and version it gives.
+    /// Program and version reported by the peer.
     pub agent: Option<String>,
-    /// Whether it says that it keeps the items of every epoch.
+    /// Whether the peer advertises that it stores the items of every epoch.
     #[serde(default)]
     pub archive: bool,
 }
@@ -199,7 +199,7 @@ pub struct Metagraph {
     pub rows: Vec<MetagraphRow>,
 }
 
-/// One participant. Yuma's figures are of the last epoch, 0 for one that joined in it.
+/// One participant. Yuma values are from the last epoch, and 0 if it joined in that epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct MetagraphRow {
     /// Uid.
@@ -210,35 +210,36 @@ pub struct MetagraphRow {
     pub coldkey: String,
     /// `validator` or `miner`.
     pub role: String,
-    /// All stake behind it.
+    /// Total stake, including delegations.
     pub stake_rao: Amount,
-    /// The part of it that others delegated.
+    /// Stake delegated by others.
     pub delegated_rao: Amount,
-    /// What its owner keeps of what delegated stake earns, /65535.
+    /// The owner's share of the earnings of delegated stake, out of 65535.
     pub take: u16,
-    /// Right to set weights.
+    /// Whether it may set weights.
     pub permit: bool,
     /// Whether it set weights within the activity cutoff.
     pub active: bool,
     /// Stake-weighted median weight.
     pub consensus: u16,
-    /// Share of the miners' part.
+    /// Share of the miner rewards.
     pub incentive: u16,
-    /// Share of the validators' part.
+    /// Share of the validator rewards.
     pub dividends: u16,
-    /// Share of a validator's weight that was kept.
+    /// Share of a validator's weights left after clipping to consensus.
     pub validator_trust: u16,
     /// Paid in the last epoch, delegators included.
     pub paid_rao: Amount,
     /// The part of it that went to delegators.
     pub paid_delegators_rao: Amount,
-    /// Place by incentive among miners, from 1; none for a validator.
+    /// Rank by incentive among miners, from 1; null for a validator.
     pub rank: Option<u16>,
     /// Epoch of its last weights.
     pub last_update: u64,
     /// Epoch in which it got this uid; 0 is genesis.
     pub registered_at: u64,
-    /// First epoch in which a newcomer may take its uid although others are left to be replaced.
+    /// First epoch without immunity. Before it, the uid is replaced only if too few other
+    /// candidates remain.
     pub immune_until: u64,
     /// Nonce of the hotkey's next operation.
     pub nonce: u64,
@@ -259,7 +260,7 @@ pub struct EpochSummary {
     pub epoch: u64,
     /// Cut id.
     pub cut: String,
-    /// Id of the cut before.
+    /// Id of the previous cut.
     pub prev: String,
     /// Merkle root of the result.
     pub result_root: String,
@@ -269,20 +270,21 @@ pub struct EpochSummary {
     pub time: u64,
     /// Round in which it was decided.
     pub round: u32,
-    /// Signers of the certificate held here.
+    /// Number of signers of the certificate stored on this node.
     pub signers: usize,
     /// Stake of those signers when it was decided.
     pub signed_rao: Amount,
     /// Lists cited.
     pub lists: usize,
-    /// Items that count.
+    /// Number of items in the cut.
     pub items: usize,
     /// Paid out.
     pub emitted_rao: Amount,
-    /// Taken from stakes for offences.
+    /// Stake slashed for offences.
     #[serde(default)]
     pub slashed_rao: Amount,
-    /// Milliseconds from this node's deadline to its decision; none if fetched or before a restart.
+    /// Milliseconds from this node's deadline to its decision; null if the epoch was synced or
+    /// predates the last restart.
     pub latency_ms: Option<u64>,
     /// Whether this node lacked the certificate two epoch lengths after the deadline.
     pub missed: bool,
@@ -291,35 +293,35 @@ pub struct EpochSummary {
 /// `GET /v1/epochs/N`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct EpochDetail {
-    /// Head.
+    /// Summary of the epoch.
     #[serde(flatten)]
     pub summary: EpochSummary,
     /// Hotkeys that signed, SS58.
     pub signed_by: Vec<String>,
     /// Result by uid.
     pub rows: Vec<ResultRow>,
-    /// Whether the items of this epoch are kept here: what follows is made of them, and empty without.
+    /// Whether this node stores the epoch's items. If not, the fields derived from them are empty.
     #[serde(default = "yes")]
     pub items_kept: bool,
     /// Items by kind.
     pub item_kinds: std::collections::BTreeMap<String, usize>,
     /// Weights that counted.
     pub weights: Vec<WeightsRow>,
-    /// Operations and what became of them.
+    /// Operations and their outcomes.
     pub operations: Vec<OperationOutcome>,
     /// Offences that its cut proves.
     #[serde(default)]
     pub evidence: Vec<Offence>,
 }
 
-/// Two statements of one signer where it may make one.
+/// An equivocation: two conflicting messages from one signer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Offence {
-    /// Who made them, SS58.
+    /// The offender, SS58.
     pub offender: String,
-    /// What was said twice: `vote`, `proposal`, `weights` or `weight_commit`.
+    /// Message kind: `vote`, `proposal`, `weights` or `weight_commit`.
     pub kind: String,
-    /// In which epoch.
+    /// Epoch of the offence.
     pub epoch: u64,
 }
 
@@ -344,7 +346,7 @@ pub struct ResultRow {
     pub active: bool,
 }
 
-/// A row of weights.
+/// A validator's weight vector.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct WeightsRow {
     /// Uid of the validator.
@@ -362,13 +364,13 @@ pub struct OperationOutcome {
     pub id: String,
     /// Its name, such as `register` or `stake`.
     pub operation: String,
-    /// Who signed it, SS58.
+    /// The signer, SS58.
     pub signer: String,
-    /// `done` or why not; `unknown` before this node ran.
+    /// `done` or the reason for failure; `unknown` if decided before this node started.
     pub outcome: String,
 }
 
-/// `GET /v1/registration`: what a registration has to be bound to.
+/// `GET /v1/registration`: current registration requirements.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Registration {
     /// Subnet id.
@@ -377,19 +379,20 @@ pub struct Registration {
     pub prev: String,
     /// Its epoch.
     pub epoch: u64,
-    /// Work bound to the newest cut holds for cuts up to this epoch.
+    /// Proof of work bound to the newest cut is valid up to this epoch.
     pub holds_until: u64,
     /// Expected hashes.
     pub difficulty: u64,
-    /// What a registration by burn costs now.
+    /// Current price of a registration by burn.
     pub burn_price_rao: Amount,
     /// Free uids.
     pub free: u16,
-    /// Who would be replaced by the next registration, if no uid is free and anybody may be.
+    /// The participant that the next registration would replace, if no uid is free and one can be
+    /// replaced.
     pub replaces: Option<Replaced>,
-    /// Whether registrations are taken at all.
+    /// Whether registration is open.
     pub allowed: bool,
-    /// How many an epoch takes, by work and by burn together.
+    /// Maximum registrations per epoch, by work and by burn together.
     pub per_epoch: u16,
     /// Longest epoch length until the registration can be live, milliseconds.
     pub epoch_ms: u64,
@@ -402,14 +405,14 @@ pub struct Replaced {
     pub uid: u16,
     /// Hotkey, SS58.
     pub hotkey: String,
-    /// Whether its immunity has not ended: too few others are left.
+    /// Whether it is still immune, and is chosen because too few other candidates remain.
     pub immune: bool,
 }
 
 /// `POST /v1/ops` and `POST /v1/ops/check`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmitOp {
-    /// Wire bytes of the signed item, hex. To be checked only, its signature may be 64 zero bytes.
+    /// Wire bytes of the signed item, hex. For a check, the signature may be 64 zero bytes.
     pub item: String,
 }
 
@@ -418,27 +421,27 @@ pub struct SubmitOp {
 pub struct OpCheck {
     /// The epoch being closed, whose cut it is checked for.
     pub epoch: u64,
-    /// Whether that cut may hold it.
+    /// Whether that cut may include the operation.
     pub admissible: bool,
-    /// Whether it would take effect there, if nothing else changed the state before.
+    /// Whether it would succeed there, if nothing else changes the state first.
     pub succeeds: bool,
-    /// Name of the rule that says no.
+    /// Name of the rule that rejects it.
     pub rule: Option<String>,
-    /// That rule, in words.
+    /// Description of the violation.
     pub message: Option<String>,
-    /// What to do about it.
+    /// Hint on how to fix it.
     #[serde(default)]
     pub cure: Option<String>,
-    /// First epoch whose cut it would pass in if nothing else changed, where that can be told.
+    /// First epoch in which it would succeed if nothing else changes, if known.
     pub passes_from_epoch: Option<u64>,
 }
 
-/// Answer to `POST /v1/ops`: taken and gossiped, not yet decided.
+/// Response to `POST /v1/ops`: accepted and gossiped, not yet decided.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmittedOp {
     /// Item id.
     pub id: String,
-    /// The epoch whose cut it can be in at the earliest.
+    /// The earliest epoch whose cut can include it.
     pub epoch: u64,
 }
 
@@ -449,16 +452,16 @@ pub struct OpStatus {
     pub id: String,
     /// `pending`, `decided` or `unknown`.
     pub state: String,
-    /// Epoch of the cut that holds it.
+    /// Epoch of the cut that includes it.
     pub epoch: Option<u64>,
-    /// What became of it.
+    /// Outcome of the operation.
     pub outcome: Option<String>,
 }
 
 /// `POST /v1/tasks`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskCall {
-    /// Any JSON value that the task type takes.
+    /// Any JSON value that the task type accepts.
     pub input: serde_json::Value,
     /// How many of the best miners to ask, 1 to 16; 1 by default.
     #[serde(default)]
@@ -508,9 +511,9 @@ pub struct TaskAnswer {
 pub struct TaskSample {
     /// Its number among the validator's latest tasks.
     pub number: u32,
-    /// How many these are.
+    /// Number of those tasks.
     pub count: u32,
-    /// The task, as `POST /v1/tasks` takes it.
+    /// The task input, as `POST /v1/tasks` accepts it.
     pub input: serde_json::Value,
 }
 
@@ -521,11 +524,11 @@ pub struct TaskFailure {
     pub uid: u16,
     /// Its hotkey.
     pub hotkey: String,
-    /// Why.
+    /// Reason for the failure.
     pub reason: String,
 }
 
-/// `GET /v1/scores`: what this validator thinks of the miners.
+/// `GET /v1/scores`: this validator's score for one miner.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Score {
     /// Hotkey, SS58.
@@ -538,17 +541,17 @@ pub struct Score {
     pub average: f64,
 }
 
-/// Any refusal: the HTTP status says which kind, this says what to do.
+/// Body of an error response.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ErrorBody {
-    /// Stable, for programs: `not_found`, `bad_request`, `unavailable`, `timeout`, …
+    /// Stable machine-readable code: `not_found`, `bad_request`, `unavailable`, `timeout`, …
     pub code: String,
-    /// For people.
+    /// Human-readable message.
     pub message: String,
-    /// The rule of the ledger that says no, where it is one; as in [`OpCheck`].
+    /// The ledger rule that rejected the request, if any; as in [`OpCheck`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
-    /// What to do. Nodes before it was added say nothing.
+    /// Hint on how to fix the error. Older nodes omit it.
     #[serde(default)]
     pub cure: Option<String>,
 }

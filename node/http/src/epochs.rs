@@ -1,4 +1,4 @@
-//! Decided epochs as the store keeps them, decoded.
+//! Loads and decodes decided epochs from the store.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,7 +63,7 @@ fn genesis(cut: Cut) -> Decided {
 /// The result of a decided epoch.
 pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
     let StoredResult { header, rows, .. } = StoredResult::read(reader, epoch)?;
-    let broken = || ApiError::internal(&format!("the stored result of epoch {epoch} is no result"));
+    let broken = || ApiError::internal(&format!("the stored result of epoch {epoch} is corrupt"));
     let rows: Vec<ResultRow> = rows
         .iter()
         .map(|(_, bytes)| ResultRow::from_bytes(bytes).ok_or_else(broken))

@@ -1,4 +1,4 @@
-//! Refusals: an HTTP status, and `{code, message, cure}` as body.
+//! Error responses: an HTTP status with a `{code, message, cure}` body.
 
 use axum::Json;
 use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
@@ -64,7 +64,7 @@ impl ApiError {
     /// Something of ours is broken: the log says what, the client that it is not to blame.
     pub(super) fn internal(error: &dyn std::fmt::Display) -> Self {
         tracing::error!(target: LOG, %error, "a request failed");
-        let message = "this node could not read its own data; its log says why";
+        let message = "this node could not read its own data; see its log";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, message)
     }
 }
@@ -111,7 +111,9 @@ impl IntoResponse for ApiError {
 impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
         if error.is_full() {
-            return Self::busy(format!("not to be read while the disk takes no writes: {error}"));
+            return Self::busy(format!(
+                "cannot read the store while the disk is not writable: {error}"
+            ));
         }
         Self::internal(&error)
     }

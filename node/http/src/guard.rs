@@ -1,4 +1,4 @@
-//! What every request passes: the right host, a free place, a time limit, and errors as JSON.
+//! Middleware for every request: host check, body and concurrency limits, timeout, and JSON errors.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -83,11 +83,13 @@ async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
         (false, false) => (&guard.requests, ANSWER_MAX),
     };
     let Ok(_place) = places.try_acquire() else {
-        return ApiError::busy("too many requests at a time; try again").into_response();
+        return ApiError::busy("too many concurrent requests; try again").into_response();
     };
     match tokio::time::timeout(limit, next.run(request)).await {
         Ok(response) => as_json(response).await,
-        Err(_) => ApiError::timeout("no answer in time; the node is overloaded").into_response(),
+        Err(_) => {
+            ApiError::timeout("the request timed out; the node may be overloaded").into_response()
+        }
     }
 }
 
@@ -171,7 +173,7 @@ pub(super) async fn read_json<T: serde::de::DeserializeOwned>(
     }
     let bytes = axum::body::to_bytes(body, limit).await.map_err(|_| too_large(limit))?;
     serde_json::from_slice(&bytes)
-        .map_err(|error| ApiError::bad_request(format!("the body does not fit: {error}")))
+        .map_err(|error| ApiError::bad_request(format!("invalid request body: {error}")))
 }
 
 /// Names this server answers to.
@@ -198,7 +200,7 @@ impl Hosts {
         }
         Err(ApiError::new(
             StatusCode::MISDIRECTED_REQUEST,
-            "this node does not answer to that host name: use its IP address or localhost",
+            "host name not allowed: use the node's IP address or localhost",
         ))
     }
 

@@ -21,12 +21,12 @@ const STILL: Duration = Duration::from_secs(15);
 /// Above what it may take to open its store again, which alone gets five minutes.
 const STUCK: Duration = Duration::from_secs(600);
 
-/// The process lives: all that a restart could mend. Whether it does its part is `/readyz`.
+/// Liveness probe: fails only if the node needs a restart. For readiness, see `/readyz`.
 #[utoipa::path(
     get, path = "/healthz", operation_id = "live", tag = "health",
     responses(
-        (status = 200, description = "It does.", body = String, content_type = "text/plain"),
-        (status = 503, description = "It has stood still for ten minutes.", body = String, content_type = "text/plain"),
+        (status = 200, description = "The node is alive.", body = String, content_type = "text/plain"),
+        (status = 503, description = "The node has been stalled for ten minutes.", body = String, content_type = "text/plain"),
     )
 )]
 pub(super) async fn live(State(app): Shared) -> (StatusCode, &'static str) {
@@ -37,16 +37,16 @@ fn life(still: Duration) -> (StatusCode, &'static str) {
     if still < STUCK {
         (StatusCode::OK, "ok\n")
     } else {
-        (StatusCode::SERVICE_UNAVAILABLE, "the node stands still: restart it\n")
+        (StatusCode::SERVICE_UNAVAILABLE, "the node is stalled: restart it\n")
     }
 }
 
-/// Whether the node does its part.
+/// Readiness probe: whether the node can perform its role.
 #[utoipa::path(
     get, path = "/readyz", operation_id = "ready", tag = "health",
     responses(
-        (status = 200, description = "It does.", body = Ready),
-        (status = 503, description = "It does not, with the reasons.", body = Ready),
+        (status = 200, description = "The node is ready.", body = Ready),
+        (status = 503, description = "The node is not ready; the body lists the reasons.", body = Ready),
     )
 )]
 pub(super) async fn ready(State(app): Shared) -> impl IntoResponse {
@@ -72,38 +72,40 @@ fn look(app: &App) -> Ready {
     ready
 }
 
-/// Whether a node does its part.
+/// Computes readiness.
 fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealth) -> Ready {
     let mut reasons = Vec::new();
     if still >= STILL {
         reasons.push(format!(
-            "the node has stood still for {} s, and what else is said here is as old: its disk may not answer. If \
-             that is well, restart it",
+            "the node has been stalled for {} s, so the rest of this report is stale. Check \
+             that its disk responds; if it does, restart the node",
             still.as_secs()
         ));
     }
     if let Some(reason) = &now.halted {
         reasons.push(format!(
-            "the node has stopped: {reason}. Keep its data directory and its log, they show what \
-             differed; then restart it, with a newer version if there is one"
+            "the node has stopped: {reason}. Keep its data directory and its log, which show what \
+             diverged; then restart it, with a newer version if there is one"
         ));
     }
     if let Some(reason) = &now.storage {
         reasons.push(format!(
-            "the disk takes no writes: {reason}. Nothing is signed meanwhile. Make room, or mount it to be \
-             written; the node goes on by itself within seconds"
+            "the disk is not writable: {reason}. Signing is paused. Free disk space or remount \
+             it read-write; the node resumes within seconds"
         ));
     }
     if now.phase == "joining" {
-        reasons.push("joining by a snapshot: /v1/status says how far. It goes on by itself".into());
+        reasons.push(
+            "joining from a snapshot: see /v1/status for progress. No action is needed".into(),
+        );
     } else if let Some(best) = now.behind {
         let epoch = now.state.epoch();
         reasons.push(format!(
-            "catching up: epoch {epoch} of {best} is done here. It goes on by itself; if the number \
-             stands still, see /v1/peers and the log"
+            "catching up: epoch {epoch} of {best} is done. No action is needed; if progress \
+             stops, see /v1/peers and the log"
         ));
     } else if now.phase == "catching_up" {
-        reasons.push("catching up with its peers. It goes on by itself".into());
+        reasons.push("catching up with its peers. No action is needed".into());
     }
     if let Some(stranded) = &now.stranded {
         reasons.push(stranded_text(stranded));
@@ -112,8 +114,8 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     let alone = now.state.participants().count() == 1 && now.uid().is_some();
     if connected == 0 && !alone {
         reasons.push(
-            "no peer is connected. Check that the bootnodes of the configuration run and can be \
-             reached, and that `listen` is not on loopback if they are elsewhere"
+            "no peer is connected. Check that the configured bootnodes are running and \
+             reachable, and that `listen` is not on loopback if they are on other machines"
                 .into(),
         );
     }
@@ -122,8 +124,8 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     }
     match worker {
         WorkerHealth::Failing { reason } => reasons.push(format!(
-            "the worker fails: {reason}. It is started again with growing pauses; run its command \
-             by hand to see what it says, and see the log"
+            "the worker is failing: {reason}. It is restarted with backoff; run its command \
+             by hand to see its output, and check the log"
         )),
         WorkerHealth::Starting if now.role() != "observer" => {
             reasons.push("the worker is starting: loading or training takes a while".into());
@@ -141,20 +143,19 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
 pub fn stranded_text(stranded: &Stranded) -> String {
     let Stranded { next, oldest } = stranded;
     format!(
-        "no connected peer has the items of epoch {next} any more, the oldest that one has are of \
-         epoch {oldest}. Connect to an archive node (`ganglion peers` shows which are), or begin \
-         anew with a data directory of its own and --checkpoint EPOCH:CUTID, by a snapshot; there the key \
-         signs only with its signing history (`ganglion keys history --help`)"
+        "no connected peer has the items of epoch {next} any more; the oldest available is \
+         epoch {oldest}. Connect to an archive node (`ganglion peers` shows which are), or join \
+         from a snapshot with a new data directory and --checkpoint EPOCH:CUTID; there the key \
+         signs only after you import its slashing-protection data (`ganglion keys history --help`)"
     )
 }
 
 fn not_signing(now: &Snapshot) -> String {
     let reason = now.signing_reason;
     let hint = if reason.starts_with("mute") || reason.starts_with("listening") {
-        "This keeps it from contradicting what it signed before; it ends by itself once epochs are \
-         certified without it"
+        "This prevents double signing; it ends by itself once epochs are certified without this node"
     } else {
-        "It begins by itself; if it does not, see the log"
+        "Signing starts automatically; if it does not, see the log"
     };
     format!("signs nothing: {reason}. {hint}")
 }
@@ -169,8 +170,8 @@ fn warnings(now: &Snapshot) -> Vec<String> {
     let percent = |stake: u64| u128::from(stake) * 100 / u128::from(total.max(1));
     for (uid, _, stake) in members.iter().filter(|member| halts(member.2)) {
         warnings.push(format!(
-            "uid {uid} alone holds {} % of the committee's stake: without it nothing is certified. \
-             More stake on others spreads this",
+            "uid {uid} alone holds {} % of the committee's stake: no epoch is certified without it. \
+             Add stake to other validators to reduce this risk",
             percent(*stake)
         ));
     }
@@ -192,8 +193,8 @@ fn warnings(now: &Snapshot) -> Vec<String> {
     if all > 0 && u128::from(seen) * 5 < u128::from(all) * 4 {
         let (seen, all) = (Rao::new(seen), Rao::new(all));
         warnings.push(format!(
-            "in the last epoch lists of {seen} of {all} units of stake came: with two thirds or \
-             less nothing is certified"
+            "only {seen} of {all} units of stake sent lists in the last epoch: certification \
+             needs more than two thirds"
         ));
     }
     if let Some(last) = now.missed.last() {
@@ -218,7 +219,7 @@ mod tests {
         let judge = |still| judge(&view.now(), still, 1, &WorkerHealth::Ready).reasons;
         assert_eq!(judge(Duration::from_secs(14)), [""; 0]);
         let [reason] = &judge(Duration::from_secs(16))[..] else { panic!("one reason") };
-        assert!(reason.starts_with("the node has stood still for 16 s"), "{reason}");
+        assert!(reason.starts_with("the node has been stalled for 16 s"), "{reason}");
         assert_eq!(life(Duration::from_secs(301)).0, StatusCode::OK);
         assert_eq!(life(Duration::from_secs(601)).0, StatusCode::SERVICE_UNAVAILABLE);
     }

@@ -1,14 +1,15 @@
-//! The HTTP interface: reads snapshots and the store, and hands operations and tasks to the driver.
+//! The HTTP server: reads snapshots and the store, and passes operations and tasks to the driver.
 //!
-//! It never sees the participant itself. Read [`Context`] first: all that the server is given. The
-//! routes are one file per resource in `v1`; `docs/API.md` is their reference.
+//! It has no direct access to the participant. Start with [`Context`], which contains all the
+//! server's dependencies. `v1` has one file per resource; `docs/API.md` is the reference.
 //!
 //! ```text
-//! TCP ─► Bounded (256 connections, 75 s silence) ─► guard (host, body, 64 + 16 places, time) ─► route
-//!                                                                    view ── store ── driver ┘
+//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (host, body, 64 + 16 permits, time) ─► route
+//!                                                                  view ── store ── driver ┘
 //! ```
-//! By default only this machine is listened to; requests that a web page could make a browser send are refused by the host
-//! check and by the content type of a `POST`. Whoever changes the node's state shows its [`ApiToken`].
+//! By default the server listens on loopback only. The host check and the required content type of
+//! a `POST` reject cross-site browser requests. Routes that change node state require the
+//! [`ApiToken`].
 
 mod epochs;
 mod error;
@@ -134,7 +135,7 @@ impl App {
 
     /// The store, as long as it is open.
     fn reader(&self) -> Result<Reader, ApiError> {
-        let closed = || ApiError::busy("the store is being opened again; try again in a moment");
+        let closed = || ApiError::busy("the store is being reopened; try again in a moment");
         self.context.library.reader().ok_or_else(closed)
     }
 
@@ -154,7 +155,7 @@ impl App {
         audit: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
         let place = Arc::clone(&self.auditing).try_acquire_owned();
-        let place = place.map_err(|_| ApiError::busy("another audit is under way; try again"))?;
+        let place = place.map_err(|_| ApiError::busy("another audit is in progress; try again"))?;
         self.read(move |app| {
             let _place = place;
             audit(app)
@@ -252,7 +253,7 @@ async fn unknown_route() -> ApiError {
 }
 
 async fn wrong_method() -> ApiError {
-    ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "this route does not take that method")
+    ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method not allowed for this route")
 }
 
 /// Milliseconds until `moment`, 0 once it is past.

@@ -1,10 +1,10 @@
-//! A listener that bounds how many connections are open and how long one may be silent.
+//! A listener that limits the number of open connections and their idle time.
 //!
 //! ```text
-//! accept ─► Seats: one is free, or the one that was answered longest ago ends ─► Quiet: ends after silence
+//! accept ─► ConnectionSlots (evicts the least recently answered) ─► Quiet (idle timeout)
 //! ```
-//! So clients that send slowly, or never read, take nobody's place for long: whoever comes anew and asks at
-//! once has an answer before so many others have come.
+//! Clients that send slowly or never read cannot occupy a slot for long. A new client that sends
+//! its request promptly is answered before enough others connect to evict it.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,4 +1,4 @@
-//! A text that is costly to make, made once for all who wait for it.
+//! Rate-limits an expensive rendering and shares the result among concurrent requests.
 
 use std::time::Duration;
 

@@ -25,7 +25,7 @@ fn allowed(app: &App, headers: &HeaderMap) -> Result<(), ApiError> {
     let sent = headers.get(header::AUTHORIZATION).map_or(&[][..], HeaderValue::as_bytes);
     match &app.context.token {
         Some(token) if !token.authorizes(sent) => {
-            let message = "this changes the node's state: send the token of api.token in its data directory as \
+            let message = "this route changes the node's state: send the token from api.token in its data directory as \
                            \"authorization: Bearer TOKEN\"";
             Err(ApiError::new(StatusCode::UNAUTHORIZED, message))
         }

@@ -25,12 +25,12 @@ pub(crate) struct Page {
     /// First release epoch.
     #[serde(default)]
     from: u64,
-    /// How many, 1 to 1000, but for those of the last epoch, which all come; 100 if not given.
+    /// Page size, 1 to 1000; 100 by default. The page's last epoch is always returned in full.
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
 }
 
-/// All that a coldkey owns, and what it waits for.
+/// A coldkey's balance, stake and pending amounts.
 #[utoipa::path(
     get, path = "/accounts/{coldkey}", operation_id = "account", tag = "subnet",
     params(
@@ -39,7 +39,7 @@ pub(crate) struct Page {
     ),
     responses((
         status = 200,
-        description = "What it owns, by kind; positions are given page by page.",
+        description = "Holdings by kind; unbonding amounts are paginated.",
         body = Account
     ))
 )]
@@ -49,9 +49,9 @@ pub(crate) async fn get(
     page: Result<Query<Page>, QueryRejection>,
 ) -> Result<Json<Account>, ApiError> {
     let (Path(text), Query(page)) = (path?, page?);
-    let coldkey: Coldkey = text.parse().map_err(|error| {
-        ApiError::bad_request(format!("a coldkey's address is wanted here: this is {error}"))
-    })?;
+    let coldkey: Coldkey = text
+        .parse()
+        .map_err(|error| ApiError::bad_request(format!("invalid coldkey address: {error}")))?;
     let limit = page.limit.unwrap_or(LIMIT_DEFAULT);
     if !(1..=LIMIT_MAX).contains(&limit) {
         return Err(ApiError::bad_request("`limit` must be 1 to 1000"));
@@ -61,7 +61,7 @@ pub(crate) async fn get(
         let result = metagraph::last_result(app, &now)?;
         if !now.state.accounts().contains_key(&coldkey) {
             return Err(ApiError::not_found(format!(
-                "{coldkey} has no account in this subnet: it gets one by a transfer or a registration"
+                "{coldkey} has no account in this subnet: a transfer or a registration creates one"
             )));
         }
         let mut account = account(&now.state, &result, coldkey, page.from, limit);

@@ -14,16 +14,17 @@ use crate::{ApiError, App, Shared};
 const PAGE: usize = 100;
 
 fn anchors(app: &App) -> Result<Anchors, ApiError> {
-    let none = || ApiError::not_found("this node anchors nothing; see the setting anchor");
+    let none =
+        || ApiError::not_found("anchoring is disabled on this node; see the `anchor` setting");
     app.context.anchors.clone().ok_or_else(none)
 }
 
-/// How far anchors are, what is under way, and what hinders them.
+/// Anchoring status: progress, pending anchors and problems.
 #[utoipa::path(
     get, path = "/anchors", operation_id = "anchors", tag = "anchors",
     responses((
         status = 200,
-        description = "Chain, publisher, what is anchored, under way, and in the way.",
+        description = "Chain, publisher, completed and pending anchors, and problems.",
         body = AnchorStatus
     ))
 )]
@@ -31,13 +32,13 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<AnchorStatus>, ApiErr
     Ok(Json(anchors(&app)?.status()))
 }
 
-/// Tries everything about anchors again now.
+/// Retries all pending anchoring work now.
 #[utoipa::path(
     post, path = "/anchors/retry", operation_id = "retry_anchors", tag = "anchors",
     request_body = Value,
     responses((
         status = 200,
-        description = "How anchors stand now that the order is given.",
+        description = "Anchoring status after the retry was queued.",
         body = AnchorStatus
     )),
     security(("token" = []))
@@ -45,18 +46,18 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<AnchorStatus>, ApiErr
 pub(crate) async fn retry(State(app): Shared) -> Result<Json<AnchorStatus>, ApiError> {
     let anchors = anchors(&app)?;
     if !anchors.order(Order::Retry) {
-        return Err(ApiError::busy("too many orders wait; try again in a moment"));
+        return Err(ApiError::busy("too many anchor requests are queued; try again in a moment"));
     }
     Ok(Json(anchors.status()))
 }
 
-/// Anchors of anybody's that speak about an epoch, as the chain has them.
+/// Finds on-chain anchors from any publisher that cover an epoch.
 #[utoipa::path(
     get, path = "/anchors/find/{epoch}", operation_id = "find_anchors", tag = "anchors",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
     responses((
         status = 200,
-        description = "What was found, each judged against this node's own history.",
+        description = "The anchors found, each compared with this node's history.",
         body = Vec<AnchorFound>
     ))
 )]
@@ -82,11 +83,11 @@ pub(crate) struct From {
     /// Number of the first entry.
     #[serde(default)]
     from: u64,
-    /// Whose log, if not this node's own.
+    /// Hotkey of the witness; this node by default.
     witness: Option<String>,
 }
 
-/// Other nodes' logs of anchors, as far as this node keeps them.
+/// Witness logs of other nodes that this node stores.
 #[utoipa::path(
     get, path = "/anchors/witnesses", operation_id = "anchor_witnesses", tag = "anchors",
     responses((
@@ -99,13 +100,13 @@ pub(crate) async fn witnesses(State(app): Shared) -> Result<Json<Vec<WitnessSeen
     Ok(Json(anchors(&app)?.witness_logs().map(WitnessLogs::seen).unwrap_or_default()))
 }
 
-/// The next 100 entries of a log of anchors.
+/// Up to 100 entries of a witness log.
 #[utoipa::path(
     get, path = "/anchors/entries", operation_id = "anchor_entries", tag = "anchors",
     params(From),
     responses((
         status = 200,
-        description = "Entries, rising by number; none if there are no more.",
+        description = "Entries in ascending order; empty if there are no more.",
         body = Vec<AnchorEntry>
     ))
 )]
@@ -119,7 +120,9 @@ pub(crate) async fn entries(
             (None, _) => anchors.entries(from.from, PAGE).map(|(_, entries)| entries),
             (Some(witness), shelf) => {
                 let witness: Hotkey = witness.parse().map_err(|_| {
-                    ApiError::bad_request("a witness is an SS58 address or 64 hex characters")
+                    ApiError::bad_request(
+                        "invalid witness: expected an SS58 address or 64 hex characters",
+                    )
                 })?;
                 shelf.map_or_else(
                     || Ok(Vec::new()),

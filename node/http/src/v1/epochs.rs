@@ -27,18 +27,19 @@ const LIMIT_DEFAULT: u64 = 20;
 pub(crate) struct Page {
     /// First epoch.
     from: Option<u64>,
-    /// How many, 1 to 100; 20 if not given.
+    /// Page size, 1 to 100; 20 by default.
     #[param(minimum = 1, maximum = 100)]
     limit: Option<u64>,
 }
 
-/// Newest first from the last one back; with `from`, rising from there, or from the first one after it that is held.
+/// Lists epochs, newest first. With `from`, lists them in ascending order from the first stored
+/// epoch at or after it.
 #[utoipa::path(
     get, path = "/epochs", operation_id = "epochs", tag = "epochs",
     params(Page),
     responses((
         status = 200,
-        description = "Summaries; none if there are no such epochs.",
+        description = "Epoch summaries; empty if there are no such epochs.",
         body = Vec<EpochSummary>
     ))
 )]
@@ -115,7 +116,9 @@ pub(crate) async fn show(
 
 /// The epoch in a path.
 pub(crate) fn epoch_of(text: &str) -> Result<Epoch, ApiError> {
-    text.parse().map(Epoch::new).map_err(|_| ApiError::bad_request("an epoch is a whole number"))
+    text.parse()
+        .map(Epoch::new)
+        .map_err(|_| ApiError::bad_request("invalid epoch: expected a whole number"))
 }
 
 /// A decided epoch with what it counted.
@@ -140,7 +143,7 @@ pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteE
     let Some(decided) = load(reader, &now.state, epoch)? else {
         let last = now.state.epoch();
         return Err(ApiError::not_found(format!(
-            "epoch {epoch} is not decided here; the last one is {last}"
+            "epoch {epoch} is not available on this node; its latest epoch is {last}"
         )));
     };
     let Some(bundle) = bundle(reader, epoch)? else {

@@ -1,9 +1,9 @@
-//! `GET /v1/epochs/N/explain`: how each reward came about, in plain words.
+//! `GET /v1/epochs/N/explain`: explains each reward in plain text.
 //!
-//! Everything said follows from the epoch's certified result and from the rows of weights that its
-//! cut and those before it hold (`docs/spec/ledger.md`, and the Yuma specification 4.6 to 4.13). The
-//! stake behind a sentence comes from the result's `stake_weight`, so percentages are right to about
-//! 0.01 %; payments are exact.
+//! The text is derived from the epoch's certified result and the weight vectors in its cut and
+//! earlier ones (`docs/spec/ledger.md`, and the Yuma specification 4.6 to 4.13). Stake shares come
+//! from the result's `stake_weight`, so percentages are accurate to about 0.01 %; payments are
+//! exact.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,11 +30,11 @@ const NAMED_MAX: usize = 3;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Form {
-    /// `json` or `text`; else as `Accept` says.
+    /// `json` or `text`; defaults to the `Accept` header.
     format: Option<String>,
 }
 
-/// How each reward of an epoch came about, in sentences.
+/// Explains each reward of an epoch in plain text.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/explain", operation_id = "explain_epoch", tag = "epochs",
     params(
@@ -43,7 +43,7 @@ pub(crate) struct Form {
     ),
     responses((
         status = 200,
-        description = "What holds for the epoch, and the reward of each uid in sentences.",
+        description = "A summary of the epoch and an explanation of each uid's reward.",
         content((Explanation = "application/json"), (String = "text/plain"))
     ))
 )]
@@ -149,23 +149,23 @@ impl<'a> Facts<'a> {
             return text;
         }
         text.push(format!(
-            "Miners: each validator's weights are taken as shares of its row. A miner's consensus \
+            "Miners: each validator's weights are normalized to sum to 1. A miner's consensus \
              weight is the highest share that validators with at least {} of the active stake \
-             support; what a validator gave above it is cut off. Incentive is a miner's part of the \
-             stake-weighted sum of what is left.",
+             support; any weight above it is clipped. Incentive is a miner's share of the \
+             stake-weighted sum of the clipped weights.",
             percent(u64::from(self.rules.kappa), 65_535)
         ));
         let new = 1_000_000_u64.saturating_sub(self.rules.bonds_moving_avg);
         let (times, liquid) = match (self.rules.yuma3_enabled, self.rules.liquid_alpha_enabled) {
-            (true, true) => (" and counts times its stake", "part"),
-            (true, false) => (" and counts times its stake", ""),
-            (false, _) => (" by stake", ""),
+            (true, true) => (", multiplied by stake", "part"),
+            (true, false) => (", multiplied by stake", ""),
+            (false, _) => (", which are weighted by stake", ""),
         };
         let step = if liquid.is_empty() { percent(new, 1_000_000) } else { format!("a {liquid}") };
         text.push(format!(
-            "Validators: in each epoch {step} of a validator's bonds is made anew from its weights as \
-             consensus left them. A miner's incentive is shared by the bonds in it{times}; dividends \
-             are a validator's part of that."
+            "Validators: in each epoch {step} of a validator's bonds is recomputed from its \
+             clipped weights. Dividends are a validator's share of each miner's incentive, in \
+             proportion to its bonds in that miner{times}."
         ));
         text.push(self.who_weighed());
         text
@@ -178,7 +178,7 @@ impl<'a> Facts<'a> {
             let why = if header.budget.is_zero() {
                 "the manifest's emission is 0"
             } else {
-                "nobody had a claim, or the supply has reached its bound"
+                "no participant was eligible, or the supply has reached its cap"
             };
             return format!("Epoch {epoch} paid nothing out: {why}.");
         }
@@ -216,7 +216,9 @@ impl<'a> Facts<'a> {
             format!("Weights of {} of {} active validators counted", with.len(), self.stakes.len());
         if !old.is_empty() {
             let names = list(old.iter().map(|uid| format!("uid {uid}")), old.len());
-            text.push_str(&format!("; {names} set none in this epoch, so earlier ones stood"));
+            text.push_str(&format!(
+                "; {names} set none in this epoch, so earlier weights were used"
+            ));
         }
         text + "."
     }
@@ -245,7 +247,7 @@ impl<'a> Facts<'a> {
             let kept = Rao::new(row.paid.get().saturating_sub(row.delegated.get()));
             let part = percent(row.delegated.get(), row.paid.get());
             text.push_str(&format!(
-                " {} units of it ({part}) went to those who delegated to it, {kept} to its owner.",
+                " {} units of it ({part}) went to its delegators, {kept} to its owner.",
                 row.delegated
             ));
         }
@@ -278,7 +280,7 @@ impl<'a> Facts<'a> {
         };
         let any = gave(1);
         if row.consensus == 0 && any == 0 {
-            return "No validator that counts gave it weight.".into();
+            return "No active validator gave it weight.".into();
         }
         let kappa = percent(u64::from(self.rules.kappa), 65_535);
         if row.consensus == 0 {
@@ -296,7 +298,7 @@ impl<'a> Facts<'a> {
             .collect();
         let consensus = weight(row.consensus);
         let mut text = format!(
-            "Its incentive is {} of the miners' part: validators with {} of the active stake gave it \
+            "Its incentive is {} of the miner rewards: validators with {} of the active stake gave it \
              {consensus} or more, which is therefore its consensus weight.",
             percent(u64::from(row.incentive), 65_535),
             percent(gave(row.consensus), all),
@@ -305,7 +307,7 @@ impl<'a> Facts<'a> {
             let names = above.iter().take(NAMED_MAX);
             let names = names.map(|(uid, share)| format!("uid {uid} ({})", weight(*share)));
             text.push_str(&format!(
-                " {} gave more: the rest was cut off.",
+                " {} gave more: the excess was clipped.",
                 list(names, above.len())
             ));
         }
@@ -316,8 +318,8 @@ impl<'a> Facts<'a> {
         let standing = self.weights.get(&row.uid);
         let epoch = self.result.header.epoch;
         if standing.is_some_and(|standing| standing.equivocated && standing.epoch == epoch) {
-            return "It signed two rows of weights with one number in this epoch: none of its rows \
-                    counts, and it is paid nothing for validating."
+            return "It signed two weight vectors with the same sequence number in this epoch: none \
+                    of its weights count, and it is paid nothing for validating."
                 .into();
         }
         let stake = percent(u64::from(row.stake_weight), 65_535);
@@ -325,7 +327,7 @@ impl<'a> Facts<'a> {
             return format!("It holds {stake} of the validators' stake.");
         }
         let mut text = format!(
-            "Its dividends are {} of the validators' part, with {stake} of the stake.",
+            "Its dividends are {} of the validator rewards, with {stake} of the stake.",
             percent(u64::from(row.dividends), 65_535)
         );
         if !self.permits.contains(&row.uid) {
@@ -346,7 +348,7 @@ impl<'a> Facts<'a> {
     /// What a validator's row of weights was worth.
     fn row_of(&self, row: &ResultRow, standing: Option<&CountedRow>) -> String {
         let Some(standing) = standing.filter(|standing| !standing.entries.is_empty()) else {
-            return " No weights of its stand: its dividends come from bonds of earlier epochs."
+            return " It has no weights in effect: its dividends come from bonds of earlier epochs."
                 .into();
         };
         let trust = percent(u64::from(row.validator_trust), 65_535);
@@ -372,7 +374,7 @@ impl<'a> Facts<'a> {
         if !cut.is_empty() {
             let many = cut.len();
             text.push_str(&format!(
-                ": it was cut on {}",
+                ": they were clipped for {}",
                 list(cut.into_iter().take(NAMED_MAX), many)
             ));
         }

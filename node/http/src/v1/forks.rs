@@ -12,14 +12,14 @@ use super::status::fork_seen;
 use crate::guard::read_json;
 use crate::{ApiError, BODY_BYTES_MAX, Shared};
 
-/// Takes a proof file made by another node. If it holds another certified cut of an epoch of this node's, the node keeps both
-/// and freezes, as when a peer shows it one.
+/// Reports a fork, using a proof file from another node. If it contains a certified cut that
+/// conflicts with this node's, the node stores both and freezes.
 #[utoipa::path(
     post, path = "/forks", operation_id = "report_fork", tag = "operations",
     request_body = Value,
     responses((
         status = 200,
-        description = "The node keeps both cuts and freezes.",
+        description = "The node stores both cuts and freezes.",
         body = ForkSeen
     )),
     security(("token" = []))

@@ -10,10 +10,10 @@ use ganglion_consensus::ledger::{State as Ledger, Table};
 
 use crate::{ApiError, Shared};
 
-/// Size of the state, and what all that is owned adds up to.
+/// State size and supply totals.
 #[utoipa::path(
     get, path = "/ledger", operation_id = "ledger", tag = "subnet",
-    responses((status = 200, description = "The sums at the last certified epoch.", body = Shown))
+    responses((status = 200, description = "Totals at the last certified epoch.", body = Shown))
 )]
 pub(crate) async fn get(State(app): Shared) -> Result<Json<Shown>, ApiError> {
     app.read(|app| Ok(Json(show(&app.now().state)))).await

@@ -11,10 +11,10 @@ use ganglion_types::{Epoch, Role, Uid};
 
 use crate::{ApiError, App, Shared, epochs};
 
-/// All participants with their figures of the last epoch.
+/// All participants with their results from the last epoch.
 #[utoipa::path(
     get, path = "/metagraph", operation_id = "metagraph", tag = "subnet",
-    responses((status = 200, description = "One entry for each uid, rising.", body = Metagraph))
+    responses((status = 200, description = "One entry per uid, in ascending order.", body = Metagraph))
 )]
 pub(crate) async fn get(State(app): Shared) -> Result<Json<Metagraph>, ApiError> {
     app.read(|app| {

@@ -1,4 +1,4 @@
-//! Version 1 of the interface, one file per resource.
+//! Version 1 of the HTTP API, one file per resource.
 
 pub(super) mod accounts;
 pub(super) mod anchors;
@@ -31,7 +31,7 @@ use super::{App, token};
 
 type Routes = OpenApiRouter<Arc<App>>;
 
-/// Routes that change the node's state: who calls one shows the node's token.
+/// Routes that change node state and require the bearer token.
 fn changing() -> Routes {
     OpenApiRouter::new()
         .routes(routes!(anchors::retry))

@@ -1,7 +1,7 @@
-//! `GET /v1/openapi.json`: what the routes take and answer, for programs that make clients of it.
+//! `GET /v1/openapi.json`: the OpenAPI document, for client generators.
 //!
-//! The document is made of what stands at the routes themselves, so that there is none without a description. A copy is
-//! `docs/openapi.json`.
+//! The document is generated from the route annotations, so every route is described.
+//! `docs/openapi.json` is a checked-in copy.
 
 use std::sync::LazyLock;
 
@@ -22,11 +22,11 @@ const TOKEN: &str = "token";
 /// Version of the interface, not of the program.
 const VERSION: &str = "1";
 const WHAT: &str = "\
-What one node of a Ganglion subnet knows, and the operations and tasks that it takes. Amounts are rao: a number up to 2^53, text \
-above it. Fractions are whole numbers from 0 to 65535, keys SS58 addresses, hashes lower-case hexadecimal, times Unix \
-milliseconds. Fields may be added within version 1; none is removed or changes its meaning. docs/API.md tells more.";
+Query a node of a Ganglion subnet, and submit operations and tasks. Amounts are in rao: a number up to 2^53, a string \
+above that. Fractions are integers from 0 to 65535, keys SS58 addresses, hashes lower-case hexadecimal, times Unix \
+milliseconds. Fields may be added within version 1; none is removed or changes its meaning. See docs/API.md.";
 
-/// This document.
+/// This OpenAPI document.
 #[utoipa::path(
     get, path = "/openapi.json", operation_id = "openapi", tag = "node",
     responses((status = 200, description = "An OpenAPI 3.1 document.", body = serde_json::Value))
@@ -58,7 +58,7 @@ pub(crate) fn document() -> OpenApi {
     let routes = OpenApiRouter::with_openapi(base).merge(health).nest("/v1", super::documented());
     let mut document = routes.into_openapi();
     let mut scheme = Http::new(HttpAuthScheme::Bearer);
-    scheme.description = Some("What stands in `api.token` of the node's data directory.".into());
+    scheme.description = Some("The contents of `api.token` in the node's data directory.".into());
     let components = document.components.get_or_insert_default();
     components.add_security_scheme(TOKEN, SecurityScheme::Http(scheme));
     components.schemas.insert(ErrorBody::name().into(), ErrorBody::schema());
@@ -79,7 +79,7 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
 fn may_refuse(operation: &mut Operation) {
     let body = Content::new(Some(Ref::from_schema_name(ErrorBody::name())));
     let refusal: Response = ResponseBuilder::new()
-        .description("Refused: the status says which kind, the body what to do.")
+        .description("Error. The body contains a code, a message and a hint.")
         .content("application/json", body)
         .build();
     operation.responses.responses.insert("default".into(), refusal.into());
@@ -95,7 +95,7 @@ mod tests {
     const GUIDE: &str = include_str!("../../../../docs/API.md");
 
     #[test]
-    fn the_copy_is_what_is_served() {
+    fn the_openapi_reference_is_current() {
         let served = text(&document());
         if std::env::var_os("GANGLION_REFERENCE").is_some() {
             std::fs::write(COPY, &served).unwrap();
@@ -104,8 +104,8 @@ mod tests {
         let differs = served.lines().zip(copy.lines()).find(|(served, copy)| served != copy);
         assert!(
             served == copy,
-            "docs/openapi.json is not what a node serves, first at {differs:?}; write it anew with\n\
-             GANGLION_REFERENCE=1 cargo test --workspace --lib openapi"
+            "docs/openapi.json is out of date, first at {differs:?}; regenerate it with\n\
+             GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference"
         );
     }
 

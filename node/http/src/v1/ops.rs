@@ -27,8 +27,8 @@ use crate::{ApiError, App, BODY_BYTES_MAX, Shared, SubmitError};
 const SUBMITTED_MAX: usize = 4_096;
 /// Cuts searched for an operation after the epoch that it is kept under.
 const CUTS_SEARCHED: u64 = 128;
-/// How a receipt begins that leaves an operation as if it had not come.
-const GAP: &str = "it waits for";
+/// Prefix of the receipt of an operation that is waiting behind a nonce gap.
+const GAP: &str = "waiting for";
 
 /// What was submitted here; the oldest makes room.
 #[derive(Debug, Default)]
@@ -83,7 +83,7 @@ async fn read_item(headers: &HeaderMap, body: Body) -> Result<(Vec<u8>, Item), A
     let bytes = hex::decode(request.item.trim_start_matches("0x"))
         .map_err(|_| ApiError::bad_request("`item` must be hexadecimal"))?;
     let item = Item::from_bytes(&bytes, limits::ITEM_BYTES)
-        .map_err(|error| ApiError::bad_request(format!("`item` is no item: {error}")))?;
+        .map_err(|error| ApiError::bad_request(format!("invalid `item`: {error}")))?;
     Ok((bytes, item))
 }
 
@@ -91,11 +91,13 @@ async fn read_item(headers: &HeaderMap, body: Body) -> Result<(Vec<u8>, Item), A
 fn operation<'a>(state: &Ledger, item: &'a Item) -> Result<&'a RegistryOp, ApiError> {
     let ItemBody::RegistryOp(op) = item.body() else {
         let kind = item.kind().name();
-        return Err(ApiError::bad_request(format!("operations are taken here, this is a {kind}")));
+        return Err(ApiError::bad_request(format!(
+            "expected an operation, got an item of kind {kind}"
+        )));
     };
     if item.subnet() != state.subnet() {
         return Err(ApiError::refused(format!(
-            "the operation is signed for subnet {}, this is {}",
+            "the operation is signed for subnet {}, but this node is on {}",
             item.subnet(),
             state.subnet()
         )));
@@ -104,14 +106,14 @@ fn operation<'a>(state: &Ledger, item: &'a Item) -> Result<&'a RegistryOp, ApiEr
 }
 
 fn unsound() -> ApiError {
-    ApiError::refused("the signature, or the consent of the hotkey in it, does not hold")
+    ApiError::refused("invalid signature or hotkey consent in the operation")
 }
 
-/// Takes a signed operation and gossips it.
+/// Accepts a signed operation and gossips it.
 #[utoipa::path(
     post, path = "/ops", operation_id = "submit_operation", tag = "operations",
     request_body = SubmitOp,
-    responses((status = 202, description = "Taken and gossiped, not yet decided.", body = SubmittedOp)),
+    responses((status = 202, description = "Accepted and gossiped, not yet decided.", body = SubmittedOp)),
     security(("token" = []))
 )]
 pub(crate) async fn submit(
@@ -135,13 +137,13 @@ pub(crate) async fn submit(
     Ok((StatusCode::ACCEPTED, Json(taken)))
 }
 
-/// What would become of an operation. One that is not signed yet is checked without its signatures.
+/// Dry-runs an operation. For an unsigned operation, signature checks are skipped.
 #[utoipa::path(
     post, path = "/ops/check", operation_id = "check_operation", tag = "operations",
     request_body = SubmitOp,
     responses((
         status = 200,
-        description = "Whether the next cut would take it, and which rule fails if not.",
+        description = "Whether the next cut would accept it, and which rule fails if not.",
         body = OpCheck
     ))
 )]
@@ -215,12 +217,12 @@ fn broken_rules(state: &Ledger, operation: &Operation) -> String {
         violations.iter().map(|one| format!("{} {}", one.field, one.rule)).collect();
     let (seats, held) = (parameters.hyperparameters.max_allowed_uids, state.uid_count());
     if seats < held {
-        broken.push(format!("max_allowed_uids {seats} is below the {held} uids there are"));
+        broken.push(format!("max_allowed_uids {seats} is below the {held} registered uids"));
     }
     broken.join("; ")
 }
 
-/// What became of an operation.
+/// Status and outcome of an operation.
 #[utoipa::path(
     get, path = "/ops/{id}", operation_id = "operation", tag = "operations",
     params(("id" = String, Path, description = "Item id, 64 hexadecimal digits.")),
@@ -236,7 +238,7 @@ pub(crate) async fn get(
 ) -> Result<Json<OpStatus>, ApiError> {
     let Path(text) = path?;
     let id = ItemId::from_hex(&text)
-        .ok_or_else(|| ApiError::bad_request("an item id of 64 hexadecimal digits is wanted"))?;
+        .ok_or_else(|| ApiError::bad_request("invalid item id: expected 64 hexadecimal digits"))?;
     app.read(move |app| status(app, id).map(Json)).await
 }
 
@@ -273,7 +275,7 @@ fn status(app: &App, id: ItemId) -> Result<OpStatus, ApiError> {
         (Some((epoch, outcome)), _) => tell("decided", Some(epoch), Some(outcome)),
         (None, Some(_)) if open => tell("pending", None, None),
         (None, Some(last)) => {
-            let outcome = format!("no cut holds it, and it was valid until epoch {last} only");
+            let outcome = format!("not included in any cut; it expired after epoch {last}");
             tell("unknown", None, Some(outcome))
         }
         (None, None) => tell("unknown", None, None),

@@ -11,7 +11,7 @@ use crate::Shared;
     get, path = "/peers", operation_id = "peers", tag = "node",
     responses((
         status = 200,
-        description = "One entry for each node of the subnet that is known.",
+        description = "One entry for each known node of the subnet.",
         body = Vec<Peer>
     ))
 )]

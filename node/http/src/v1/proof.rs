@@ -21,7 +21,7 @@ pub(crate) struct From {
     from: Option<u64>,
 }
 
-/// A proof file, from the checkpoint `from` on, by default genesis.
+/// A reward proof starting at the checkpoint `from` (genesis by default).
 #[utoipa::path(
     get, path = "/epochs/{epoch}/proof/{hotkey}", operation_id = "proof", tag = "epochs",
     params(
@@ -43,9 +43,9 @@ pub(crate) async fn get(
     let Path((epoch, hotkey)) = path?;
     let from = Epoch::new(from?.0.from.unwrap_or(0));
     let epoch = epoch_of(&epoch)?;
-    let hotkey: Hotkey = hotkey
-        .parse()
-        .map_err(|_| ApiError::bad_request("a hotkey is an SS58 address or 64 hex characters"))?;
+    let hotkey: Hotkey = hotkey.parse().map_err(|_| {
+        ApiError::bad_request("invalid hotkey: expected an SS58 address or 64 hex characters")
+    })?;
     app.audit(move |app| {
         let now = app.now();
         let proof = build(&app.reader()?, now.state.manifest(), from, epoch, hotkey)?;

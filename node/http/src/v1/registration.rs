@@ -8,12 +8,13 @@ use ganglion_consensus::ledger::{RECENT_CUTS, State as Ledger};
 use super::metagraph;
 use crate::Shared;
 
-/// What a registration has to be bound to, what it costs, and whom it would replace.
+/// Registration requirements: the cut to bind to, the cost, and the participant that would be
+/// replaced.
 #[utoipa::path(
     get, path = "/registration", operation_id = "registration", tag = "subnet",
     responses((
         status = 200,
-        description = "What a registration that is made now has to name and pay.",
+        description = "The current registration requirements.",
         body = Registration
     ))
 )]

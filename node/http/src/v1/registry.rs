@@ -12,7 +12,7 @@ use crate::{ApiError, Shared};
     get, path = "/registry", operation_id = "registry", tag = "subnet",
     responses((
         status = 200,
-        description = "What was taken from the chain last, and what this node reads.",
+        description = "The last adopted snapshot and this node's latest reading.",
         body = RegistryView
     ))
 )]

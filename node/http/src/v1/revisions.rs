@@ -14,10 +14,10 @@ use ganglion_types::{Change, Coldkey, Parameter};
 
 use crate::Shared;
 
-/// Revisions that wait, with approvals and the stake behind them.
+/// Pending revisions, with their approvals and approving stake.
 #[utoipa::path(
     get, path = "/revisions", operation_id = "revisions", tag = "subnet",
-    responses((status = 200, description = "Each revision with who approves it.", body = Revisions))
+    responses((status = 200, description = "Each revision with its approvals.", body = Revisions))
 )]
 pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
     let state = app.now().state;

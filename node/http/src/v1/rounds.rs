@@ -14,12 +14,12 @@ use crate::{ApiError, Shared};
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Newest {
-    /// How many rounds at most; the node keeps 32.
+    /// Maximum number of rounds; the node keeps 32.
     #[param(minimum = 1)]
     limit: Option<usize>,
 }
 
-/// This node's recent rounds of tasks, and what cost it score.
+/// This node's recent task rounds, and problems that lowered its score.
 #[utoipa::path(
     get, path = "/rounds", operation_id = "rounds", tag = "node",
     params(Newest),

@@ -10,7 +10,7 @@ use crate::Shared;
 const LAST_ONE: f64 = 1e6;
 const AVERAGE_ONE: f64 = 1e9;
 
-/// A validator's own view of the miners; empty elsewhere.
+/// This validator's miner scores; empty on other nodes.
 #[utoipa::path(
     get, path = "/scores", operation_id = "scores", tag = "node",
     responses((

@@ -1,4 +1,5 @@
-//! `GET /v1/epochs/N/stages`, `/stages/NAME`, `/dump` and `/replay`: what the roots are made of.
+//! `GET /v1/epochs/N/stages`, `/stages/NAME`, `/dump` and `/replay`: the data behind an epoch's
+//! roots.
 
 use std::sync::Arc;
 
@@ -24,9 +25,9 @@ const LIMIT_DEFAULT: usize = 100;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Page {
-    /// A key in hexadecimal: rows after it.
+    /// Return rows after this key, hex.
     after: Option<String>,
-    /// How many, 1 to 1000; 100 if not given.
+    /// Page size, 1 to 1000; 100 by default.
     #[param(minimum = 1, maximum = 1_000)]
     limit: Option<usize>,
 }
@@ -44,7 +45,7 @@ fn taken_apart(app: &App, epoch: Epoch) -> Result<(Cut, Vec<Stage>), ApiError> {
     Ok((replayed.cut, stages(&replayed.state, &replayed.result)))
 }
 
-/// Digests of what the roots of an epoch are made of.
+/// Digests of the stages behind an epoch's roots.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/stages", operation_id = "stages", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
@@ -74,12 +75,12 @@ pub(crate) async fn list(
     .await
 }
 
-/// Rows of one stage, rising by key.
+/// Rows of one stage, in ascending key order.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/stages/{stage}", operation_id = "stage_rows", tag = "epochs",
     params(
         ("epoch" = u64, Path, description = "An epoch, 0 for genesis."),
-        ("stage" = String, Path, description = "Name of a stage, as in the list of them."),
+        ("stage" = String, Path, description = "Name of a stage, from the list of stages."),
         Page,
     ),
     responses((
@@ -102,7 +103,7 @@ pub(crate) async fn rows(
         return Err(ApiError::bad_request("`limit` must be 1 to 1000"));
     }
     let after = page.after.map(hex::decode).transpose();
-    let after = after.map_err(|_| ApiError::bad_request("`after` is a key in hexadecimal"))?;
+    let after = after.map_err(|_| ApiError::bad_request("`after` must be a key in hexadecimal"))?;
     app.audit(move |app| {
         let (_, stages) = taken_apart(app, epoch)?;
         let stage = stages.into_iter().find(|stage| stage.number == number);
@@ -117,7 +118,7 @@ pub(crate) async fn rows(
     .await
 }
 
-/// Everything at once, for a comparison.
+/// Exports all stages of an epoch, for comparison.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/dump", operation_id = "dump_epoch", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
@@ -139,13 +140,13 @@ pub(crate) async fn dump(
     .await
 }
 
-/// Executes the epoch again and compares it with what is stored.
+/// Re-executes the epoch and compares the result with the stored data.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/replay", operation_id = "replay_epoch", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
     responses((
         status = 200,
-        description = "Whether all is equal, and the first row that differs.",
+        description = "Whether everything matches, and the first row that differs.",
         body = ReplayReport
     ))
 )]

@@ -14,7 +14,7 @@ use crate::{App, Shared, WorkerHealth, until_ms};
 /// This node and its subnet: epoch, phase, stake, peers, worker.
 #[utoipa::path(
     get, path = "/status", operation_id = "status", tag = "node",
-    responses((status = 200, description = "The state at this moment.", body = Status))
+    responses((status = 200, description = "The current status.", body = Status))
 )]
 pub(crate) async fn get(State(app): Shared) -> Json<Status> {
     Json(status(&app))
@@ -31,7 +31,7 @@ fn status(app: &App) -> Status {
     let (signing, signing_reason) = if committee.iter().any(|one| one.hotkey == now.hotkey) {
         (now.signing, now.signing_reason)
     } else {
-        (false, "no seat in the committee")
+        (false, "not in the committee")
     };
     let worker = (app.context.worker)();
     let loading = app.context.view.worker().filter(|_| worker == WorkerHealth::Starting);

@@ -49,7 +49,7 @@ fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
         serde_json::from_str::<serde_json::Value>(exact.get()).map(|value| value.to_string());
     compact.ok().filter(|text| text.len() <= limit).map(String::into_bytes).ok_or_else(|| {
         let bytes = exact.get().len();
-        let message = format!("the input has {bytes} bytes; this subnet takes at most {limit}");
+        let message = format!("the input has {bytes} bytes; this subnet accepts at most {limit}");
         ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message)
     })
 }
@@ -60,7 +60,7 @@ fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
     request_body = TaskCall,
     responses((
         status = 200,
-        description = "Answers, best miner first, and why others gave none.",
+        description = "Answers, best miner first, and the reason for each failure.",
         body = TaskAnswers
     ))
 )]
@@ -86,7 +86,7 @@ pub(crate) async fn call(
     if !state.participants().any(|(_, one)| is_miner(one)) {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::busy(
-            "the subnet has no miner that could be asked; one joins with `ganglion register`",
+            "the subnet has no miner to query; register one with `ganglion register`",
         ));
     }
     let asked = app.context.tasks.ask(input, miners, Duration::from_millis(timeout_ms)).await;
@@ -112,11 +112,11 @@ fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Which {
-    /// Number of the task, modulo their count; 0 if not given.
+    /// Task number, modulo the task count; 0 by default.
     number: Option<u32>,
 }
 
-/// One of the tasks that a validator made in its latest round.
+/// A sample task from a validator's latest round.
 #[utoipa::path(
     get, path = "/tasks/sample", operation_id = "sample_task", tag = "tasks",
     params(Which),
