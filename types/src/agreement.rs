@@ -1,4 +1,4 @@
-//! Votes and proposals as they travel and are signed.
+//! Votes and proposals, in their wire and signing formats.
 
 use ed25519_dalek::SigningKey;
 
@@ -315,7 +315,7 @@ impl Canonical for RoundCertificate {
         let votes: Vec<Vote> =
             proto.votes.into_iter().map(Vote::from_proto).collect::<Result<_, _>>()?;
         if !votes.is_sorted_by(|a, b| a.signer < b.signer) {
-            return Err(DecodeError::field("votes", "must be strictly rising by signer"));
+            return Err(DecodeError::field("votes", "must be strictly ascending by signer"));
         }
         Ok(Self {
             epoch: Epoch::new(proto.epoch),

@@ -1,4 +1,4 @@
-//! Amounts.
+//! Token amounts in rao, with decimal parsing and formatting.
 
 use std::fmt;
 

@@ -100,7 +100,7 @@ impl BundleIndex {
     pub fn from_bytes(mut bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut number = || {
             let (head, rest) =
-                bytes.split_first_chunk().ok_or(DecodeError::field("index", "is cut short"))?;
+                bytes.split_first_chunk().ok_or(DecodeError::field("index", "is truncated"))?;
             bytes = rest;
             Ok(u32::from_be_bytes(*head))
         };
@@ -115,7 +115,7 @@ impl BundleIndex {
         }
         let (parts, rest) = bytes.as_chunks();
         if !rest.is_empty() || parts.len() != wide(size).div_ceil(limits::BUNDLE_PART_BYTES) {
-            return Err(DecodeError::field("index", "must hold one hash per part"));
+            return Err(DecodeError::field("index", "must contain one hash per part"));
         }
         Ok(Self { size, entries, parts: parts.iter().copied().map(Digest::new).collect() })
     }

@@ -1,7 +1,7 @@
 //! The canonical encoding: protobuf whose bytes equal the re-encoding of what they decode to.
 //!
-//! Typed values are made from the generated messages and give them back, so an unknown, repeated,
-//! reordered or default-valued field cannot survive the round trip and is refused.
+//! Typed values convert to and from the generated messages. An unknown, repeated, reordered or
+//! default-valued field does not survive the round trip, so the input is rejected.
 
 use prost::Message;
 
@@ -114,6 +114,6 @@ pub(crate) fn rising_ids<T: Ord>(
     if ids.is_sorted_by(|a, b| a < b) {
         Ok(ids)
     } else {
-        Err(DecodeError::field(field, "must be strictly rising"))
+        Err(DecodeError::field(field, "must be strictly ascending"))
     }
 }

@@ -1,4 +1,5 @@
-//! Which inputs count for one epoch, and the proof that the committee agreed.
+//! Cuts, which fix the inputs of an epoch, and certificates, which prove that the committee agreed
+//! on a cut.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Digest, Epoch, Hotkey, ItemId, Round, Signature, SubnetId};
@@ -122,7 +123,7 @@ pub(crate) fn signatures_from_proto(
     if list.is_sorted_by(|a, b| a.0 < b.0 || (repeats && a.0 == b.0)) {
         Ok(list)
     } else {
-        Err(DecodeError::field("signatures", "must be strictly rising by signer"))
+        Err(DecodeError::field("signatures", "must be strictly ascending by signer"))
     }
 }
 
@@ -175,12 +176,15 @@ impl Canonical for EpochBundle {
         let certificate =
             proto.certificate.ok_or(DecodeError::field("certificate", "is missing"))?;
         if proto.items.len() != cut.items.len() {
-            return Err(DecodeError::field("items", "must be those of the cut"));
+            return Err(DecodeError::field("items", "must match the items of the cut"));
         }
         let items: Vec<Item> =
             proto.items.into_iter().map(Item::from_proto).collect::<Result<_, _>>()?;
         if items.iter().zip(&cut.items).any(|(item, id)| item.id() != *id) {
-            return Err(DecodeError::field("items", "must be those of the cut, in its order"));
+            return Err(DecodeError::field(
+                "items",
+                "must match the items of the cut, in its order",
+            ));
         }
         Ok(Self { cut, certificate: Certificate::from_proto(certificate)?, items })
     }

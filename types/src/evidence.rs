@@ -1,7 +1,7 @@
-//! Proof that one signer said two things where it may say one.
+//! Evidence of equivocation: two conflicting statements from one signer.
 //!
-//! Evidence proves itself: it holds both statements with their signatures, nobody signs it, and its
-//! id is that of the offence, so that two proofs of one offence are one item.
+//! Evidence is self-contained and unsigned: it contains both statements with their signatures. Its
+//! id identifies the offence, so two proofs of the same offence are the same item.
 //!
 //! ```text
 //! id = H("ganglion/evidence", subnet, offender, kind u32 BE, epoch u64 BE, round u32 BE)
@@ -263,7 +263,7 @@ fn pair_of(
     offender: Hotkey,
     proof: proto::evidence::Proof,
 ) -> Result<Option<Evidence>, DecodeError> {
-    let missing = DecodeError::field("proof", "must hold two statements");
+    let missing = DecodeError::field("proof", "must contain two statements");
     Ok(match proof {
         proto::evidence::Proof::Votes(pair) => {
             let (first, second) = pair.first.zip(pair.second).ok_or(missing)?;
@@ -321,11 +321,14 @@ impl Canonical for Evidence {
         let offender = codec::hash32("offender", &proto.offender, Hotkey::new)?;
         let proof = proto.proof.ok_or(DecodeError::field("proof", "is missing"))?;
         let evidence = pair_of(offender, proof)?
-            .ok_or(DecodeError::field("proof", "must be two statements that contradict"))?;
+            .ok_or(DecodeError::field("proof", "must be two conflicting statements"))?;
         let named = (offender, proto.kind, proto.epoch, proto.round);
         let (kind, epoch) = (evidence.kind.number(), evidence.epoch.get());
         if named != (evidence.offender, kind, epoch, evidence.round) {
-            return Err(DecodeError::field("offender", "and the rest must be those of the proof"));
+            return Err(DecodeError::field(
+                "offender",
+                "and the other fields must match the proof",
+            ));
         }
         Ok(evidence)
     }

@@ -1,8 +1,9 @@
-//! Known mistakes that can be made on purpose, so that the simulator can show that it finds them.
+//! Injected bugs, used to show that the simulator detects them.
 //!
-//! Production code asks `injected::is(Bug::...)` where the mistake would be. Without the feature `planted-bugs` the answer
-//! is a constant no and nothing of it is compiled; no released binary has the feature (`node/tests/it/layers.rs`). With
-//! it, the answer is yes for the one bug that the running thread has chosen. `docs/PLANTED.md` says where each comes from.
+//! Production code calls `injected::is(Bug::...)` at each injection point. Without the
+//! `planted-bugs` feature the call is constant `false` and the bug is compiled out; no released
+//! binary has the feature (`node/tests/it/layers.rs`). With the feature, it returns `true` for the
+//! one bug that the current thread has selected. See `docs/TESTING.md`.
 
 macro_rules! bugs {
     ($(#[doc = $what:literal] $bug:ident = $name:literal,)+) => {

@@ -1,4 +1,4 @@
-//! The signed envelope of everything a participant says.
+//! Items: the signed envelope around a participant's messages.
 
 use ed25519_dalek::SigningKey;
 

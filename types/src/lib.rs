@@ -1,10 +1,11 @@
-//! The nouns and units every other crate speaks.
+//! Protocol types and units shared by all other crates.
 //!
-//! This crate refuses to do IO, read a clock or draw randomness. It holds what crosses a crate, the
-//! wire or the disk: ids, amounts, the signed items and their canonical encoding.
+//! This crate does no IO, reads no clock and uses no randomness. It defines the data that crosses
+//! crate boundaries, the network or the disk: ids, amounts, signed items and their canonical
+//! encoding.
 //!
-//! Read first: [`Item`] (everything a participant says), [`Cut`] (which of it counts for an epoch),
-//! [`Manifest`] (what makes a subnet this subnet), [`codec::Canonical`] (the one encoding).
+//! Start with [`Item`] (a participant's signed message), [`Cut`] (the items that count for an
+//! epoch), [`Manifest`] (the definition of a subnet) and [`codec::Canonical`] (the encoding).
 //!
 //! Invariants:
 //! - bytes decode only if they equal the re-encoding of what they decode to;

@@ -1,4 +1,4 @@
-//! Bounds on what crosses the wire, in one place. The sums behind them are in `docs/spec/limits.md`.
+//! Size and count limits for network messages. `docs/spec/limits.md` shows how they are derived.
 
 /// Bytes of one signed item on the wire: the largest is an output batch of inline payloads.
 pub const ITEM_BYTES: usize = 128 * 1024;

@@ -1,4 +1,4 @@
-//! What a committee member holds at its deadline.
+//! Inclusion lists: the items that a committee member has received by its deadline.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Epoch, Hotkey, ItemId};
@@ -35,7 +35,7 @@ impl Canonical for InclusionList {
 
     fn from_proto(proto: proto::InclusionList) -> Result<Self, DecodeError> {
         if usize::try_from(proto.count).is_ok_and(|count| count > limits::LIST_IDS) {
-            return Err(DecodeError::field("count", "is over what a list may hold"));
+            return Err(DecodeError::field("count", "exceeds the list size limit"));
         }
         Ok(Self {
             signer: codec::hash32("signer", &proto.signer, Hotkey::new)?,

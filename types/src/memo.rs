@@ -1,8 +1,8 @@
-//! Results of pure functions, remembered per thread: a simulator with a dozen nodes in one thread checks
-//! a signature once instead of a dozen times, and not at all if it has just made it.
+//! Per-thread cache for the results of pure functions. A simulator that runs many nodes in one
+//! thread verifies each signature at most once, and skips signatures that it has just created.
 //!
-//! Nothing is remembered until [`begin`]. These functions give the same for the same arguments for
-//! ever, so what is remembered can never be wrong, only forgotten ([`forget`]).
+//! Caching is off until [`begin`] is called. The functions are deterministic, so entries never
+//! become stale; [`forget`] discards them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

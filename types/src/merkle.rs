@@ -8,8 +8,8 @@
 //! An odd node at the end of a level moves up unchanged. The count in the root makes the shape, and
 //! so the length of every proof, unambiguous.
 //!
-//! A proof is the place of a leaf and the nodes beside its way up, lowest first. Where the node on the
-//! way is the odd one at the end of its level, it has nothing beside it and the proof holds nothing.
+//! A proof consists of the leaf's index and the siblings on its path to the root, lowest first. An
+//! odd node at the end of a level has no sibling and adds nothing to the proof.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::preimage::Preimage;

@@ -450,7 +450,7 @@ fn changes(changes: &[proto::Change]) -> Result<Vec<Change>, DecodeError> {
         return Err(DecodeError::field("changes", "must be 1 to 32"));
     }
     if !changes.is_sorted_by(|a, b| a.parameter < b.parameter) {
-        return Err(DecodeError::field("changes", "must be strictly rising by parameter"));
+        return Err(DecodeError::field("changes", "must be strictly ascending by parameter"));
     }
     Ok(changes)
 }

@@ -1,4 +1,5 @@
-//! The subnet's parameters that a revision may change, each by a number and a value of 64 bits.
+//! The subnet parameters that a revision may change, each identified by a number and stored as a
+//! 64-bit value.
 //!
 //! The number is the field number in the published `Hyperparameters`; 100 is the epoch length and 101
 //! to 108 are the phases (`docs/spec/manifest.md`).

@@ -1,4 +1,4 @@
-//! Where a peer can be reached, signed by itself.
+//! A peer's self-signed list of network addresses.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::Hotkey;

@@ -1,4 +1,4 @@
-//! blake3 of many short pieces.
+//! Computes the blake3 hash of many short byte strings.
 
 /// Bytes that are gathered before any is hashed: one chunk of blake3. Votes, ids and nodes of trees are shorter.
 const GATHERED: usize = 1_024;

@@ -1,11 +1,10 @@
-//! What a third party needs to check one payment: `docs/spec/proofs.md`.
+//! Proofs that let a third party verify one payment (`docs/spec/proofs.md`).
 //!
 //! ```text
 //! checkpoint ◄─prev─ cut ◄─prev─ cut ◄─prev─ cut of epoch E ── result_root ◄─Merkle─ row of a hotkey
 //!      └─next_committee_root─► committee ─signs─┘
 //! ```
-//! The types here say what a proof is made of; whether it proves anything is for
-//! `ganglion_consensus::proof` to check.
+//! This module defines the data types only. `ganglion_consensus::proof` verifies them.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::cut::{Certificate, Cut};
@@ -47,11 +46,14 @@ impl Canonical for CommitteeMembers {
         for member in &proto.members {
             let hotkey = codec::hash32("hotkey", &member.hotkey, Hotkey::new)?;
             if members.last().is_some_and(|(before, _)| *before >= hotkey) {
-                return Err(DecodeError::field("members", "must be strictly rising by hotkey"));
+                return Err(DecodeError::field("members", "must be strictly ascending by hotkey"));
             }
             total = total.saturating_add(member.stake);
             if member.stake == 0 || total >= STAKE_MAX {
-                return Err(DecodeError::field("stake", "must be above 0, and all below 2^62 - 1"));
+                return Err(DecodeError::field(
+                    "stake",
+                    "must be above 0, with a total below 2^62 - 1",
+                ));
             }
             members.push((hotkey, member.stake));
         }
@@ -184,14 +186,17 @@ impl Canonical for Fork {
             let missing = DecodeError::field("certificate", "is missing");
             let certificate = Certificate::from_proto(certificate.ok_or(missing)?)?;
             if certificate.epoch != cut.epoch || certificate.cut != cut.id() {
-                return Err(DecodeError::field("certificate", "must be of its cut"));
+                return Err(DecodeError::field("certificate", "must match its cut"));
             }
             Ok((cut, certificate))
         };
         let first = side(proto.first, proto.first_certificate)?;
         let second = side(proto.second, proto.second_certificate)?;
         if first.0.epoch != second.0.epoch || first.0.id() >= second.0.id() {
-            return Err(DecodeError::field("second", "must be another cut of that epoch, by id"));
+            return Err(DecodeError::field(
+                "second",
+                "must be a different cut of the same epoch, ordered by id",
+            ));
         }
         Ok(Self { first, second })
     }

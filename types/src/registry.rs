@@ -1,4 +1,5 @@
-//! A registry that another chain keeps: who takes part in a subnet there, with what stake and permit.
+//! A registry kept on another chain: the participants of a subnet there, with their stake and
+//! permits.
 //!
 //! ```text
 //!   final block of the chain ──► ExternalRegistry ──digest──► named by lists and cuts
@@ -6,9 +7,10 @@
 //!                                       ▼
 //!                                  ListedMember, one per uid
 //! ```
-//! Members of the committee say in operations what they read; a cut takes a snapshot that more than 1/3 of stake read alike.
-//! The digest covers what the chain says and where it says it, and nothing that a node knows from elsewhere, so all
-//! nodes that read one block have one digest. Rules: `docs/spec/registry.md`.
+//! Committee members report the registry they read in operations. A cut adopts a snapshot that more
+//! than 1/3 of the stake reported identically. The digest covers only the chain's data and its
+//! location, so all nodes that read the same block compute the same digest. Rules:
+//! `docs/spec/registry.md`.
 
 use std::collections::BTreeSet;
 
@@ -134,18 +136,18 @@ impl ExternalRegistry {
             return Err(DecodeError::field("members", "has too many entries"));
         }
         if !members.is_sorted_by(|a, b| a.uid < b.uid) {
-            return Err(DecodeError::field("members", "must be strictly rising by uid"));
+            return Err(DecodeError::field("members", "must be strictly ascending by uid"));
         }
         if members.last().is_some_and(|last| last.uid.index() >= limits::UIDS) {
             return Err(DecodeError::field("uid", "must be below 4096"));
         }
         let hotkeys: BTreeSet<Hotkey> = members.iter().map(|member| member.hotkey).collect();
         if hotkeys.len() != members.len() {
-            return Err(DecodeError::field("hotkey", "must be in no two slots"));
+            return Err(DecodeError::field("hotkey", "must be unique"));
         }
         let total = members.iter().try_fold(Rao::ZERO, |sum, one| sum.checked_add(one.stake));
         if total.is_none_or(|total| total >= Rao::SUPPLY_MAX) {
-            return Err(DecodeError::field("stake", "must be below 2^62 together"));
+            return Err(DecodeError::field("stake", "must total less than 2^62"));
         }
         Ok(Self { genesis, height, block, netuid, members })
     }

@@ -1,12 +1,13 @@
-//! The chain that a validator's task seeds come from.
+//! The hash chain from which a validator's task seeds are derived.
 //!
-//! A validator registers the tail of a hash chain and shows one element per epoch, walking backwards:
+//! A validator registers the tail of a hash chain and reveals one element per epoch, in reverse
+//! order:
 //! ```text
 //! start ──H──► … ──H──► x(e+1) ──H──► x(e) ──H──► … ──H──► tail
 //! ```
-//! `x(e)` hashes to the tail in `e - t` steps, `t` being the epoch of the cut that set the tail. The
-//! seed of epoch `e` binds `x(e)` to the cut before it, so it is known to nobody early and checkable
-//! by everyone afterwards.
+//! `x(e)` hashes to the tail in `e - t` steps, where `t` is the epoch of the cut that set the tail.
+//! The seed of epoch `e` binds `x(e)` to the previous cut, so nobody knows it in advance and anyone
+//! can verify it afterwards.
 
 use std::collections::VecDeque;
 

@@ -1,12 +1,13 @@
-//! What a signature covers.
+//! Signing and verification of domain-separated messages.
 //!
 //! ```text
 //! hash      = blake3( "ganglion/item" ‖ version u32 BE ‖ subnet 32 ‖ kind u32 BE ‖ body )
 //! signature = ed25519( "ganglion/1 " ‖ hash )
 //! ```
-//! The hash is the item's id. No key ever signs a bare digest, and the fixed-width head keeps one
-//! kind's body from being read as another's. Verification is strict (RFC 8032 with the cofactorless
-//! equation and no small-order points), so that no two nodes can differ on one signature.
+//! The hash is the item's id. No key signs a bare digest, and the fixed-width header prevents a
+//! body of one kind from being read as another kind. Verification is strict (RFC 8032 with the
+//! cofactorless equation and no small-order points), so all nodes agree on whether a signature is
+//! valid.
 
 use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
 

@@ -1,12 +1,12 @@
-//! Snapshots: the state rows of one certified epoch in canonical pieces (`docs/spec/snapshots.md`).
+//! Snapshots: the state rows of one certified epoch in canonical chunks (`docs/spec/snapshots.md`).
 //!
 //! ```text
 //! row    = table u8 ‖ key length u16 BE ‖ key ‖ value length u32 BE ‖ value
 //! chunk  = row ‖ row ‖ …                      at most 1 MiB, no row is split
 //! digest = H("ganglion/snapshot-chunk", chunk)
 //! ```
-//! Rows rise by table and key, and a chunk takes rows as long as they fit, so that one state has one
-//! snapshot. What makes it the right one is the state root of a certified cut, for the caller to compare.
+//! Rows are sorted by table and key, and each chunk is filled greedily, so a state has exactly one
+//! snapshot. The caller must verify it against the state root of a certified cut.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Digest, Epoch, SubnetId};
@@ -50,16 +50,16 @@ pub enum SnapshotError {
         table: u8,
     },
     /// More chunks than a snapshot may have.
-    #[error("the rows take more than {} chunks", limits::SNAPSHOT_CHUNKS)]
+    #[error("the snapshot needs more than {} chunks", limits::SNAPSHOT_CHUNKS)]
     TooLarge,
     /// A chunk that is not the one listed.
-    #[error("chunk {0} is not the one that the header lists")]
+    #[error("chunk {0} does not match the snapshot header")]
     Chunk(usize),
     /// Bytes that are no rows, or not in order.
-    #[error("chunk {0} does not hold rows in rising order")]
+    #[error("chunk {0} does not contain valid rows in ascending order")]
     Order(usize),
     /// Other rows than the header counts.
-    #[error("the rows are not as many as the header says")]
+    #[error("the row count does not match the snapshot header")]
     Count,
 }
 
@@ -203,7 +203,7 @@ impl Canonical for Snapshot {
         let tables: Vec<(u8, u64)> =
             proto.tables.iter().map(table).collect::<Result<_, DecodeError>>()?;
         if !tables.is_sorted_by(|a, b| a.0 < b.0) {
-            return Err(DecodeError::field("tables", "must be strictly rising"));
+            return Err(DecodeError::field("tables", "must be strictly ascending"));
         }
         let chunk = |one: proto::SnapshotChunk| {
             let digest = codec::hash32("digest", &one.digest, Digest::new)?;

@@ -17,10 +17,10 @@ pub enum Ss58Error {
     #[error("not an SS58 address of a 32-byte key")]
     Length,
     /// Another network's prefix.
-    #[error("an SS58 address of network {0}, where 42 is expected")]
+    #[error("SS58 address has network prefix {0}, expected 42")]
     Prefix(u8),
     /// A wrong character somewhere.
-    #[error("the checksum of the address does not hold: a character is wrong")]
+    #[error("invalid address checksum: a character is wrong")]
     Checksum,
 }
 

@@ -256,7 +256,7 @@ impl Canonical for OutputBatch {
             })
             .collect::<Result<_, DecodeError>>()?;
         if !batches.is_sorted_by(|a, b| a.batch < b.batch) {
-            return Err(DecodeError::field("batches", "must be strictly rising"));
+            return Err(DecodeError::field("batches", "must be strictly ascending"));
         }
         Ok(Self {
             signer: codec::hash32("signer", &proto.signer, Hotkey::new)?,

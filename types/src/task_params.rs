@@ -46,7 +46,7 @@ impl TaskParams {
 
     fn from_entries(proto: proto::TaskParams) -> Result<Self, DecodeError> {
         if !proto.entries.is_sorted_by(|a, b| a.key < b.key) {
-            return Err(DecodeError::field("entries", "must be strictly rising by key"));
+            return Err(DecodeError::field("entries", "must be strictly ascending by key"));
         }
         let entries = proto.entries.into_iter().map(|entry| {
             let value = entry.value.ok_or(DecodeError::field("value", "is missing"))?;

@@ -1,4 +1,4 @@
-//! A validator's row of weights: plain, or first hidden behind a commitment and shown later.
+//! A validator's weight vector, published directly or through commit-reveal.
 //!
 //! ```text
 //! commitment = H("ganglion/weight-commit", subnet, epoch u64 BE, mechid u32 BE, committer,
@@ -248,13 +248,13 @@ pub fn score_root(mut leaves: Vec<[u8; SCORE_LEAF_BYTES]>) -> Digest {
 
 fn sparse_row(uids: &[u32], values: &[u32]) -> Result<Vec<(u16, u16)>, DecodeError> {
     if uids.len() != values.len() {
-        return Err(DecodeError::field("values", "must be as many as uids"));
+        return Err(DecodeError::field("values", "must have the same length as uids"));
     }
     if uids.len() > limits::UIDS {
         return Err(DecodeError::field("uids", "has too many entries"));
     }
     if !uids.is_sorted_by(|a, b| a < b) {
-        return Err(DecodeError::field("uids", "must be strictly rising"));
+        return Err(DecodeError::field("uids", "must be strictly ascending"));
     }
     uids.iter()
         .zip(values)

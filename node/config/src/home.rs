@@ -1,4 +1,4 @@
-//! Where things lie by default.
+//! Default locations of keys and node data.
 //!
 //! ```text
 //! ~/.ganglion                 or --home, or GANGLION_HOME

@@ -1,4 +1,4 @@
-//! What a node is configured with: settings, keys and the subnet's manifest.
+//! Node configuration: settings, keys and the subnet's manifest.
 //!
 //! [`settings`] merges flags, environment variables, the settings file and defaults. [`manifest`] and
 //! [`parameters`] read and write a subnet's rules as TOML. [`keys`] handles key files and mnemonics,

@@ -1,4 +1,4 @@
-//! The parameters of a subnet as people write them: names and units of the manifest's file.
+//! Parses and formats subnet parameters, using the names and units of the manifest file.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::document::Field;
@@ -11,19 +11,19 @@ use crate::manifest::fields;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// Not of the form `NAME=VALUE`.
-    #[error("{text:?} is no change of a parameter")]
+    #[error("invalid parameter change {text:?}: expected NAME=VALUE")]
     Form {
         /// What was given.
         text: String,
     },
     /// A name that no parameter has.
-    #[error("there is no parameter {name:?}")]
+    #[error("unknown parameter {name:?}")]
     Unknown {
         /// The name given.
         name: String,
     },
     /// A value that cannot be one of this parameter.
-    #[error("{value:?} is no value of {name}")]
+    #[error("invalid value {value:?} for {name}")]
     Value {
         /// The parameter.
         name: &'static str,
@@ -58,7 +58,7 @@ impl Diagnose for ChangeError {
 
     fn hint(&self) -> String {
         match self {
-            Self::Value { unit, bounds, .. } => format!("Its unit: {unit}. Allowed: {bounds}."),
+            Self::Value { unit, bounds, .. } => format!("Unit: {unit}. Allowed: {bounds}."),
             _ => self.code().hint().into(),
         }
     }
@@ -184,12 +184,12 @@ mod tests {
     #[test]
     fn what_is_no_change_is_refused_with_its_cure() {
         for (text, said, hint) in [
-            ("kappa", "no change", "NAME=VALUE"),
-            ("kapa=1", "no parameter \"kapa\"", "subnet parameters"),
-            ("kappa=half", "no value of kappa", "u16 fraction"),
-            ("emission=-1", "no value of emission", "units"),
-            ("epoch_length=10", "no value of epoch_length", "2s to 24h"),
-            ("yuma3_enabled=1", "no value of yuma3_enabled", "true or false"),
+            ("kappa", "invalid parameter change", "NAME=VALUE"),
+            ("kapa=1", "unknown parameter \"kapa\"", "subnet parameters"),
+            ("kappa=half", "invalid value \"half\" for kappa", "u16 fraction"),
+            ("emission=-1", "invalid value \"-1\" for emission", "units"),
+            ("epoch_length=10", "invalid value \"10\" for epoch_length", "2s to 24h"),
+            ("yuma3_enabled=1", "invalid value \"1\" for yuma3_enabled", "true or false"),
         ] {
             let error = parse(text).unwrap_err();
             assert!(error.to_string().contains(said), "{error}");

@@ -1,4 +1,4 @@
-//! Proof of work of a registration, on as many cores as are wanted.
+//! Multi-threaded solver for the registration proof of work.
 
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -1,4 +1,4 @@
-//! The canonical bytes of a manifest; its id is their hash.
+//! Canonical encoding of a manifest. The subnet id is the hash of these bytes.
 
 use super::{GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 use crate::codec::{self, Canonical, DecodeError};

@@ -1,7 +1,7 @@
-//! What makes a subnet this subnet.
+//! The manifest, which defines a subnet.
 //!
-//! The subnet id is the hash of the canonical manifest, so there is no registrar: who has the
-//! manifest has the subnet. `docs/spec/manifest.md` tells every field with its unit and bounds.
+//! The subnet id is the hash of the canonical manifest, so no registrar is needed: the manifest
+//! alone identifies the subnet. `docs/spec/manifest.md` lists every field with its unit and bounds.
 
 mod encoding;
 mod rules;

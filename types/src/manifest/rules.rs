@@ -1,4 +1,4 @@
-//! The rules that a manifest must hold to before a subnet can be run from it.
+//! Validation rules that a manifest must pass before a subnet can run from it.
 
 use std::collections::BTreeSet;
 
@@ -7,14 +7,14 @@ use crate::registry::RegistrySource;
 use crate::sign::is_sound_key;
 use crate::{Rao, TaskParams, limits};
 
-/// A manifest rule that does not hold.
+/// A violated manifest rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     /// Path of the field, such as `hyperparameters.kappa` or `participants[3].stake`.
     pub field: String,
     /// The rule.
     pub rule: String,
-    /// What to do.
+    /// Hint on how to fix the violation.
     pub cure: String,
 }
 
@@ -41,7 +41,7 @@ impl Manifest {
     }
     fn check_parameters(&self, found: &mut Vec<Violation>) {
         if !(2_000..=86_400_000).contains(&self.epoch_ms) {
-            let hint = "use 10s for a testnet, 20m for a real one";
+            let hint = "use 10s for a testnet, 20m in production";
             reject(found, "epoch_length", "must be 2 s to 24 h", hint);
         }
         self.check_phases(found);
@@ -52,43 +52,56 @@ impl Manifest {
     }
     fn check_head(&self, found: &mut Vec<Violation>) {
         let printable = |c: char| c.is_ascii_graphic() || c == ' ';
-        if !(1..=64).contains(&self.name.len()) || !self.name.chars().all(printable) {
-            reject(found, "name", "must be 1 to 64 printable ASCII characters", "shorten it");
+        let rule = "must be 1 to 64 printable ASCII characters";
+        if self.name.is_empty() {
+            reject(found, "name", rule, "give the subnet a name");
+        } else if !self.name.chars().all(printable) {
+            reject(found, "name", rule, "use only ASCII letters, digits, punctuation and spaces");
+        } else if self.name.len() > 64 {
+            reject(found, "name", rule, "shorten it to at most 64 characters");
         }
         // The year 2200: later times overflow nothing, but are surely wrong.
         if self.genesis_time == 0 || self.genesis_time > 7_258_118_400_000 {
-            reject(found, "genesis_time", "must be a time before the year 2200", "give a new one");
+            let rule = "must be after 1970-01-01T00:00:00Z and before the year 2200";
+            reject(found, "genesis_time", rule, "set it to the start time of the first epoch");
         }
     }
     fn check_registry(&self, found: &mut Vec<Violation>) {
         let Some(source) = &self.registry else { return };
         if !(1..=RegistrySource::EVERY_MAX).contains(&source.every) {
-            let rule = "must be 1 to 200 blocks: nodes of the chain drop older states";
+            let rule = "must be 1 to 200 blocks: the chain's nodes prune older state";
             reject(found, "registry.every", rule, "use 100, that is 20 minutes on subtensor");
         }
     }
     fn check_phases(&self, found: &mut Vec<Violation>) {
         let phases = &self.phases;
         let batches = phases.commit_deadline.saturating_add(phases.margin);
-        if phases.commit_deadline < 50 || phases.margin < 10 {
-            let hint = "use 350 and 50";
-            reject(found, "phases.commit_deadline", "must be at least 50, margin 10", hint);
+        if phases.commit_deadline < 50 {
+            reject(found, "phases.commit_deadline", "must be at least 50 thousandths", "use 350");
+        }
+        if phases.margin < 10 {
+            reject(found, "phases.margin", "must be at least 10 thousandths", "use 50");
         }
         if phases.weights <= batches {
-            let rule = "must lie after commit_deadline + margin, to leave time for scoring";
-            reject(found, "phases.weights", rule, "raise it, e.g. to 600");
+            let rule = "must be greater than commit_deadline + margin, to leave time for scoring";
+            reject(found, "phases.weights", rule, "raise it, or lower commit_deadline or margin");
         }
         if phases.least_window <= phases.weights || phases.least_window > 950 {
-            let hint = "raise it above phases.weights, e.g. to 650";
-            reject(found, "phases.least_window", "must lie after weights, at most 950", hint);
+            let hint = "choose a value in that range, and lower weights if it is 950 or more";
+            reject(
+                found,
+                "phases.least_window",
+                "must be greater than weights and at most 950",
+                hint,
+            );
         }
-        for (field, value) in [
-            ("phases.propose", phases.propose),
-            ("phases.vote", phases.vote),
-            ("phases.delta", phases.delta),
+        for (field, value, hint) in [
+            ("phases.propose", phases.propose, "use 100"),
+            ("phases.vote", phases.vote, "use 50"),
+            ("phases.delta", phases.delta, "use 50"),
         ] {
             if !(5..=500).contains(&value) {
-                reject(found, field, "must be 5 to 500 thousandths", "use the default");
+                reject(found, field, "must be 5 to 500 thousandths", hint);
             }
         }
         if phases.grace > 200 {
@@ -101,12 +114,12 @@ impl Manifest {
             let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
             (1..=64).contains(&text.len()) && text.chars().all(fits)
         };
-        let hint = "write it in lower case with hyphens, such as my-task";
+        let hint = "use a short lowercase name with hyphens, such as my-task";
         if !word(&task.task_type) {
-            reject(found, "task.type", "must be 1 to 64 of a-z, 0-9 and -", hint);
+            reject(found, "task.type", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
         }
         if !word(&task.scorer) {
-            reject(found, "task.scorer", "must be 1 to 64 of a-z, 0-9 and -", hint);
+            reject(found, "task.scorer", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
         }
         let batch = usize::try_from(task.batch_size).unwrap_or(usize::MAX);
         if !(1..=limits::BATCH_TASKS).contains(&batch) {
@@ -128,12 +141,17 @@ impl Manifest {
                 let hint = "use the size of the largest payload as JSON";
                 reject(found, field, "must be 1 to 16777216 bytes (16 MiB)", hint);
             } else if task.batch_bytes(limit) > limits::BUNDLE_BYTES.into() {
-                let rule = "times task.batch_size must be at most 1 GiB";
-                reject(found, field, rule, "lower it, or task.batch_size");
+                let rule = "multiplied by task.batch_size must be at most 1 GiB";
+                reject(found, field, rule, "lower this limit or task.batch_size");
             }
         }
         if let Some(rule) = task.params.as_ref().and_then(TaskParams::violation) {
-            reject(found, "task.params", rule, "keep large data in the workers, and name it here");
+            reject(
+                found,
+                "task.params",
+                rule,
+                "keep large or deeply nested data in the worker, and refer to it by name",
+            );
         }
     }
     fn check_hyperparameters(&self, found: &mut Vec<Violation>) {
@@ -155,7 +173,7 @@ impl Manifest {
             h.alpha_low <= h.alpha_high,
             "alpha_low",
             "must not be above alpha_high",
-            "use 45875 and 58982",
+            "lower alpha_low or raise alpha_high; the defaults are 45875 and 58982",
         );
         check(
             h.alpha_sigmoid_steepness >= 0,
@@ -169,7 +187,7 @@ impl Manifest {
             (1..=committee).contains(&h.max_validators) && h.max_validators <= h.max_allowed_uids,
             "max_validators",
             "must be 1 to 256 and at most max_allowed_uids",
-            "use 64",
+            "use 64, or max_allowed_uids if that is lower",
         );
         let uids = u16::try_from(limits::UIDS).unwrap_or(u16::MAX);
         check(
@@ -217,12 +235,12 @@ impl Manifest {
             (1..=1 << 62).contains(&h.min_difficulty),
             "min_difficulty",
             "must be 1 to 2^62 hashes",
-            "use 10000000: about 2 s of one core",
+            "use 10000000: about 2 s on one core",
         );
         check(
             (h.min_difficulty..=1 << 62).contains(&h.max_difficulty),
             "max_difficulty",
-            "must be min_difficulty to 2^62 hashes",
+            "must be between min_difficulty and 2^62 hashes",
             "use 4611686018427387904",
         );
         check(
@@ -247,8 +265,8 @@ impl Manifest {
         check(
             (h.min_burn..=burn_max).contains(&h.max_burn),
             "max_burn",
-            "must be min_burn to 1000000 units",
-            "use 100",
+            "must be between min_burn and 1000000 units",
+            "use 100, or min_burn if that is higher",
         );
     }
     fn check_stake(&self, found: &mut Vec<Violation>) {
@@ -281,8 +299,8 @@ impl Manifest {
     fn check_participants(&self, found: &mut Vec<Violation>) {
         let many = self.participants.len();
         if many > usize::from(self.hyperparameters.max_allowed_uids) {
-            let rule = "must not be more than hyperparameters.max_allowed_uids";
-            reject(found, "participants", rule, "raise the limit or remove some");
+            let rule = "must not list more participants than hyperparameters.max_allowed_uids";
+            reject(found, "participants", rule, "raise max_allowed_uids or remove participants");
         }
         let mut hotkeys = BTreeSet::new();
         let mut validators: usize = 0;
@@ -291,54 +309,73 @@ impl Manifest {
                 reject(found, &format!("participants[{uid}].{field}"), rule, hint);
             };
             if !hotkeys.insert(one.hotkey) {
-                bad("hotkey", "must not occur twice", "give each participant a hotkey of its own");
+                bad("hotkey", "must not occur twice", "give each participant its own hotkey");
             }
             if !is_sound_key(one.hotkey.as_bytes()) {
-                bad("hotkey", "must be a sound ed25519 key", "use an address of `ganglion keys`");
+                bad(
+                    "hotkey",
+                    "must be a valid ed25519 public key",
+                    "use an address created with `ganglion keys new`",
+                );
             }
             if !is_sound_key(one.coldkey.as_bytes()) {
-                bad("coldkey", "must be a sound ed25519 key", "use an address of `ganglion keys`");
+                bad(
+                    "coldkey",
+                    "must be a valid ed25519 public key",
+                    "use an address created with `ganglion keys new`",
+                );
             }
             match one.role {
                 Role::Validator => {
                     validators = validators.saturating_add(1);
                     if one.stake.is_zero() {
-                        bad("stake", "must be above 0 for a validator", "give it stake");
+                        bad("stake", "must be above 0 for a validator", "set a stake above 0");
                     }
                     if one.seed_tail.is_none() {
-                        let hint = "take the tail that `ganglion keys seed-tail` prints";
-                        bad("seed_tail", "must be given for a validator", hint);
+                        let hint = "use the value that `ganglion keys seed-tail` prints";
+                        bad("seed_tail", "is required for a validator", hint);
                     }
                 }
                 Role::Miner => {
                     if !one.stake.is_zero() || one.seed_tail.is_some() {
-                        bad("stake", "and seed_tail are for validators only", "remove them");
+                        bad("stake", "a miner must not have stake or seed_tail", "remove them");
                     }
                 }
             }
         }
-        let seats = usize::from(self.hyperparameters.max_validators);
-        if !(1..=seats).contains(&validators) {
-            let rule = "must hold 1 to hyperparameters.max_validators validators";
-            reject(found, "participants", rule, "add a [[validator]] table or raise the limit");
+        let rule = "must list 1 to hyperparameters.max_validators validators";
+        if validators == 0 {
+            reject(found, "participants", rule, "add a [[validator]] table");
+        } else if validators > usize::from(self.hyperparameters.max_validators) {
+            reject(found, "participants", rule, "raise max_validators or remove validators");
         }
     }
     fn check_supply(&self, found: &mut Vec<Violation>) {
-        let hint = "use an address of `ganglion keys`";
+        let hint = "use an address created with `ganglion keys new`";
         if self.owner.is_some_and(|owner| !is_sound_key(owner.as_bytes())) {
-            reject(found, "owner", "must be a sound ed25519 key", hint);
+            reject(found, "owner", "must be a valid ed25519 public key", hint);
         }
         for (coldkey, _) in self.accounts.iter().filter(|one| !is_sound_key(one.0.as_bytes())) {
-            reject(found, "accounts", &format!("hold {coldkey}, no sound ed25519 key"), hint);
+            reject(
+                found,
+                "accounts",
+                &format!("coldkey {coldkey} is not a valid ed25519 public key"),
+                hint,
+            );
         }
         if !self.accounts.is_sorted_by(|a, b| a.0 < b.0) {
-            reject(found, "accounts", "must not name a coldkey twice", "add up its balances");
+            reject(
+                found,
+                "accounts",
+                "must be sorted by coldkey, without duplicates",
+                "sort the accounts and merge duplicates",
+            );
         }
         let amounts = self.participants.iter().map(|one| one.stake);
         let mut all = amounts.chain(self.accounts.iter().map(|account| account.1));
         let supply = all.try_fold(Rao::ZERO, Rao::checked_add);
         if supply.is_none_or(|supply| supply >= Rao::SUPPLY_MAX) {
-            let rule = "of stakes and balances must stay below 4611686018 units in all";
+            let rule = "stakes and balances must total less than 4611686018 units";
             reject(found, "supply", rule, "lower the genesis stakes and balances");
         }
     }
@@ -352,6 +389,25 @@ fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {
 mod tests {
     use super::super::tests::manifest;
     use crate::{Coldkey, Rao};
+
+    #[test]
+    fn each_kind_of_invalid_name_gets_its_own_hint() {
+        let hints = |name: &str| -> Vec<String> {
+            let mut manifest = manifest();
+            manifest.name = name.into();
+            let violations = manifest.violations().into_iter();
+            violations.filter(|one| one.field == "name").map(|one| one.cure).collect()
+        };
+        let ascii = ["use only ASCII letters, digits, punctuation and spaces"];
+        assert_eq!(hints(""), ["give the subnet a name"]);
+        assert_eq!(hints("caf\u{e9}"), ascii);
+        assert_eq!(hints("two\nlines"), ascii);
+        // 80 bytes but only 40 characters: the length is not the problem.
+        assert_eq!(hints(&"\u{e9}".repeat(40)), ascii);
+        assert_eq!(hints(&"a".repeat(65)), ["shorten it to at most 64 characters"]);
+        assert!(hints(&"a".repeat(64)).is_empty());
+        assert!(hints("My subnet (v2)").is_empty());
+    }
 
     #[test]
     fn payload_limits_are_bounded_per_task_and_per_batch() {

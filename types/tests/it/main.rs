@@ -1,4 +1,4 @@
-//! What the crate promises as a whole: the bytes of every format.
+//! Integration tests that pin the bytes of every format.
 
 mod frozen;
 #[path = "../vectors/mod.rs"]

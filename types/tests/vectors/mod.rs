@@ -1,8 +1,8 @@
 //! Frozen encodings, shared by the crates that have any: one line per format, `name bytes digest`, in
 //! `frozen/encodings.txt` of the crate.
 //!
-//! A line that changes is a change of the wire or the disk: it needs a new protocol version, or its reason in the
-//! commit. `GANGLION_FREEZE=1 cargo test -p CRATE` makes the file anew.
+//! A changed line means a changed wire or disk format: it needs a new protocol version, or a
+//! justification in the commit. `GANGLION_FREEZE=1 cargo test -p CRATE` regenerates the file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;

@@ -1,4 +1,4 @@
-//! What goes wrong with keys, and the cure for each.
+//! Key errors with their codes and hints.
 
 use std::path::PathBuf;
 
@@ -14,7 +14,7 @@ pub enum KeyError {
     #[error(transparent)]
     File(#[from] FileError),
     /// The phrase has a number of words that BIP-39 does not know.
-    #[error("the phrase has {words} words")]
+    #[error("invalid phrase length: {words} words")]
     WordCount {
         /// Words found.
         words: usize,
@@ -26,10 +26,10 @@ pub enum KeyError {
         position: usize,
     },
     /// All words are known and yet do not belong together.
-    #[error("the phrase's checksum does not hold: a word is wrong or two are swapped")]
+    #[error("invalid phrase checksum: a word is wrong or two are swapped")]
     PhraseChecksum,
     /// A soft junction in a derivation path.
-    #[error("'/{junction}' is a soft derivation step, which ed25519 keys do not have")]
+    #[error("'/{junction}' is a soft derivation step, which ed25519 keys do not support")]
     SoftJunction {
         /// The step without its slash.
         junction: String,
@@ -41,16 +41,16 @@ pub enum KeyError {
     #[error("a path without a phrase derives from the public development phrase")]
     DevelopmentPhrase,
     /// A secret that should not stand on a command line.
-    #[error("--uri holds a secret, and command lines are visible to every user of this machine")]
+    #[error("--uri contains a secret, and command lines are visible to every user of this machine")]
     SecretOnCommandLine,
     /// A raw seed that is not 32 bytes of hexadecimal.
-    #[error("a secret seed is 0x and 64 hexadecimal digits")]
+    #[error("invalid secret seed: expected 0x and 64 hexadecimal digits")]
     Seed,
     /// A raw seed has no passphrase.
-    #[error("a secret seed takes no ///passphrase")]
+    #[error("a secret seed cannot have a ///passphrase")]
     SeedPassphrase,
     /// A name that would not make a sound file name.
-    #[error("'{name}' is no key name")]
+    #[error("invalid key or node name '{name}'")]
     Name {
         /// What was given.
         name: String,
@@ -80,7 +80,7 @@ pub enum KeyError {
         version: u32,
     },
     /// A coldkey where a hotkey is needed, or the reverse.
-    #[error("{} holds a {found}, and a {expected} is needed", path.display())]
+    #[error("{} contains a {found}, but a {expected} is required", path.display())]
     WrongKind {
         /// The file.
         path: PathBuf,
@@ -90,19 +90,19 @@ pub enum KeyError {
         expected: KeyKind,
     },
     /// The password does not open the file, or the file was changed.
-    #[error("the password does not open {}", path.display())]
+    #[error("wrong password for {}", path.display())]
     WrongPassword {
         /// The file.
         path: PathBuf,
     },
     /// The secret inside is not that of the address outside.
-    #[error("{} is damaged: its secret does not belong to its address", path.display())]
+    #[error("{} is damaged: its secret key does not match its address", path.display())]
     Mismatch {
         /// The file.
         path: PathBuf,
     },
     /// A password is needed and there is nobody to ask.
-    #[error("a password is needed{}, and there is no terminal to ask on", of(path))]
+    #[error("a password is required{}, but there is no terminal to prompt on", of(path))]
     NoPassword {
         /// The key file, where one exists already.
         path: Option<PathBuf>,
@@ -120,7 +120,7 @@ pub enum KeyError {
         source: std::io::Error,
     },
     /// The operating system gives no randomness.
-    #[error("the operating system gives no random bytes: {reason}")]
+    #[error("cannot get random bytes from the operating system: {reason}")]
     Entropy {
         /// The reason given.
         reason: String,
@@ -172,14 +172,16 @@ impl Diagnose for KeyError {
     fn hint(&self) -> String {
         match self {
             Self::File(error) => error.hint(),
-            Self::SoftJunction { junction } => format!("Write the hard step '//{junction}'."),
-            Self::WrongKind { expected, .. } => format!("Name the file of a {expected}."),
+            Self::SoftJunction { junction } => {
+                format!("Use the hard derivation step '//{junction}'.")
+            }
+            Self::WrongKind { expected, .. } => format!("Specify a {expected} file."),
             Self::Mismatch { path } => format!(
-                "Restore {} from a copy, or import its phrase again.",
+                "Restore {} from a backup, or import its phrase again.",
                 shell_word(&path.display().to_string())
             ),
             Self::NoPassword { path: Some(_) } => {
-                "Name a file with the password: --password-file FILE or GANGLION_PASSWORD_FILE."
+                "Specify a password file with --password-file FILE or GANGLION_PASSWORD_FILE."
                     .into()
             }
             // A new key may also do without.

@@ -1,11 +1,11 @@
-//! The key file: one secret seed, encrypted, beside the address it belongs to.
+//! The key file format: one encrypted secret seed and its address.
 //!
 //! ```text
 //! key        = Argon2id(password, salt, memory, passes, 1 lane), 32 bytes
 //! associated = "ganglion/1 key file" ‖ kind ‖ 0x00 ‖ public key
 //! ciphertext = XChaCha20-Poly1305(key, nonce, seed, associated)
 //! ```
-//! The associated data makes a file whose address or kind was edited fail to open.
+//! Because of the associated data, decryption fails if the address or kind was edited.
 
 use std::path::Path;
 
@@ -227,7 +227,7 @@ impl KeyFile {
                 let wrong = || KeyError::WrongPassword { path: path.into() };
                 let password = password.bytes().ok_or_else(wrong)?;
                 let key = stretch(password, &salt_bytes, *memory_kib, *passes)
-                    .ok_or_else(|| format("its key derivation has impossible costs"))?;
+                    .ok_or_else(|| format("its key derivation parameters are invalid"))?;
                 let opened = XChaCha20Poly1305::new(key.as_slice().into())
                     .decrypt(
                         &XNonce::from(nonce_bytes),
@@ -389,11 +389,11 @@ mod tests {
         }
         for (text, part) in [
             (edit("/crypto/memory_kib", u32::MAX.into()), "costs more than 1 GiB"),
-            (edit("/crypto/memory_kib", 0.into()), "impossible costs"),
+            (edit("/crypto/memory_kib", 0.into()), "derivation parameters are invalid"),
             (edit("/crypto/salt", "00".into()), "its salt"),
             (edit("/crypto/nonce", "zz".into()), "its nonce"),
             (edit("/crypto/ciphertext", "z".into()), "its ciphertext"),
-            (edit("/crypto/ciphertext", "".into()), "the password does not open"),
+            (edit("/crypto/ciphertext", "".into()), "wrong password for"),
         ] {
             files::write_atomic(&path, text.as_bytes(), Access::Private, true).unwrap();
             let error = open(&KeyFile::read(&path).unwrap(), "correct horse").unwrap_err();

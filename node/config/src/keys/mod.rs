@@ -1,8 +1,8 @@
 //! Hotkeys and coldkeys: ed25519 pairs from BIP-39 phrases, kept in encrypted files.
 //!
-//! The derivation is Substrate's, so one phrase gives one account in both worlds
-//! (`docs/spec/keys.md`). A hotkey lives beside a running node; a coldkey signs rare operations and
-//! its file need never be on the node's machine.
+//! Derivation follows Substrate, so a phrase yields the same account here and on a Substrate chain
+//! (`docs/spec/keys.md`). A running node uses the hotkey. The coldkey signs infrequent operations,
+//! and its file never has to be on the node's machine.
 //!
 //! ```text
 //! phrase //path ──SecretUri──► KeyPair ──seal──► KeyFile (0600) ──open(password)──► KeyPair

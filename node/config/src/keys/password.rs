@@ -1,4 +1,4 @@
-//! Where the password of a key file comes from.
+//! Reads a key file's password from a file, standard input or the terminal.
 
 use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
@@ -80,7 +80,7 @@ impl PasswordSource {
                 require_terminal(*prompt, None)?;
                 let first = ask("New password: ")?;
                 let password = Password::new(first.as_str())?;
-                if *ask("The same again: ")? != *first {
+                if *ask("Repeat password: ")? != *first {
                     return Err(KeyError::PasswordsDiffer);
                 }
                 Ok(password)
@@ -98,7 +98,7 @@ impl PasswordSource {
             Self::File(path) => read_file(path),
             Self::Ask(prompt) => {
                 require_terminal(*prompt, Some(key))?;
-                Password::new(ask(&format!("Password of {}: ", key.display()))?.as_str())
+                Password::new(ask(&format!("Password for {}: ", key.display()))?.as_str())
             }
         }
     }
@@ -170,7 +170,7 @@ mod tests {
         let refused = PasswordSource::None.existing(Path::new("k.json"));
         assert_eq!(
             refused.unwrap_err().to_string(),
-            "a password is needed for k.json, and there is no terminal to ask on"
+            "a password is required for k.json, but there is no terminal to prompt on"
         );
     }
 }

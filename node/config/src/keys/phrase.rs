@@ -1,4 +1,4 @@
-//! BIP-39 phrases, read the way Substrate reads them.
+//! BIP-39 phrases, with Substrate's seed derivation.
 
 use bip39::{Language, Mnemonic};
 use hmac::Hmac;
@@ -121,8 +121,8 @@ mod tests {
     fn bad_phrases_are_named_without_showing_a_word() {
         let zoo = "abandon ".repeat(11);
         for (text, sentence) in [
-            ("abandon abandon", "the phrase has 2 words".to_owned()),
-            ("", "the phrase has 0 words".to_owned()),
+            ("abandon abandon", "invalid phrase length: 2 words".to_owned()),
+            ("", "invalid phrase length: 0 words".to_owned()),
             (
                 &format!("{zoo}secretword"),
                 "word 12 of the phrase is not in the English BIP-39 list".to_owned(),

@@ -1,4 +1,4 @@
-//! Secret URIs: `phrase//hard//steps///passphrase`, as Substrate's tools write them.
+//! Parses Substrate-style secret URIs: `phrase//hard//steps///passphrase`.
 
 use blake2::Blake2b;
 use blake2::digest::{Digest as _, consts::U32};
@@ -225,16 +225,16 @@ mod tests {
     #[test]
     fn what_ed25519_cannot_derive_is_refused() {
         for (uri, sentence) in [
-            ("/Alice", "'/Alice' is a soft derivation step, which ed25519 keys do not have"),
-            ("//Alice/0", "'/0' is a soft derivation step, which ed25519 keys do not have"),
+            ("/Alice", "'/Alice' is a soft derivation step, which ed25519 keys do not support"),
+            ("//Alice/0", "'/0' is a soft derivation step, which ed25519 keys do not support"),
             ("//", "the derivation path has an empty step"),
             ("//a/", "the derivation path has an empty step"),
-            ("0x12", "a secret seed is 0x and 64 hexadecimal digits"),
+            ("0x12", "invalid secret seed: expected 0x and 64 hexadecimal digits"),
             (
                 "0x9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60///x",
-                "a secret seed takes no ///passphrase",
+                "a secret seed cannot have a ///passphrase",
             ),
-            ("Alice", "the phrase has 1 words"),
+            ("Alice", "invalid phrase length: 1 words"),
         ] {
             assert_eq!(SecretUri::parse(uri).unwrap_err().to_string(), sentence, "{uri}");
         }

@@ -1,5 +1,6 @@
-//! Every field of the manifest: key, unit, bounds, default, meaning, origin. The file that
-//! `ganglion subnet new` writes and `docs/spec/manifest.md` both tell exactly this.
+//! Describes every manifest field: key, unit, bounds, default, meaning and Bittensor equivalent.
+//! The comments that `ganglion subnet new` writes come from this table, and a test checks that
+//! `docs/spec/manifest.md` matches it.
 
 use ganglion_base::document::Field;
 
@@ -21,7 +22,7 @@ pub(super) const NAME: Field = field!(
     "text",
     "1 to 64 printable ASCII characters",
     "",
-    "What people call the subnet. Machines use its id.",
+    "Human-readable name. Nodes identify the subnet by its id.",
     ""
 );
 pub(super) const SALT: Field = field!(
@@ -29,7 +30,7 @@ pub(super) const SALT: Field = field!(
     "16 bytes, hexadecimal",
     "32 digits",
     "",
-    "Random, so that two subnets with equal settings have different ids.",
+    "Random value that gives subnets with identical settings different ids.",
     ""
 );
 pub(super) const GENESIS_TIME: Field = field!(
@@ -45,7 +46,8 @@ pub(super) const EPOCH_LENGTH: Field = field!(
     "duration",
     "2s to 24h",
     "\"10s\"",
-    "Time from one epoch close to the next. The block of every Bittensor rule is the epoch here.",
+    "Time from one epoch close to the next. Rules that Bittensor applies per block apply per \
+     epoch here.",
     "tempo, 360 blocks of 12 s"
 );
 pub(super) const OWNER: Field = field!(
@@ -53,8 +55,8 @@ pub(super) const OWNER: Field = field!(
     "address",
     "SS58, or 0x and 64 hexadecimal digits",
     "none",
-    "Coldkey that receives the owner part (11796/65535, 18 %) of each emission. Without one nobody \
-     does and miners and validators share it.",
+    "Coldkey that receives the owner's share (11796/65535, 18 %) of each emission. If unset, \
+     that share goes to miners and validators.",
     "SubnetOwner, subnet_owner_cut"
 );
 pub(super) const PARENT: Field = field!(
@@ -62,7 +64,7 @@ pub(super) const PARENT: Field = field!(
     "cut id, hexadecimal",
     "64 digits",
     "none",
-    "The cut of the subnet that this one restarts after a halt.",
+    "Cut of the halted subnet that this subnet restarts from.",
     ""
 );
 
@@ -74,7 +76,7 @@ pub(super) const COMMIT_DEADLINE: Field = field!(
     "thousandths of the epoch",
     "50 to 1000",
     "350",
-    "Miners' output commitments count until here.",
+    "Deadline for miners' output commitments.",
     ""
 );
 pub(super) const MARGIN: Field = field!(
@@ -82,7 +84,7 @@ pub(super) const MARGIN: Field = field!(
     "thousandths of the epoch",
     "10 to 1000",
     "50",
-    "Miners show their outputs this much after commit_deadline.",
+    "Delay after commit_deadline before miners reveal their outputs.",
     ""
 );
 pub(super) const WEIGHTS: Field = field!(
@@ -90,7 +92,8 @@ pub(super) const WEIGHTS: Field = field!(
     "thousandths of the epoch",
     "after commit_deadline + margin",
     "600",
-    "Validators publish their weights here; between this and the margin they score.",
+    "When validators publish their weights. They score outputs between the reveal and this \
+     point.",
     ""
 );
 pub(super) const LEAST_WINDOW: Field = field!(
@@ -98,7 +101,7 @@ pub(super) const LEAST_WINDOW: Field = field!(
     "thousandths of the epoch",
     "after weights, at most 950",
     "650",
-    "An epoch lasts at least this long, also when the one before was decided late.",
+    "Minimum duration of an epoch, even if the previous one was decided late.",
     ""
 );
 pub(super) const GRACE: Field = field!(
@@ -106,7 +109,8 @@ pub(super) const GRACE: Field = field!(
     "thousandths of the epoch",
     "0 to 200",
     "20",
-    "How long a validator waits for further lists once it holds those of 2/3 of the stake.",
+    "How long a validator waits for more inclusion lists once it has lists from more than 2/3 \
+     of the stake.",
     ""
 );
 pub(super) const PROPOSE: Field = field!(
@@ -114,7 +118,7 @@ pub(super) const PROPOSE: Field = field!(
     "thousandths of the epoch",
     "5 to 500",
     "100",
-    "How long a proposer may be silent before the others go on without it.",
+    "Timeout for a proposal, after which validators proceed without it.",
     ""
 );
 pub(super) const VOTE: Field = field!(
@@ -122,7 +126,7 @@ pub(super) const VOTE: Field = field!(
     "thousandths of the epoch",
     "5 to 500",
     "50",
-    "How long a split vote is waited for, at prevote and at precommit.",
+    "Timeout for a split vote, in both the prevote and the precommit step.",
     ""
 );
 pub(super) const DELTA: Field = field!(
@@ -130,7 +134,7 @@ pub(super) const DELTA: Field = field!(
     "thousandths of the epoch",
     "5 to 500",
     "50",
-    "Each further round of agreement waits this much longer.",
+    "Timeout increase for each additional agreement round.",
     ""
 );
 
@@ -141,17 +145,17 @@ pub const PHASES: [Field; 8] =
 pub(super) const TYPE: Field = field!(
     "type",
     "name",
-    "1 to 64 of a-z, 0-9 and -",
+    "1 to 64 characters from a-z, 0-9 and -",
     "\"digits\"",
-    "What miners are asked. Built in: digits, images of handwritten digits.",
+    "Type of task that miners solve. Built in: digits (images of handwritten digits).",
     ""
 );
 pub(super) const SCORER: Field = field!(
     "scorer",
     "name",
-    "1 to 64 of a-z, 0-9 and -",
+    "1 to 64 characters from a-z, 0-9 and -",
     "\"digits-scorer\"",
-    "How validators draw tasks and score answers.",
+    "Scorer that validators use to generate tasks and score answers.",
     ""
 );
 pub(super) const BATCH_SIZE: Field = field!(
@@ -159,7 +163,7 @@ pub(super) const BATCH_SIZE: Field = field!(
     "tasks",
     "1 to 1024",
     "64",
-    "Tasks that one validator sets every miner in one round.",
+    "Number of tasks that each validator sends to every miner per round.",
     ""
 );
 pub(super) const ALPHA: Field = field!(
@@ -167,7 +171,7 @@ pub(super) const ALPHA: Field = field!(
     "millionths",
     "1 to 1000000",
     "100000",
-    "Share of the newest score in a miner's moving average.",
+    "Weight of the latest score in a miner's moving average.",
     "moving_average_alpha 0.1 of validator templates"
 );
 pub(super) const SCORE_POWER: Field = field!(
@@ -175,7 +179,8 @@ pub(super) const SCORE_POWER: Field = field!(
     "exponent",
     "1 to 8",
     "2",
-    "Weights are proportional to score to this power: higher rewards the best more.",
+    "Weights are proportional to the score raised to this power. Higher values favour the best \
+     miners.",
     ""
 );
 pub(super) const EQUAL_ANSWERS_EXPECTED: Field = field!(
@@ -183,7 +188,8 @@ pub(super) const EQUAL_ANSWERS_EXPECTED: Field = field!(
     "true or false",
     "true or false",
     "true",
-    "Whether honest miners give equal answers. If not, miners with equal outputs share one score.",
+    "Whether honest miners are expected to give identical answers. If false, miners with \
+     identical outputs share one score.",
     ""
 );
 
@@ -213,7 +219,8 @@ pub const TASK_PARAMS: Field = field!(
     "a table",
     "strings, integers, booleans, arrays and tables; at most 16 KiB and 16 levels",
     "",
-    "Passed to every worker. Only a subnet that has this table, even an empty one, can revise it later.",
+    "Passed to every worker. Can be revised later only if the manifest has this table, even an \
+     empty one.",
     ""
 );
 
@@ -225,7 +232,7 @@ pub(super) const EMISSION: Field = field!(
     "units, 1 unit = 10^9 rao",
     "0 to 1000000",
     "100",
-    "Paid out per epoch, all of it or nothing.",
+    "Amount paid out per epoch, either in full or not at all.",
     "block emission of the subnet's alpha"
 );
 pub(super) const KAPPA: Field = field!(
@@ -233,7 +240,7 @@ pub(super) const KAPPA: Field = field!(
     "u16 fraction, 32767 = 0.5",
     "0 to 65535",
     "32767",
-    "Stake that must agree on a weight before it counts: Yuma's majority.",
+    "Share of stake that must support a weight for it to count (Yuma's majority threshold).",
     "kappa 32767"
 );
 pub(super) const YUMA3_ENABLED: Field = field!(
@@ -241,7 +248,7 @@ pub(super) const YUMA3_ENABLED: Field = field!(
     "true or false",
     "true or false",
     "true",
-    "Bonds per validator and miner that rise and fall on their own (Yuma3), else normalised ones \
+    "Whether each validator-miner bond changes independently (Yuma3) or bonds are normalised \
      (Yuma2).",
     "yuma3_enabled, true on new subnets"
 );
@@ -250,7 +257,8 @@ pub(super) const LIQUID_ALPHA_ENABLED: Field = field!(
     "true or false",
     "true or false",
     "false",
-    "Let the speed of bonds depend on how far a validator is from consensus. Needs yuma3_enabled.",
+    "Whether the bond adjustment rate depends on a validator's distance from consensus. \
+     Requires yuma3_enabled.",
     "liquid_alpha_enabled false"
 );
 pub(super) const ALPHA_LOW: Field = field!(
@@ -258,7 +266,7 @@ pub(super) const ALPHA_LOW: Field = field!(
     "u16 fraction, 45875 = 0.7",
     "0 to alpha_high",
     "45875",
-    "Slowest bonds under liquid alpha.",
+    "Lowest bond adjustment rate under liquid alpha.",
     "alpha_low 45875"
 );
 pub(super) const ALPHA_HIGH: Field = field!(
@@ -266,7 +274,7 @@ pub(super) const ALPHA_HIGH: Field = field!(
     "u16 fraction, 58982 = 0.9",
     "alpha_low to 65535",
     "58982",
-    "Fastest bonds under liquid alpha.",
+    "Highest bond adjustment rate under liquid alpha.",
     "alpha_high 58982"
 );
 pub(super) const ALPHA_SIGMOID_STEEPNESS: Field = field!(
@@ -274,7 +282,7 @@ pub(super) const ALPHA_SIGMOID_STEEPNESS: Field = field!(
     "hundredths",
     "0 to 32767",
     "1000",
-    "How sharply liquid alpha turns from slow to fast.",
+    "Steepness of the liquid alpha transition from alpha_low to alpha_high.",
     "alpha_sigmoid_steepness 1000"
 );
 pub(super) const BONDS_MOVING_AVG: Field = field!(
@@ -282,7 +290,7 @@ pub(super) const BONDS_MOVING_AVG: Field = field!(
     "millionths",
     "0 to 975000",
     "900000",
-    "Share of the old bonds that an epoch keeps.",
+    "Share of the previous bonds retained each epoch.",
     "bonds_moving_avg 900000"
 );
 pub(super) const BONDS_PENALTY: Field = field!(
@@ -290,23 +298,23 @@ pub(super) const BONDS_PENALTY: Field = field!(
     "u16 fraction, 65535 = 1",
     "0 to 65535",
     "65535",
-    "How much bonds suffer from weights above consensus.",
+    "How strongly weights above consensus are penalised in bonds.",
     "bonds_penalty 65535"
 );
 pub(super) const ACTIVITY_CUTOFF: Field = field!(
     "activity_cutoff",
     "epochs",
-    "1 and more",
+    "1 or more",
     "14",
-    "A validator without new weights for longer than this counts nothing.",
+    "A validator that sets no weights for longer than this is inactive and ignored by Yuma.",
     "activity_cutoff 5000 blocks, / 360 rounded up"
 );
 pub(super) const STAKE_THRESHOLD: Field = field!(
     "stake_threshold",
     "units, 1 unit = 10^9 rao",
-    "0 and more",
+    "0 or more",
     "0",
-    "Stake below this counts nothing in Yuma.",
+    "Yuma ignores stakes below this amount.",
     "stake_threshold 0"
 );
 pub(super) const MAX_VALIDATORS: Field = field!(
@@ -314,7 +322,8 @@ pub(super) const MAX_VALIDATORS: Field = field!(
     "validators",
     "1 to 256, at most max_allowed_uids",
     "64",
-    "How many permits there are; those with most stake hold them and form the committee.",
+    "Number of validator permits. The validators with the most stake receive them and form the \
+     committee.",
     "max_validators 64"
 );
 pub(super) const MAX_ALLOWED_UIDS: Field = field!(
@@ -322,7 +331,7 @@ pub(super) const MAX_ALLOWED_UIDS: Field = field!(
     "participants",
     "1 to 4096",
     "256",
-    "How many uids the subnet has in all.",
+    "Maximum number of uids in the subnet.",
     "max_allowed_uids 256"
 );
 pub(super) const MIN_ALLOWED_WEIGHTS: Field = field!(
@@ -330,7 +339,7 @@ pub(super) const MIN_ALLOWED_WEIGHTS: Field = field!(
     "entries",
     "0 to 65535",
     "1",
-    "Fewest miners one row of weights must name, or all if there are fewer.",
+    "Minimum number of miners in a weight vector, or all miners if there are fewer.",
     "min_allowed_weights 1"
 );
 pub(super) const MAX_WEIGHTS_LIMIT: Field = field!(
@@ -338,7 +347,7 @@ pub(super) const MAX_WEIGHTS_LIMIT: Field = field!(
     "u16 fraction, 65535 = no limit",
     "1 to 65535",
     "65535",
-    "Largest share that one miner may have of a row of weights.",
+    "Maximum share of a weight vector that one miner may receive.",
     "max_weights_limit 65535"
 );
 pub(super) const COMMIT_REVEAL_WEIGHTS_ENABLED: Field = field!(
@@ -346,7 +355,7 @@ pub(super) const COMMIT_REVEAL_WEIGHTS_ENABLED: Field = field!(
     "true or false",
     "true or false",
     "true",
-    "Hide weights until they can no longer be copied.",
+    "Whether weights use commit-reveal, which hides them until they can no longer be copied.",
     "commit_reveal_weights_enabled true"
 );
 pub(super) const REGISTRATION_ALLOWED: Field = field!(
@@ -354,7 +363,7 @@ pub(super) const REGISTRATION_ALLOWED: Field = field!(
     "true or false",
     "true or false",
     "true",
-    "Whether others may join after genesis.",
+    "Whether new participants may register after genesis.",
     "registration_allowed true"
 );
 pub(super) const MAX_REGISTRATIONS_PER_EPOCH: Field = field!(
@@ -362,7 +371,7 @@ pub(super) const MAX_REGISTRATIONS_PER_EPOCH: Field = field!(
     "registrations",
     "0 to 64",
     "8",
-    "How many may join in one epoch.",
+    "Maximum number of registrations per epoch.",
     "max_regs_per_block 1"
 );
 pub(super) const MIN_DIFFICULTY: Field = field!(
@@ -370,7 +379,8 @@ pub(super) const MIN_DIFFICULTY: Field = field!(
     "expected hashes",
     "1 to 2^62",
     "10000000",
-    "Proof of work of a registration when few join. Ten million take one core about 2 s.",
+    "Minimum proof-of-work difficulty of a registration. Ten million hashes take about 2 s on \
+     one core.",
     "min_difficulty 10000000"
 );
 pub(super) const MAX_DIFFICULTY: Field = field!(
@@ -378,7 +388,7 @@ pub(super) const MAX_DIFFICULTY: Field = field!(
     "expected hashes",
     "min_difficulty to 2^62",
     "4611686018427387904",
-    "Proof of work of a registration at most, however many join.",
+    "Maximum proof-of-work difficulty of a registration, regardless of demand.",
     "max_difficulty 2^62"
 );
 pub(super) const MIN_BALANCE: Field = field!(
@@ -386,7 +396,7 @@ pub(super) const MIN_BALANCE: Field = field!(
     "units, 1 unit = 10^9 rao",
     "0 to 1",
     "0.001",
-    "An account with less balance and stake may not send operations.",
+    "Minimum balance and stake that an account needs to send operations.",
     "existential deposit"
 );
 pub(super) const REVEAL_GRACE: Field = field!(
@@ -394,7 +404,7 @@ pub(super) const REVEAL_GRACE: Field = field!(
     "epochs",
     "1 to 3",
     "1",
-    "How long after the epoch that follows it a hidden row may still be shown.",
+    "How long committed weights may still be revealed after the epoch that follows the commit.",
     "reveal_period 1 tempo"
 );
 pub(super) const WEIGHTS_RATE_LIMIT: Field = field!(
@@ -402,7 +412,7 @@ pub(super) const WEIGHTS_RATE_LIMIT: Field = field!(
     "epochs",
     "1 to 1000",
     "1",
-    "How long a validator waits from one row or commit to its next.",
+    "Minimum interval between a validator's weight vectors or commits.",
     "weights_rate_limit 100 blocks, / 360 rounded up"
 );
 
@@ -411,7 +421,7 @@ pub(super) const IMMUNITY_PERIOD: Field = field!(
     "epochs",
     "0 to 100000",
     "14",
-    "A newcomer is replaced this long only if nobody else can be.",
+    "How long a new participant is replaced only if no other participant can be.",
     "immunity_period 5000 blocks, / 360 rounded up"
 );
 pub(super) const MIN_NON_IMMUNE_UIDS: Field = field!(
@@ -419,7 +429,8 @@ pub(super) const MIN_NON_IMMUNE_UIDS: Field = field!(
     "participants",
     "0 to 4096",
     "10",
-    "With no more non-immune participants than this, the worst immune one is replaced instead.",
+    "If at most this many participants are non-immune, the lowest-ranked immune one is replaced \
+     instead.",
     "min_non_immune_uids 10"
 );
 pub(super) const MIN_BURN: Field = field!(
@@ -427,7 +438,7 @@ pub(super) const MIN_BURN: Field = field!(
     "units, 1 unit = 10^9 rao",
     "0.000000001 to 1000000",
     "0.0005",
-    "What a registration by burn costs when few join.",
+    "Minimum cost of a registration by burn.",
     "min_burn 0.0005"
 );
 pub(super) const MAX_BURN: Field = field!(
@@ -435,7 +446,7 @@ pub(super) const MAX_BURN: Field = field!(
     "units, 1 unit = 10^9 rao",
     "min_burn to 1000000",
     "100",
-    "What a registration by burn costs at most, however many join.",
+    "Maximum cost of a registration by burn, regardless of demand.",
     "max_burn 100"
 );
 pub(super) const UNBONDING_EPOCHS: Field = field!(
@@ -443,7 +454,7 @@ pub(super) const UNBONDING_EPOCHS: Field = field!(
     "epochs",
     "0 to 100000",
     "100",
-    "Unstaked amounts wait this long, still slashable, before they are balance.",
+    "How long unstaked amounts stay locked and slashable before they return to the balance.",
     ""
 );
 pub(super) const SLASH_FRACTION: Field = field!(
@@ -451,7 +462,8 @@ pub(super) const SLASH_FRACTION: Field = field!(
     "u16 fraction, 3277 = 0.05",
     "0 to 65535",
     "3277",
-    "Share of its stake that a validator loses for two votes or proposals in one place.",
+    "Share of its stake that a validator loses for equivocation (conflicting votes or \
+     proposals).",
     ""
 );
 pub(super) const REVISION_DELAY: Field = field!(
@@ -459,7 +471,7 @@ pub(super) const REVISION_DELAY: Field = field!(
     "epochs",
     "2 to 100000",
     "10",
-    "A revision that the committee approved takes effect this much later at the earliest.",
+    "Minimum delay between the committee's approval of a revision and its activation.",
     ""
 );
 
@@ -502,7 +514,7 @@ pub(super) const REGISTRY_SOURCE: Field = field!(
     "text",
     "substrate",
     "",
-    "The kind of chain that registers participants: subtensor, read by its runtime API.",
+    "Type of chain that registers participants: subtensor, read through its runtime API.",
     ""
 );
 pub(super) const REGISTRY_GENESIS: Field = field!(
@@ -510,7 +522,7 @@ pub(super) const REGISTRY_GENESIS: Field = field!(
     "32 bytes, hexadecimal",
     "64 digits",
     "",
-    "Hash of that chain's first block, so that no other chain is taken for it.",
+    "Genesis hash that identifies the chain.",
     ""
 );
 pub(super) const REGISTRY_NETUID: Field = field!(
@@ -518,7 +530,7 @@ pub(super) const REGISTRY_NETUID: Field = field!(
     "number",
     "0 to 65535",
     "",
-    "Number of the subnet there whose hotkeys, stake and permits hold here.",
+    "Subnet on that chain whose hotkeys, stake and permits apply here.",
     "netuid"
 );
 pub(super) const REGISTRY_EVERY: Field = field!(
@@ -526,7 +538,8 @@ pub(super) const REGISTRY_EVERY: Field = field!(
     "blocks",
     "1 to 200",
     "100",
-    "Final blocks of these heights are read. A cut takes a snapshot that members of more than 1/3 of stake read alike.",
+    "Interval between the finalized blocks that are read. A cut adopts a snapshot reported \
+     identically by members with more than 1/3 of the stake.",
     ""
 );
 
@@ -537,7 +550,7 @@ pub const REGISTRY: [Field; 4] =
 pub(super) const HOTKEY: Field = field!(
     "hotkey",
     "address",
-    "SS58, or 0x and 64 hexadecimal digits; a sound ed25519 key, once only",
+    "SS58, or 0x and 64 hexadecimal digits; a valid ed25519 key, unique",
     "",
     "Key that signs the participant's work.",
     "hotkey"
@@ -545,7 +558,7 @@ pub(super) const HOTKEY: Field = field!(
 pub(super) const COLDKEY: Field = field!(
     "coldkey",
     "address",
-    "SS58, or 0x and 64 hexadecimal digits; a sound ed25519 key",
+    "SS58, or 0x and 64 hexadecimal digits; a valid ed25519 key",
     "",
     "Key that owns the stake and receives the rewards.",
     "coldkey"
@@ -573,9 +586,9 @@ pub const PARTICIPANT: [Field; 4] = [HOTKEY, COLDKEY, STAKE, SEED_TAIL];
 pub(super) const BALANCE: Field = field!(
     "balance",
     "units, 1 unit = 10^9 rao",
-    "0 and more",
+    "0 or more",
     "",
-    "Units the account holds at genesis.",
+    "The account's balance at genesis.",
     ""
 );
 

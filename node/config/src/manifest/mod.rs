@@ -1,8 +1,8 @@
-//! The manifest as people write it: commented TOML, read back with every problem named.
+//! Reads and writes the manifest as commented TOML. Parsing reports all problems at once.
 //!
-//! The file is only a form of [`ganglion_types::Manifest`]; the subnet id is the hash of the latter's
-//! canonical bytes, so comments, order of fields and layout never matter. Every field that has
-//! a default must be given: a default that a later version changed would otherwise change the id of an
+//! The file is only a representation of [`ganglion_types::Manifest`]. The subnet id is the hash of
+//! the canonical bytes, so comments, field order and layout do not affect it. Fields with a default
+//! must still be given; otherwise a changed default in a later version would change the id of an
 //! old file.
 
 pub mod fields;

@@ -1,4 +1,4 @@
-//! Task parameters as people write them: a TOML table, or `KEY=VALUE` on the command line.
+//! Parses and renders task parameters, given as a TOML table or as `KEY=VALUE` arguments.
 
 use std::fmt::Write as _;
 use std::ops::Range;
@@ -52,7 +52,8 @@ pub fn parse(file: &str, text: &str) -> Result<TaskParams, Problems> {
     let (document, mut notes) = Notes::parse(file, text)?;
     let params = note_errors(&mut notes, "", from_toml(document.as_table()));
     if let Some(rule) = params.as_ref().and_then(TaskParams::violation) {
-        let hint = "Keep large data in the workers, and name it here.".into();
+        let hint =
+            "Keep large or deeply nested data in the worker, and refer to it by name.".into();
         notes.problem(1, "", None, format!("task parameters {rule}"), hint);
     }
     params.filter(|_| notes.is_clean()).ok_or_else(|| notes.into_problems(file))
@@ -216,7 +217,8 @@ impl Assignment {
         for (depth, key) in parents.iter().enumerate() {
             let empty = || ParamValue::Table(TaskParams::default());
             let ParamValue::Table(inner) = table.0.entry(key.clone()).or_insert_with(empty) else {
-                let (rule, hint) = ("is not a table", "Set it as a whole, or use another key.");
+                let (rule, hint) =
+                    ("is not a table", "Replace the entire value, or use another key.");
                 return Err(ParamError::new(&dotted(&parents[..=depth]), rule, hint));
             };
             table = inner;
@@ -240,7 +242,7 @@ pub fn remove(params: &mut TaskParams, key: &str) -> Result<(), ParamError> {
             })?;
         table.0.remove(last)
     });
-    let hint = "`ganglion subnet parameters` shows the task params in force.";
+    let hint = "`ganglion subnet parameters` shows the current task parameters.";
     removed.map(drop).ok_or_else(|| ParamError::new(&quoted(key), "there is no such key", hint))
 }
 

@@ -1,4 +1,4 @@
-//! From TOML to a manifest that can be run.
+//! Parses TOML into a validated manifest.
 
 use ganglion_base::document::{Field, Notes, Problems, Section, take};
 use ganglion_types::{
@@ -218,7 +218,11 @@ fn read_registry(notes: &mut Notes, root: &mut Section<'_>) -> Option<RegistrySo
     let source = table.require(notes, &fields::REGISTRY_SOURCE, take::text);
     if source.is_some_and(|source| source != "substrate") {
         let hint = "Write source = \"substrate\".".into();
-        notes.broken("registry.source", "must be substrate: no other is read".into(), hint);
+        notes.broken(
+            "registry.source",
+            "must be substrate, the only supported source".into(),
+            hint,
+        );
     }
     let genesis = table.require(notes, &fields::REGISTRY_GENESIS, take::bytes);
     let field = fields::REGISTRY_NETUID;
@@ -255,8 +259,8 @@ fn read_genesis(notes: &mut Notes, root: &mut Section<'_>) -> (Genesis, Vec<Stri
             Err(at) => accounts.insert(at, (coldkey, balance)),
             Ok(_) => notes.broken(
                 &format!("account[{index}].coldkey"),
-                "has an [[account]] already".into(),
-                "Add the two balances up in one [[account]].".into(),
+                "already has an [[account]] table".into(),
+                "Merge the two balances into one [[account]] table.".into(),
             ),
         }
     }

@@ -1,4 +1,4 @@
-//! From a manifest to TOML that explains itself.
+//! Renders a manifest as TOML with explanatory comments.
 
 use std::fmt::Write as _;
 
@@ -17,7 +17,7 @@ pub fn render(manifest: &Manifest) -> String {
     comment(
         &mut text,
         "The manifest of a Ganglion subnet. The hash of its values is the subnet's id, so all \
-         nodes need the same values; comments, order and layout do not count. Check it with \
+         nodes need the same values; comments, order and layout do not affect it. Check it with \
          `ganglion subnet show FILE`.",
     );
     head(&mut text, manifest);
@@ -28,14 +28,14 @@ pub fn render(manifest: &Manifest) -> String {
     text.push('\n');
     comment(
         &mut text,
-        "Who takes part from the beginning. The first table in this file is uid 0, and so on. Each \
+        "Genesis participants. The first table in this file is uid 0, and so on. Each \
          participant prints its own table with `ganglion subnet entry`.",
     );
     comment(
         &mut text,
-        "WARNING: an epoch certifies only with more than 2/3 of the validators' stake. Who holds \
-         1/3 of it can halt the subnet, and who holds more than 2/3 decides alone. Use four or \
-         more validators, none with a third.",
+        "WARNING: certifying an epoch requires more than 2/3 of the validators' stake. Anyone \
+         with 1/3 of it can halt the subnet, and anyone with more than 2/3 controls it. Use \
+         four or more validators, each with less than a third.",
     );
     let genesis = Genesis {
         participants: manifest.participants.clone(),
@@ -104,7 +104,7 @@ fn head(text: &mut String, manifest: &Manifest) {
 
 fn phases(text: &mut String, manifest: &Manifest) {
     text.push_str("\n[phases]\n");
-    comment(text, "In thousandths of epoch_length. With the values below an epoch runs like this:");
+    comment(text, "In thousandths of epoch_length. The values below give this schedule:");
     for moment in timetable(manifest) {
         let at = units::show_seconds(moment.at_ms);
         comment(text, &format!("{at:>10}  {}", moment.what));
@@ -151,8 +151,8 @@ fn hyperparameters(text: &mut String, manifest: &Manifest) {
     text.push_str("\n[hyperparameters]\n");
     comment(
         text,
-        "By Bittensor's names. Spans that Bittensor counts in blocks count epochs here, so its \
-         defaults are divided by 360 and rounded up.",
+        "Names follow Bittensor. Periods that Bittensor counts in blocks are counted in epochs \
+         here, so its defaults are divided by 360 and rounded up.",
     );
     line(text, &fields::EMISSION, h.emission);
     line(text, &fields::KAPPA, h.kappa);
@@ -191,7 +191,8 @@ fn registry(text: &mut String, manifest: &Manifest) {
     text.push_str("\n[registry]\n");
     comment(
         text,
-        "Another chain registers participants. Those below begin the subnet; the first snapshot that a cut takes replaces them.",
+        "Another chain registers participants. The participants below start the subnet and are \
+         replaced by the first registry snapshot that a cut adopts.",
     );
     line(text, &fields::REGISTRY_SOURCE, quoted("substrate"));
     line(text, &fields::REGISTRY_GENESIS, quoted(&source.genesis.to_hex()));

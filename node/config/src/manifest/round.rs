@@ -1,5 +1,5 @@
-//! The time that a round gives workers and the bytes that it moves; and the reverse, the schedule for
-//! given times.
+//! Computes the time that a round gives workers and the bytes that it transfers, and derives a
+//! schedule from given answer and scoring times.
 
 use ganglion_subnet::Schedule;
 use ganglion_types::{Phases, TaskSpec};

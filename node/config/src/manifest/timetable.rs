@@ -1,4 +1,4 @@
-//! What a manifest means in time and in power.
+//! Derives the epoch timetable and the committee's stake thresholds from a manifest.
 
 use ganglion_types::{GenesisParticipant, Manifest, Rao, Role};
 
@@ -24,19 +24,23 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     vec![
         moment("open", 0, "the window opens: validators publish tasks, miners answer"),
         moment("commit_deadline", ms(phases.commit_deadline), "miners' output commitments close"),
-        moment("outputs", ms(outputs), "miners show their outputs, validators score them"),
+        moment("outputs", ms(outputs), "miners reveal their outputs, validators score them"),
         moment("weights", ms(phases.weights), "validators publish their weights"),
         moment("least_window", ms(phases.least_window), "earliest close, after a late epoch"),
-        moment("close", manifest.epoch_ms, "the window closes: validators list what they hold"),
+        moment(
+            "close",
+            manifest.epoch_ms,
+            "the window closes: validators publish their inclusion lists",
+        ),
         moment(
             "grace",
             manifest.epoch_ms.saturating_add(ms(phases.grace)),
-            "agreement begins, if lists of more than 2/3 of the stake are held",
+            "agreement begins, once lists from more than 2/3 of the stake have arrived",
         ),
         moment(
             "second_round",
             manifest.epoch_ms.saturating_add(ms(phases.grace.saturating_add(silent))),
-            "the next proposer's turn, if the first was silent",
+            "the next proposer takes over if the first timed out",
         ),
     ]
 }

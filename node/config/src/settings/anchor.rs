@@ -1,9 +1,9 @@
-//! The settings of anchors, checked together.
+//! Resolves the anchor settings and checks that they are consistent.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::resolve::{Resolver, number};
+use super::resolve::{NO_FEATURE, Resolver, number};
 use super::table::*;
 
 /// Where and how epochs are anchored.
@@ -78,12 +78,15 @@ impl Resolver<'_> {
             "evm" if cfg!(feature = "evm") => Ok(text.to_owned()),
             "substrate" if cfg!(feature = "substrate") => Ok(text.to_owned()),
             "evm" | "substrate" => Err(format!(
-                "this program was built without the feature {text}: build it with --features chains"
+                "{NO_FEATURE} {text} support: rebuild with --features chains, or use the embedded \
+                 anchor"
             )),
             _ => Err("must be embedded, evm, substrate or none".into()),
         });
-        let rpc = self.one(&ANCHOR_RPC, |text| match word.as_deref() {
-            Some("substrate") => socket_url(text),
+        // Check the URL against the requested backend, even if this build does not support it.
+        let requested = self.last_value(&ANCHOR);
+        let rpc = self.one(&ANCHOR_RPC, |text| match requested.as_str() {
+            "substrate" => socket_url(text),
             _ => url(text, &["https://", "http://"]),
         });
         let genesis = self.one(&ANCHOR_GENESIS, genesis);

@@ -1,7 +1,7 @@
-//! A node's settings: flag, then environment, then `node.toml`, then default.
+//! Node settings. The order of precedence is flag, environment variable, `node.toml`, default.
 //!
-//! [`Config`] cannot be invalid: [`resolve()`] is its only maker and checks everything once. What it
-//! made of which source is in [`Config::shown`], for `ganglion config show`.
+//! A [`Config`] is always valid: [`resolve()`] is its only constructor and checks every setting.
+//! [`Config::shown`] records each value's source for `ganglion config show`.
 
 mod anchor;
 mod reach;

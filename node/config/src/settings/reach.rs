@@ -1,4 +1,4 @@
-//! How others reach the node, as words.
+//! Parses the `nat` and `relay` settings.
 
 use super::{Nat, Relay};
 

@@ -1,4 +1,4 @@
-//! Puts the settings together.
+//! Merges flags, environment variables, the settings file and defaults, and validates the result.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,6 +18,12 @@ use crate::keys::{KeyKind, PasswordSource, Prompt};
 
 /// More than a file of all settings needs.
 const BYTES_MAX: u64 = 256 * 1024;
+
+/// Start of every error about a value that needs a Cargo feature missing from this build.
+pub(super) const NO_FEATURE: &str = "this build has no";
+const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all optional features: \
+                               `cargo install --locked --path node --features chains,quic`.";
+const WORKER_CONFLICT: &str = "cannot be combined with worker_command";
 
 /// Puts the settings together. `env` reads one environment variable.
 ///
@@ -48,7 +54,7 @@ pub fn resolve(
         r.one(&API, |text| text.parse().map_err(|_| "must be an IP address and a port".to_owned()));
     let log_level = r.one(&LOG_LEVEL, |text| {
         let filter = tracing_subscriber::EnvFilter::try_new(text);
-        filter.map(|_| text.to_owned()).map_err(|error| format!("is no log filter: {error}"))
+        filter.map(|_| text.to_owned()).map_err(|error| format!("invalid log filter: {error}"))
     });
     let log_format = r.one(&LOG_FORMAT, |text| match text {
         "pretty" => Ok(LogFormat::Pretty),
@@ -70,7 +76,7 @@ pub fn resolve(
     if !problems.is_empty() {
         return Err(ConfigError::Problems(problems));
     }
-    let unsaid = "a setting without a value has noted a problem";
+    let unsaid = "a missing value was reported as a problem";
     Ok(Config {
         data_dir,
         manifest: manifest.expect(unsaid),
@@ -251,7 +257,12 @@ impl<'a> Resolver<'a> {
         };
         let Some(words) = words else {
             let text = self.last_value(&WORKER_COMMAND);
-            self.problem(&WORKER_COMMAND, &command_source, &text, "has an open quote");
+            self.problem(
+                &WORKER_COMMAND,
+                &command_source,
+                &text,
+                "has an unclosed quote or a trailing backslash",
+            );
             return None;
         };
         let builtin = match builtin?.as_str() {
@@ -262,8 +273,7 @@ impl<'a> Resolver<'a> {
             return Some(builtin);
         }
         if rank(&builtin_source) == rank(&command_source) && builtin != Worker::Auto {
-            let rule = "cannot stand beside worker_command";
-            self.problem(&WORKER, &builtin_source, &builtin_text, rule);
+            self.problem(&WORKER, &builtin_source, &builtin_text, WORKER_CONFLICT);
             return None;
         }
         Some(Worker::Command(words))
@@ -272,8 +282,10 @@ impl<'a> Resolver<'a> {
     pub(super) fn problem(&mut self, setting: &Setting, source: &Source, text: &str, rule: &str) {
         let field = &setting.field;
         let hint = match field.default {
-            "" => format!("Write {}: {}.", field.unit, field.bounds),
-            default => format!("Write {}: {}. Default: {default}.", field.unit, field.bounds),
+            _ if rule.starts_with(NO_FEATURE) => NO_FEATURE_HINT.to_owned(),
+            _ if rule == WORKER_CONFLICT => "Remove either worker or worker_command.".to_owned(),
+            "" => format!("Expected {} ({}).", field.bounds, field.unit),
+            default => format!("Expected {} ({}). Default: {default}.", field.bounds, field.unit),
         };
         self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(hint)));
     }
@@ -360,6 +372,11 @@ fn address(text: &str, with_peer: bool) -> Result<Address, String> {
         [host, Protocol::Tcp(port)] => is_host(host) && (!with_peer || *port != 0),
         [host, Protocol::Udp(port), Protocol::QuicV1] if cfg!(feature = "quic") => {
             is_host(host) && (!with_peer || *port != 0)
+        }
+        [_, Protocol::Udp(_), Protocol::QuicV1] => {
+            return Err(format!(
+                "{NO_FEATURE} QUIC support: rebuild with --features quic, or use a TCP address"
+            ));
         }
         _ => false,
     } && has_peer == with_peer;
@@ -510,6 +527,33 @@ mod tests {
         assert!(address("/ip4/1.2.3.4/tcp/1", true).is_err());
     }
 
+    #[cfg(not(feature = "quic"))]
+    #[test]
+    fn a_quic_address_without_the_feature_names_the_feature() {
+        let expected =
+            "this build has no QUIC support: rebuild with --features quic, or use a TCP address";
+        let quic = "/ip4/127.0.0.1/udp/7800/quic-v1";
+        let peer = "12D3KooWHdiAxVd8uMQR1hGWXccidmfCwLqcMpGwR6QcTP6QRMuD";
+        assert_eq!(address(quic, false).unwrap_err(), expected);
+        assert_eq!(address(&format!("{quic}/p2p/{peer}"), true).unwrap_err(), expected);
+
+        let case = Case::new(&format!("listen = [\"{quic}\"]\n"));
+        assert_eq!(case.problems(), [format!("node.toml:1: listen = \"{quic}\": {expected}")]);
+        assert_eq!(case.resolve().unwrap_err().diagnostics()[0].cure, NO_FEATURE_HINT);
+    }
+
+    #[cfg(not(feature = "evm"))]
+    #[test]
+    fn an_evm_anchor_without_the_feature_names_the_feature() {
+        let case = Case::new("anchor = \"evm\"\n");
+        assert_eq!(
+            case.problems(),
+            ["node.toml:1: anchor = \"evm\": this build has no evm support: rebuild with \
+              --features chains, or use the embedded anchor"]
+        );
+        assert_eq!(case.resolve().unwrap_err().diagnostics()[0].cure, NO_FEATURE_HINT);
+    }
+
     #[test]
     fn a_worker_command_replaces_a_weaker_builtin_and_contradicts_an_equal_one() {
         let mut case = Case::new("worker = \"knn\"\n");
@@ -521,7 +565,7 @@ mod tests {
         let both = Case::new("worker = \"knn\"\nworker_command = [\"python3\", \"m.py\"]\n");
         assert_eq!(
             both.problems(),
-            ["node.toml:1: worker = \"knn\": cannot stand beside worker_command"]
+            ["node.toml:1: worker = \"knn\": cannot be combined with worker_command"]
         );
         let mut flag = Case::new("worker_command = \"python3 m.py\"\n");
         flag.args.worker = Some("knn".into());

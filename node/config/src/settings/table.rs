@@ -1,4 +1,4 @@
-//! What can be set, by which names, and the file that says it.
+//! Defines every setting with its key, flag and environment variable, and renders `node.toml`.
 
 use std::path::PathBuf;
 
@@ -59,8 +59,8 @@ pub(super) const PASSWORD_FILE: Setting = setting!(
     "path",
     "a file with mode 0600",
     "",
-    "File with the hotkey's password in its first line. Without one a person is asked, if there is \
-     a terminal and the key is encrypted."
+    "File whose first line is the hotkey's password. If unset and the key is encrypted, the \
+     node prompts on the terminal, if there is one."
 );
 pub(super) const LISTEN: Setting = setting!(
     "listen",
@@ -69,8 +69,8 @@ pub(super) const LISTEN: Setting = setting!(
     "multiaddr",
     "1 to 8 TCP addresses",
     "[\"/ip4/127.0.0.1/tcp/7800\"]",
-    "Where other nodes can connect. The default is reachable from this machine only; use \
-     /ip4/0.0.0.0/tcp/7800 to be reachable from others. Port 0 takes a free one."
+    "Addresses on which the node accepts peer connections. The default is reachable from this \
+     machine only; use /ip4/0.0.0.0/tcp/7800 to accept remote peers. Port 0 picks a free port."
 );
 pub(super) const EXTERNAL: Setting = setting!(
     "external",
@@ -79,7 +79,8 @@ pub(super) const EXTERNAL: Setting = setting!(
     "multiaddr",
     "0 to 8 TCP addresses",
     "[]",
-    "Addresses to tell others, where they differ from those listened on: behind NAT, or with DNS."
+    "Addresses to advertise to peers if they differ from the listen addresses, for example \
+     behind NAT or with a DNS name."
 );
 pub(super) const NAT: Setting = setting!(
     "nat",
@@ -88,9 +89,8 @@ pub(super) const NAT: Setting = setting!(
     "word",
     "auto, behind or none",
     "\"auto\"",
-    "Whether others can connect to this node. auto asks peers to connect back, over the public internet \
-     only; behind says that they cannot, so that it is reached through relays at once; none says that they \
-     can."
+    "Whether peers can dial this node. auto asks peers to dial back (public internet only); \
+     behind assumes that they cannot and uses relays immediately; none assumes that they can."
 );
 pub(super) const RELAY: Setting = setting!(
     "relay",
@@ -99,8 +99,8 @@ pub(super) const RELAY: Setting = setting!(
     "word",
     "auto, on or off",
     "\"auto\"",
-    "Whether peers of this subnet behind NAT are reached through this node. auto does it while others \
-     can connect to it."
+    "Whether this node relays connections for the subnet's peers behind NAT. auto relays while \
+     this node is directly reachable."
 );
 pub(super) const BOOTNODES: Setting = setting!(
     "bootnodes",
@@ -109,7 +109,8 @@ pub(super) const BOOTNODES: Setting = setting!(
     "multiaddr with /p2p/PEER",
     "0 to 32 addresses",
     "[]",
-    "Nodes to ask for others at the first start. Later the node knows its peers itself."
+    "Nodes to contact for peer discovery on first start. Afterwards the node remembers its \
+     peers."
 );
 pub(super) const API: Setting = setting!(
     "api",
@@ -118,8 +119,8 @@ pub(super) const API: Setting = setting!(
     "address:port",
     "an address of this machine",
     "\"127.0.0.1:7880\"",
-    "Where the HTTP API and /metrics are served. It has no passwords: think before you open it to \
-     others. Port 0 takes a free one."
+    "Address of the HTTP API and /metrics. Routes that change node state require a bearer \
+     token; anyone who can reach the address can read. Port 0 picks a free port."
 );
 pub(super) const LOG_LEVEL: Setting = setting!(
     "log_level",
@@ -128,7 +129,7 @@ pub(super) const LOG_LEVEL: Setting = setting!(
     "filter",
     "error, warn, info, debug, trace, or target=level pairs",
     "\"info\"",
-    "What is logged to standard error."
+    "Filter for the log on standard error."
 );
 pub(super) const LOG_FORMAT: Setting = setting!(
     "log_format",
@@ -137,17 +138,17 @@ pub(super) const LOG_FORMAT: Setting = setting!(
     "word",
     "pretty or json",
     "\"pretty\"",
-    "How it is logged."
+    "Log output format."
 );
 pub(super) const WORKER: Setting = setting!(
     "worker",
     "GANGLION_WORKER",
     false,
     "name",
-    "auto, or 1 to 64 of a-z, 0-9 and -",
+    "auto, or 1 to 64 characters from a-z, 0-9 and -",
     "\"auto\"",
-    "Built-in worker: a miner's model or a validator's scorer. auto takes the scorer that the \
-     manifest names."
+    "Built-in worker: a miner's model or a validator's scorer. auto selects the scorer named in \
+     the manifest."
 );
 pub(super) const WORKER_COMMAND: Setting = setting!(
     "worker_command",
@@ -156,8 +157,8 @@ pub(super) const WORKER_COMMAND: Setting = setting!(
     "command line",
     "a program and its arguments",
     "",
-    "Program to run as worker in place of a built-in one; it speaks JSON-RPC lines on standard \
-     input and output (docs/spec/worker.md)."
+    "Program to run as the worker instead of a built-in one. It exchanges line-delimited \
+     JSON-RPC on standard input and output (docs/spec/worker.md)."
 );
 pub(super) const WORKER_STARTUP_TIMEOUT: Setting = setting!(
     "worker_startup_timeout",
@@ -175,7 +176,7 @@ pub(super) const MAX_CONNECTIONS: Setting = setting!(
     "connections",
     "4 to 4096",
     "128",
-    "Connections to other nodes at most."
+    "Maximum number of peer connections."
 );
 pub(super) const METRICS_UIDS: Setting = setting!(
     "metrics_uids",
@@ -184,7 +185,8 @@ pub(super) const METRICS_UIDS: Setting = setting!(
     "uids",
     "0 to 4096",
     "256",
-    "How many uids have metrics of their own; the rest is left out, to spare the monitoring system."
+    "Maximum number of uids with per-uid metrics. The rest are omitted to limit the number of \
+     time series."
 );
 
 pub(super) const CHECKPOINT: Setting = setting!(
@@ -194,9 +196,9 @@ pub(super) const CHECKPOINT: Setting = setting!(
     "EPOCH:CUTID or genesis",
     "a cut that you trust",
     "",
-    "Join by the newest snapshot of the peers, trusting this cut, in place of fetching every epoch. \
-     It counts until the node has certified an epoch. Take one younger than half the unbonding time \
-     from somebody you trust."
+    "Trusted cut for joining from the peers' latest snapshot instead of syncing every epoch. \
+     Used only until the node has certified an epoch. Get it from a trusted source; it should \
+     be younger than half the unbonding period."
 );
 pub(super) const ARCHIVE: Setting = setting!(
     "archive",
@@ -205,7 +207,7 @@ pub(super) const ARCHIVE: Setting = setting!(
     "word",
     "true or false",
     "\"false\"",
-    "Whether to keep the items of every epoch, and to say so to peers."
+    "Whether to keep the items of every epoch and advertise this to peers."
 );
 pub(super) const SNAPSHOT_EVERY: Setting = setting!(
     "snapshot_every",
@@ -214,7 +216,7 @@ pub(super) const SNAPSHOT_EVERY: Setting = setting!(
     "epochs",
     "0 to 1000000; 0 keeps none",
     "128",
-    "How often a snapshot of the state is kept for peers that join."
+    "Interval between state snapshots, which are served to joining peers."
 );
 
 pub(super) const REGISTRY_RPC: Setting = setting!(
@@ -224,8 +226,9 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
     "URL",
     "wss://HOST or ws://HOST:PORT",
     "",
-    "A node of the chain that registers the subnet's participants, if its manifest names one. A \
-     member tells the others what it reads there; without it the node only follows what they tell."
+    "RPC endpoint of the chain that registers the subnet's participants, if the manifest names \
+     one. A committee member reports the registry it reads there; if unset, the node relies on \
+     other members' reports."
 );
 
 pub(super) const ANCHOR: Setting = setting!(
@@ -235,18 +238,20 @@ pub(super) const ANCHOR: Setting = setting!(
     "word",
     "embedded, evm, substrate or none",
     "\"embedded\"",
-    "Where certified epochs are anchored: in a signed log of this node, in a contract of an EVM \
-     chain, or on a Substrate chain. See docs/ANCHORS.md. No epoch ever waits for it."
+    "Where certified epochs are anchored: in this node's signed log, in an EVM contract, or on \
+     a Substrate chain. See docs/ANCHORS.md. Anchoring never delays an epoch."
 );
 pub(super) const ANCHOR_RPC: Setting = setting!(
     "anchor_rpc",
     "GANGLION_ANCHOR_RPC",
     false,
     "URL",
-    "https://HOST or http://HOST:PORT of an EVM chain, wss://HOST or ws://HOST:PORT of a Substrate chain",
+    "https://HOST or http://HOST:PORT of an EVM chain, wss://HOST or ws://HOST:PORT of a \
+     Substrate chain",
     "",
-    "The chain's node that is asked. Take http:// and ws:// for one on this machine only: elsewhere \
-     anybody on the way can read and change what it says, and a node warns of it."
+    "RPC endpoint of the anchor chain. Use http:// and ws:// only for an endpoint on this \
+     machine: unencrypted traffic to other hosts can be read and altered, and the node logs a \
+     warning."
 );
 pub(super) const ANCHOR_GENESIS: Setting = setting!(
     "anchor_genesis",
@@ -255,7 +260,7 @@ pub(super) const ANCHOR_GENESIS: Setting = setting!(
     "hash",
     "0x and 64 hexadecimal digits",
     "",
-    "Hash of the first block of a Substrate chain. A node of another chain is refused."
+    "Genesis hash of the Substrate chain. An endpoint of a different chain is rejected."
 );
 pub(super) const ANCHOR_PLACE: Setting = setting!(
     "anchor_place",
@@ -264,8 +269,8 @@ pub(super) const ANCHOR_PLACE: Setting = setting!(
     "word",
     "remark, commitment or both",
     "\"remark\"",
-    "Where on a Substrate chain: in a remark, for a fee; in the hotkey's commitment on a subnet of \
-     subtensor, free where it is registered; or in both at once."
+    "How anchors are stored on a Substrate chain: in a remark, for a fee; in the hotkey's \
+     commitment on a subtensor subnet, free if the hotkey is registered there; or in both."
 );
 pub(super) const ANCHOR_NETUID: Setting = setting!(
     "anchor_netuid",
@@ -274,7 +279,7 @@ pub(super) const ANCHOR_NETUID: Setting = setting!(
     "number",
     "0 to 65535",
     "",
-    "Number of the subnet on subtensor that commitments are made to."
+    "Netuid of the subtensor subnet that receives the commitments."
 );
 pub(super) const ANCHOR_CHAIN_ID: Setting = setting!(
     "anchor_chain_id",
@@ -283,7 +288,7 @@ pub(super) const ANCHOR_CHAIN_ID: Setting = setting!(
     "number",
     "1 to 4294967295",
     "",
-    "Number of the chain. A node of another one is refused before anything is paid."
+    "EVM chain id. An endpoint of a different chain is rejected before any fee is paid."
 );
 pub(super) const ANCHOR_CONTRACT: Setting = setting!(
     "anchor_contract",
@@ -292,7 +297,7 @@ pub(super) const ANCHOR_CONTRACT: Setting = setting!(
     "address",
     "0x and 40 hexadecimal digits",
     "",
-    "The contract GanglionAnchor on that chain. One serves every subnet and every publisher."
+    "Address of the GanglionAnchor contract. One deployment serves all subnets and publishers."
 );
 pub(super) const ANCHOR_KEY_FILE: Setting = setting!(
     "anchor_key_file",
@@ -301,8 +306,9 @@ pub(super) const ANCHOR_KEY_FILE: Setting = setting!(
     "path",
     "a file with mode 0600",
     "",
-    "File with the secp256k1 key that pays, 64 hexadecimal digits. Without one anchors are looked \
-     for and not made. Keep no more in its account than anchors cost."
+    "File with the secp256k1 key that pays the fees, as 64 hexadecimal digits. If unset, the \
+     node reads anchors but does not publish any. Fund the account only with what anchoring \
+     needs."
 );
 pub(super) const ANCHOR_FROM_BLOCK: Setting = setting!(
     "anchor_from_block",
@@ -311,7 +317,7 @@ pub(super) const ANCHOR_FROM_BLOCK: Setting = setting!(
     "height",
     "0 to 4294967295",
     "0",
-    "Block that made the contract: anchors are looked for from there on."
+    "Block in which the contract was deployed. The search for anchors starts there."
 );
 pub(super) const ANCHOR_FEE_CAP: Setting = setting!(
     "anchor_fee_cap",
@@ -320,7 +326,8 @@ pub(super) const ANCHOR_FEE_CAP: Setting = setting!(
     "gwei",
     "1 to 1000000",
     "100",
-    "Most per unit of gas. Above it epochs wait, and go as one range when it is cheaper."
+    "Maximum fee per unit of gas. While fees are higher, epochs are queued and later anchored \
+     as one range."
 );
 pub(super) const ANCHOR_FINALITY: Setting = setting!(
     "anchor_finality",
@@ -329,7 +336,8 @@ pub(super) const ANCHOR_FINALITY: Setting = setting!(
     "word or blocks",
     "finalized, or 1 to 100000",
     "\"finalized\"",
-    "When an anchor counts as final: when the chain's node says so, or so many blocks later."
+    "When an anchor is final: when the chain reports its block as finalized, or after this many \
+     blocks."
 );
 pub(super) const ANCHOR_EVERY: Setting = setting!(
     "anchor_every",
@@ -338,7 +346,7 @@ pub(super) const ANCHOR_EVERY: Setting = setting!(
     "epochs",
     "1 to 4096",
     "1",
-    "Epochs that have to wait before an anchor is made. All that wait go as one."
+    "Number of pending epochs that triggers an anchor. One anchor covers all pending epochs."
 );
 pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
     "anchor_takeover",
@@ -347,7 +355,8 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
     "seconds",
     "1 to 86400",
     "60",
-    "How long this node waits for each validator with more stake to anchor, before it does."
+    "How long this node waits, per validator with more stake, before it publishes the anchor \
+     itself."
 );
 
 /// Every setting, in the order of the file.
@@ -390,10 +399,10 @@ pub const SETTINGS: [Setting; 33] = [
 /// Settings from flags. `None` and empty lists were not given.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct ConfigArgs {
-    /// Name of the node: its data is in HOME/nodes/NAME
+    /// Name of the node; its data is stored in HOME/nodes/NAME
     #[arg(long = "node", value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
     pub node: String,
-    /// Directory of the node's data, in place of HOME/nodes/NAME
+    /// Data directory of the node, instead of HOME/nodes/NAME
     #[arg(long, value_name = "DIR", env = "GANGLION_DATA_DIR")]
     pub data_dir: Option<PathBuf>,
     /// The subnet's manifest [default: subnet.toml in the data directory]
@@ -408,49 +417,49 @@ pub struct ConfigArgs {
     /// Multiaddr to listen on; may be repeated [default: /ip4/127.0.0.1/tcp/7800]
     #[arg(long, value_name = "ADDR", help_heading = "Settings")]
     pub listen: Vec<String>,
-    /// Multiaddr to tell others; may be repeated
+    /// Multiaddr to advertise to peers; may be repeated
     #[arg(long, value_name = "ADDR", help_heading = "Settings")]
     pub external: Vec<String>,
-    /// Whether others can connect here: auto, behind or none [default: auto]
+    /// Whether peers can dial this node: auto, behind or none [default: auto]
     #[arg(long, value_name = "WORD", help_heading = "Settings")]
     pub nat: Option<String>,
-    /// Whether to carry connections of peers behind NAT: auto, on or off [default: auto]
+    /// Whether to relay connections for peers behind NAT: auto, on or off [default: auto]
     #[arg(long, value_name = "WORD", help_heading = "Settings")]
     pub relay: Option<String>,
-    /// Multiaddr with /p2p/PEER of a node to begin with; may be repeated
+    /// Multiaddr with /p2p/PEER of a bootstrap node; may be repeated
     #[arg(long = "bootnode", value_name = "ADDR", help_heading = "Settings")]
     pub bootnodes: Vec<String>,
     /// Where to serve the HTTP API and /metrics [default: 127.0.0.1:7880]
     #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
     pub api: Option<String>,
-    /// What to log, such as `debug` or `ganglion_p2p=trace` [default: info]
+    /// Log filter, such as `debug` or `ganglion_p2p=trace` [default: info]
     #[arg(long, value_name = "FILTER", help_heading = "Settings")]
     pub log_level: Option<String>,
-    /// How to log: pretty or json [default: pretty]
+    /// Log format: pretty or json [default: pretty]
     #[arg(long, value_name = "FORMAT", help_heading = "Settings")]
     pub log_format: Option<String>,
     /// Built-in worker [default: auto]
     #[arg(long, value_name = "NAME", help_heading = "Settings", conflicts_with = "worker_command")]
     pub worker: Option<String>,
-    /// Program to run as worker, such as 'python3 miner.py'
+    /// Program to run as the worker, such as 'python3 miner.py'
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub worker_command: Option<String>,
     /// How long the worker may take to load its model [default: 15m]
     #[arg(long, value_name = "TIME", help_heading = "Settings")]
     pub worker_startup_timeout: Option<String>,
-    /// Connections to other nodes at most [default: 128]
+    /// Maximum number of peer connections [default: 128]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub max_connections: Option<String>,
-    /// How many uids have metrics of their own [default: 256]
+    /// Maximum number of uids with per-uid metrics [default: 256]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub metrics_uids: Option<String>,
-    /// Cut to trust: join by a snapshot of the peers
+    /// Trusted cut for joining from a peer's snapshot
     #[arg(long, value_name = "EPOCH:CUTID", help_heading = "Settings")]
     pub checkpoint: Option<String>,
     /// Whether to keep the items of every epoch: true or false [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     pub archive: Option<String>,
-    /// How often to keep a snapshot, in epochs; 0 keeps none [default: 128]
+    /// Epochs between state snapshots; 0 disables them [default: 128]
     #[arg(long, value_name = "EPOCHS", help_heading = "Settings")]
     pub snapshot_every: Option<String>,
 }
@@ -499,8 +508,9 @@ pub fn render(given: &[(&str, Vec<String>)]) -> String {
     let mut text = String::new();
     comment(
         &mut text,
-        "Settings of this node. Flags and environment variables go before them; `ganglion config \
-         show` prints what counts and where it comes from. Paths are relative to this directory.",
+        "Settings of this node. Flags and environment variables override this file; `ganglion \
+         config show` prints the effective values and their sources. Paths are relative to this \
+         directory.",
     );
     for Setting { field, env, many } in &SETTINGS {
         text.push('\n');

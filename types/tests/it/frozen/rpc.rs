@@ -1,4 +1,4 @@
-//! What two nodes ask and answer, with every field in use.
+//! Frozen peer requests and responses, with every field set.
 
 use std::fmt::Debug;
 
