@@ -1,4 +1,4 @@
-//! A token bucket in front of a log.
+//! A token bucket that limits the rate of log messages.
 
 use std::time::{Duration, Instant};
 

@@ -1,14 +1,14 @@
-//! How a command ends: the exit codes and what is printed on failure.
+//! Process exit codes, and the output of a failed command.
 //!
 //! | code | meaning |
 //! |---|---|
-//! | 0 | done |
-//! | 1 | a check did not hold: a difference, a missed epoch, an answer that never came |
-//! | 2 | wrong usage or input: a flag, a file's content, a password |
-//! | 3 | the machine does not allow it: a port in use, a lock, permissions, space |
-//! | 4 | what the subnet certified cannot be reproduced here: the node stopped and named the row |
+//! | 0 | success |
+//! | 1 | a check failed: a mismatch, a missed epoch, a missing response |
+//! | 2 | invalid usage or input: a flag, a file's content, a password |
+//! | 3 | environment error: a port in use, a lock, permissions, disk space |
+//! | 4 | a certified result cannot be reproduced: the node stopped and reported the differing row |
 //!
-//! A failure prints `error[code]: sentence` and `  help: cure` on standard error, once for every problem; with
+//! A failure prints `error[code]: message` and `  help: hint` on standard error, once for every problem; with
 //! `--json` one line of JSON instead. `docs/ERRORS.md` has every code.
 
 use std::process::{ExitCode, Termination};

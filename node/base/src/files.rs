@@ -1,4 +1,4 @@
-//! Files with secrets and files that must never be half written.
+//! File helpers: permission checks for secrets, size-limited reads and atomic writes.
 
 use std::fs;
 use std::io::{self, Read as _, Write as _};
@@ -16,13 +16,13 @@ pub enum FileError {
         path: PathBuf,
     },
     /// It exists and was not to be replaced.
-    #[error("{} exists and is not overwritten", path.display())]
+    #[error("{} already exists and was not overwritten", path.display())]
     Exists {
         /// The file.
         path: PathBuf,
     },
     /// Others than the owner may read or change a secret.
-    #[error("{} is open to others (mode {mode:04o})", path.display())]
+    #[error("{} is accessible to other users (mode {mode:04o})", path.display())]
     TooOpen {
         /// The file.
         path: PathBuf,

@@ -1,5 +1,5 @@
-//! What every part of the node shares: error and exit codes, file helpers, units, the reader of TOML files
-//! that users write, and a rate limiter for logs.
+//! Shared foundations of the node: error and exit codes, file helpers, units, a reader for user-written
+//! TOML files, and a rate limiter for logs.
 
 pub mod bucket;
 pub mod diagnostics;

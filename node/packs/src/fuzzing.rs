@@ -1,4 +1,4 @@
-//! Decoders of the packs' files. For the targets in `fuzz/` only.
+//! Exposes the decoders of the packs' files to the targets in `fuzz/`.
 
 use crate::digits;
 

@@ -1,7 +1,7 @@
 //! Task types that ship with the node, each behind the [`Pack`] trait, and their workers.
 //!
-//! The workers run as child processes like any other (`ganglion worker NAME`), so nothing a model does
-//! in its own time or memory can hurt the node.
+//! The workers run as child processes like any other (`ganglion worker NAME`), so a model that hangs
+//! or crashes does not affect the node.
 
 use std::io::{BufReader, stdin, stdout};
 use std::path::Path;
@@ -38,10 +38,10 @@ pub struct Builtin {
 
 /// All of them; miners from the weakest to the strongest.
 pub const BUILTINS: [Builtin; 7] = [
-    miner("digits-majority", "always the commonest digit: the floor", || {
+    miner("digits-majority", "baseline: always the most common digit", || {
         Box::new(Miner::new("digits-majority", || Ok(Box::new(Majority::train()))))
     }),
-    miner("digits-centroid", "nearest average picture of 200 examples", || {
+    miner("digits-centroid", "nearest mean image of 200 examples", || {
         Box::new(Miner::new("digits-centroid", || Ok(Box::new(Centroid::train()))))
     }),
     miner("digits-logreg", "multinomial logistic regression (smartcore)", || {
@@ -71,7 +71,7 @@ const fn miner(name: &'static str, about: &'static str, make: fn() -> Box<dyn Wo
 
 /// No worker of this name comes with the node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("there is no built-in worker {name:?}; there are {}", names())]
+#[error("there is no built-in worker {name:?}; available: {}", names())]
 pub struct UnknownBuiltin {
     /// The name asked for.
     pub name: String,

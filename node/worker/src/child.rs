@@ -1,4 +1,4 @@
-//! A worker's process: its environment, its pipes and its end.
+//! A worker's child process: its environment, pipes and termination.
 
 use std::ffi::{OsStr, OsString};
 use std::io;

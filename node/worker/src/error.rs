@@ -1,4 +1,4 @@
-//! What can go wrong between a node and its worker.
+//! Errors of calls from the node to a worker.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub enum WorkerError {
         error: RpcError,
     },
     /// The result does not have the shape the protocol gives it.
-    #[error("the worker's result of {method} is malformed: {what}")]
+    #[error("the worker's result for {method} is malformed: {what}")]
     Malformed {
         /// The call.
         method: &'static str,

@@ -1,4 +1,4 @@
-//! Decoders of what workers write, as the node calls them. For the targets in `fuzz/` only.
+//! Exposes the node's decoders of worker output to the targets in `fuzz/`.
 
 use serde_json::value::RawValue;
 

@@ -1,4 +1,4 @@
-//! A worker and all that it started.
+//! A worker's process group, used to kill the worker together with the processes it started.
 
 /// The process group that a child leads. A command is often a wrapper, as `uv run` or a script: killing it
 /// alone would leave the model running, with its memory and its GPU, beside the one started next.

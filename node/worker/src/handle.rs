@@ -1,4 +1,4 @@
-//! What the node holds of a worker: a cheap handle with one async method per call.
+//! The node's handle to a worker: cheap to clone, with one async method per protocol call.
 
 use std::ops::Range;
 use std::sync::Arc;

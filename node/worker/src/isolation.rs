@@ -1,13 +1,13 @@
-//! Keeps outside calls from costing a miner its round.
+//! Prevents external calls from making a miner miss its scoring round.
 //!
-//! A call cannot be taken back from a worker; only a restart ends it. So:
+//! A call cannot be cancelled once a worker has it; only a restart ends it. So:
 //!
-//! * a worker with one slot gets an outside call only if, going by its recent calls, that ends before
+//! * a worker with one slot gets an external call only if its recent calls suggest it will end before
 //!   a *cutoff*, which leaves time for a restart and the round's work;
 //! * a worker with more slots keeps half of them for the round, and counts as *stalled* if it answers
-//!   no round task while an older outside call runs;
+//!   no round task while an older external call runs;
 //! * the caller of a call that crashes, overruns or stalls the worker is throttled for twenty times
-//!   what that cost, which bounds the miner's loss to 5 %.
+//!   the time lost, which bounds the miner's loss to 5 %.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

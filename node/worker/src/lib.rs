@@ -1,8 +1,8 @@
-//! Everything between the node and a model.
+//! Runs models as worker processes and connects them to the node.
 //!
 //! Every worker, built in or not, is a child process that speaks JSON-RPC 2.0 over its stdin and
-//! stdout, one message per line (`docs/spec/worker.md`). A crash, a leak or a hang of a model is
-//! therefore never one of the node, and a model may be written in any language.
+//! stdout, one message per line (`docs/spec/worker.md`). A model that crashes, leaks or hangs
+//! therefore cannot take the node with it, and a model may be written in any language.
 //!
 //! ```text
 //!  WorkerHandle --+                       one task per worker            child process

@@ -1,4 +1,4 @@
-//! What a worker says besides its answers: stderr and `log`, passed on at a bounded rate.
+//! Forwards a worker's stderr and `log` notifications to the node's log at a bounded rate.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -46,7 +46,7 @@ impl LogGate {
         };
         let worker = self.worker.as_str();
         if withheld > 0 {
-            tracing::warn!(target: "ganglion::worker::noise", worker, withheld, "the worker wrote faster than the log takes");
+            tracing::warn!(target: "ganglion::worker::noise", worker, withheld, "worker output exceeded the log rate limit");
         }
         match level {
             "error" => tracing::error!(target: "ganglion::worker::noise", worker, "{message}"),

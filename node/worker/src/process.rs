@@ -1,4 +1,4 @@
-//! The task that owns a worker: starts its process, and starts it again when it goes down.
+//! The task that supervises a worker: starts its process, and restarts it after a failure.
 //!
 //! ```text
 //!            spawn           hello answered
@@ -95,7 +95,7 @@ pub(crate) async fn supervise(
             // The caller is throttled, so this cannot become a crash loop.
             tracing::warn!(
                 target: "ganglion::worker::process", worker, %reason,
-                "an outside call took the worker down; its caller is throttled"
+                "an external call crashed or blocked the worker; its caller is throttled"
             );
             continue;
         };

@@ -1,7 +1,7 @@
 //! The messages of the worker protocol, version 1 (`docs/spec/worker.md`).
 //!
-//! JSON-RPC 2.0, one message per line. Task inputs, secrets and outputs are opaque: they travel as
-//! the bytes they were written in and only the worker of the task type looks inside.
+//! JSON-RPC 2.0, one message per line. Task inputs, secrets and outputs are opaque: they are passed on
+//! byte for byte, and only the task type's worker interprets them.
 
 use std::path::PathBuf;
 

@@ -1,7 +1,7 @@
-//! One life of a worker's process: sends it calls, and gives each reply to its caller.
+//! One run of a worker process: sends it calls and routes each reply to its caller.
 //!
-//! A call that ran out of time frees its caller at once, but holds its slot until the worker answers
-//! it or counts as hung: a worker is never given more than it asked for.
+//! A call that times out returns to its caller at once, but keeps its slot until the worker answers it
+//! or counts as hung, so a worker never has more calls in flight than it asked for.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -231,7 +231,7 @@ impl Session {
             return Err("the task's parameters changed, and it does not offer configure".into());
         }
         if !self.flights.is_empty() {
-            return Err("the task's parameters changed while an outside call was running".into());
+            return Err("the task's parameters changed while an external call was running".into());
         }
         self.exchange(Request::Configure { params }).await?;
         self.reconfiguring = false;
@@ -332,11 +332,11 @@ impl Session {
     /// An outside call is in the way of a round: restarts the worker if that can still save the round.
     fn on_blocked(&mut self) -> Result<(), String> {
         if self.link.isolation().restart_helps(Instant::now()) {
-            return Err("an outside call was in the way of the round's tasks".into());
+            return Err("an external call blocked the round's tasks".into());
         }
         tracing::warn!(
             target: "ganglion::worker::process", worker = self.link.spec.label(),
-            "an outside call blocks the worker, and a restart would take too long; its caller is throttled"
+            "an external call blocks the worker, and a restart would take too long; its caller is throttled"
         );
         self.throttle_outside();
         self.flights.values_mut().for_each(|flight| flight.tolerated = true);
@@ -350,7 +350,9 @@ impl Session {
             Pipes::Read(Ok(Some(line))) => self.on_line(&line),
             Pipes::Read(Ok(None)) => Err(self.child.exit_reason("it closed its stdout").await),
             Pipes::Read(Err(LineError::TooLong(overflow))) => self.on_overflow(&overflow),
-            Pipes::Read(Err(LineError::Io(source))) => Err(format!("its stdout broke: {source}")),
+            Pipes::Read(Err(LineError::Io(source))) => {
+                Err(format!("reading its stdout failed: {source}"))
+            }
             Pipes::StdinClosed => Err(self.child.exit_reason("it closed its stdin").await),
         }
     }
@@ -396,7 +398,11 @@ impl Session {
         let result = match (parsed.result, error) {
             (_, Some(error)) => Err(error),
             (Some(result), None) => Ok(result),
-            (None, None) => return Err(format!("its answer to call {number} holds nothing")),
+            (None, None) => {
+                return Err(format!(
+                    "its answer to call {number} has neither a result nor an error"
+                ));
+            }
         };
         self.reply(number, |method| result.map_err(|error| WorkerError::Refused { method, error }));
         Ok(())
@@ -449,7 +455,7 @@ impl Session {
     fn hung(&self) -> String {
         let oldest = self.flights.values().min_by_key(|flight| flight.call.deadline);
         format!(
-            "it hung: no answer to {} even {:?} after its time was up",
+            "it hung: no answer to {} even {:?} after its deadline",
             oldest.map_or("a call", |flight| flight.call.request.method()),
             self.link.spec.limits.hung
         )

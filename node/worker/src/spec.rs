@@ -1,4 +1,4 @@
-//! How a worker is run: its command, what it is told, and its limits.
+//! A worker's configuration: its command, handshake parameters and limits.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Checks on what crosses the border to a worker: JSON payloads, replies and scores.
+//! Validates values exchanged with a worker: JSON payloads, replies and scores.
 
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;

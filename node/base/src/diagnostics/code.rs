@@ -1,4 +1,4 @@
-//! The code of an error: one stable name for each kind, with what it means and what to do.
+//! Error codes: a stable name for each kind of error, with its meaning and default hint.
 
 use super::table::AREAS;
 

@@ -1,4 +1,4 @@
-//! The names that release 0.1.0 had for this module's items.
+//! Deprecated aliases that keep the names of release 0.1.0 available.
 #![allow(deprecated, reason = "this file defines the deprecated names")]
 
 use super::{Code, Diagnose, Diagnostic, Fault};

@@ -1,4 +1,4 @@
-//! What every error a user may meet must be able to say: its code, whose fault it is, and what cures it.
+//! Diagnostics for user-facing errors: each has a stable code, a fault category and a hint.
 
 pub mod code;
 pub mod deprecated;

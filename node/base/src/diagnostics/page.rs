@@ -1,4 +1,4 @@
-//! `docs/ERRORS.md`, from the table.
+//! Generates `docs/ERRORS.md` from the error table.
 
 use std::fmt::Write as _;
 
@@ -7,15 +7,15 @@ use super::Code;
 const HEAD: &str = "\
 # Errors
 
-Every error that a user may meet has a code, a sentence and a cure. A command prints `error[code]: sentence` and
-`  help: cure` on standard error, once for every problem, and with `--json` one line of JSON there instead:
-`{\"errors\": [{\"code\", \"message\", \"cure\"}], \"exit\"}`. The sentence names the case; the code stays the same from release to
-release. `ganglion explain CODE` prints what is said here, and `ganglion explain` lists all.
+Every user-facing error has a code, a message and a hint. For each problem, a command prints `error[code]: message` and
+`  help: hint` on standard error. With `--json` it prints one line of JSON there instead, with the hint in `cure`:
+`{\"errors\": [{\"code\", \"message\", \"cure\"}], \"exit\"}`. The message describes the specific case; the code is stable
+across releases. `ganglion explain CODE` prints an entry of this page, and `ganglion explain` lists all codes.
 
-The [API](API.md#refusals) writes codes with `_` in place of `-`, and a rule of the ledger as `rule` without `rule-`.
-A cure here is the general one: where more is known, the program names the file, the node or the number.
+The [API](API.md#refusals) writes codes with `_` instead of `-`, and reports a ledger rule in the `rule` field without the `rule-` prefix.
+The hints below are general; where it can, the program prints one that names the file, node or value.
 
-Made from the table in `node/base/src/fault/table` by `GANGLION_REFERENCE=1 cargo test -p ganglion-base fault::page`; the same test compares both.
+Generated from `node/base/src/diagnostics/table` by `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference`.
 ";
 
 /// The whole page.
@@ -23,7 +23,7 @@ Made from the table in `node/base/src/fault/table` by `GANGLION_REFERENCE=1 carg
 pub fn page() -> String {
     let mut page = HEAD.to_owned();
     for area in Code::areas() {
-        let _ = write!(page, "\n## {}\n\n| code | meaning | cure |\n|---|---|---|\n", area.title);
+        let _ = write!(page, "\n## {}\n\n| code | meaning | hint |\n|---|---|---|\n", area.title);
         for code in area.codes {
             let _ = writeln!(page, "| `{}` | {} | {} |", code.name(), code.meaning(), code.hint());
         }
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_is_what_the_table_says() {
+    fn the_error_reference_is_current() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/ERRORS.md");
         let wanted = page();
         if std::env::var_os("GANGLION_REFERENCE").is_some() {
@@ -46,8 +46,8 @@ mod tests {
         let differs = found.lines().zip(wanted.lines()).find(|(found, wanted)| found != wanted);
         assert!(
             found == wanted,
-            "docs/ERRORS.md is not what the table says, first at {differs:?}; write it anew with\n\
-             GANGLION_REFERENCE=1 cargo test -p ganglion-base fault::page"
+            "docs/ERRORS.md is out of date, first at {differs:?}; regenerate it with\n\
+             GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference"
         );
     }
 }

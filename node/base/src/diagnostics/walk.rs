@@ -1,4 +1,4 @@
-//! Walks all codes, and holds each to what every error promises.
+//! Checks every error code: its name, the form of its meaning and hint, and that it is used.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,11 +6,12 @@ use std::path::Path;
 
 use super::Code;
 
-/// What a cure begins with, since it tells somebody to do something.
-const VERBS: &str = "Add Answer Ask Build Check Choose Commit Compare Copy Correct Create Delegate Do Draw End \
-    Export Fetch Find Forward Free Give Import Keep Leave Let List Listen Look Lower Make Mend Mount Name Put \
-    Raise Read Register Remove Repeat Restart Restore Reveal Run Run: Scale Score See Send Serve Set Show Sign \
-    Sort Spread Stand Start Stop Take Try Use Wait Weigh Write";
+/// The verbs that a hint may begin with.
+const VERBS: &str = "Add Answer Ask Build Check Choose Commit Compare Copy Correct Create Delegate Derive Discard \
+    Do Download Enable Export Find Fix Follow Forward Free Fund Get Give Import Inspect Keep \
+    Leave List Listen Lower Make Mount Omit Pass Put Query Raise Read Register Remount Remove \
+    Repeat Restart Restore Restrict Reveal Run Run: Scale Score Select Send Set Sign Sort Spread \
+    Start Stop Submit Test Try Use Wait Write";
 
 /// An imperative, maybe after a condition: `If it is this one, stop it.`
 fn is_imperative(hint: &str) -> bool {
@@ -23,7 +24,7 @@ fn names_are_unique_and_well_formed() {
     let mut seen = BTreeSet::new();
     for code in Code::all() {
         let name = code.name();
-        assert!(seen.insert(name), "{name} stands twice");
+        assert!(seen.insert(name), "{name} is defined twice");
         let whole =
             |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
         assert!(name.len() <= 40 && name.split('-').all(whole), "{name}");
@@ -47,13 +48,16 @@ fn every_code_says_what_it_means_and_what_to_do() {
     }
 }
 
-/// A code that no error has would promise what never comes.
+/// An unused code would document an error that cannot occur.
 #[test]
 fn every_code_is_one_of_some_error() {
     let mut sources = String::new();
     let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    for folder in ["src", "base/src", "packs/src", "worker/src"] {
-        read(&node.join(folder), &mut sources);
+    read(&node.join("src"), &mut sources);
+    for name in
+        ["base", "config", "api", "services", "http", "runtime", "testnet", "packs", "worker"]
+    {
+        read(&node.join(name).join("src"), &mut sources);
     }
     for code in Code::all() {
         let constant = format!("Code::{}", code.name().to_uppercase().replace('-', "_"));

@@ -1,8 +1,8 @@
-//! Reading TOML so that every problem is named at once, each with its line, the rule and the cure.
+//! Reads TOML files and reports all problems at once, each with its line, rule and hint.
 //!
-//! A deserialiser stops at the first error and knows no ranges. This reader walks the document
-//! instead, notes where each field stands, and goes on after a bad one; rules that are checked later
-//! on the finished value find their line through [`Notes::at`].
+//! A deserialiser stops at the first error and does not check ranges. This reader walks the document
+//! instead, records the line of each field, and continues after an invalid one. Rules that are checked
+//! later on the finished value look up their line through [`Notes::at`].
 
 mod problem;
 pub mod take;
@@ -70,7 +70,7 @@ impl Notes {
             Err(error) => {
                 let line = notes.line(error.span().map_or(0, |span| span.start));
                 let rule = error.message().trim().replace('\n', "; ");
-                let hint = "Mend the TOML syntax there.".into();
+                let hint = "Fix the TOML syntax on that line.".into();
                 notes.problem(line, "", None, rule, hint);
                 Err(notes.into_problems(file))
             }
@@ -328,9 +328,9 @@ impl<'d> Section<'d> {
                     self.missing.retain(|field| field.key != meant);
                     format!("Did you mean {meant}?")
                 }
-                None => format!("Remove it. Known here: {}.", self.known.join(", ")),
+                None => format!("Remove it. Valid fields: {}.", self.known.join(", ")),
             };
-            notes.problem(line, &self.path_of(key), None, "is no field of this file".into(), hint);
+            notes.problem(line, &self.path_of(key), None, "is not a known field".into(), hint);
         }
         for field in &self.missing {
             let hint = match field.default {
@@ -425,8 +425,8 @@ mod tests {
         assert_eq!(
             problems,
             [
-                "1: x: is no field of this file | Remove it. Known here: rules.",
-                "4: rules.kapa: is no field of this file | Did you mean kappa?",
+                "1: x: is not a known field | Remove it. Valid fields: rules.",
+                "4: rules.kapa: is not a known field | Did you mean kappa?",
                 "5: rules.kappa = 70_000: must be a whole number from 0 to 65535 (u16 fraction) | \
                  Set it to 32767, the default.",
             ]

@@ -1,4 +1,4 @@
-//! What is wrong with a file, as people are told.
+//! Problems found in a file, and how they are shown to the user.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! How values of each type are taken from a document.
+//! Conversions from TOML items to typed values.
 
 use std::fmt;
 
@@ -48,7 +48,7 @@ pub fn boolean(item: &Found<'_>) -> Result<bool, String> {
 /// # Errors
 /// The rule.
 pub fn text(item: &Found<'_>) -> Result<String, String> {
-    item.as_str().map(Into::into).ok_or_else(|| "must be text in quotes".into())
+    item.as_str().map(Into::into).ok_or_else(|| "must be a quoted string".into())
 }
 
 /// A list of quoted texts.
@@ -56,7 +56,7 @@ pub fn text(item: &Found<'_>) -> Result<String, String> {
 /// # Errors
 /// The rule.
 pub fn texts(item: &Found<'_>) -> Result<Vec<String>, String> {
-    let rule = || "must be a list of texts in quotes".to_owned();
+    let rule = || "must be a list of quoted strings".to_owned();
     let list = item.as_array().ok_or_else(rule)?;
     list.iter().map(|one| one.as_str().map(Into::into).ok_or_else(rule)).collect()
 }

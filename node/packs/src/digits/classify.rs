@@ -212,7 +212,7 @@ impl Classifier for Knn {
 
 fn first(labels: &[u32]) -> Result<u8, ModelError> {
     let label = labels.first().and_then(|label| u8::try_from(*label).ok());
-    label.ok_or_else(|| ModelError(Failed::predict("the model gave no digit")))
+    label.ok_or_else(|| ModelError(Failed::predict("the model returned no digit")))
 }
 
 /// Share of `examples` a model names rightly, for tests and for models that judge themselves.

@@ -7,8 +7,8 @@
 //! | 1500..1797 | the accuracy probe; no validator ever draws from them |
 //!
 //! The data set is public, so a miner could look a task up in rows 1200..1500. Shift and noise
-//! make an exact lookup miss, and the probe rows tell a model that learned from one that
-//! memorised. A subnet with money in it needs tasks nobody has seen.
+//! make an exact lookup miss, and the probe rows distinguish a model that generalises from one that
+//! memorised. A subnet with real value at stake needs unpublished tasks.
 
 use std::io::Read;
 use std::ops::Range;

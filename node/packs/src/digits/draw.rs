@@ -5,8 +5,8 @@
 //!             seed (32) | domain (1) | round (8, big endian) | i (8, big endian)
 //! row, dx, dy, noise[64] = taken from stream(i) in this order
 //! ```
-//! Only integers take part and task `i` depends on nothing but the line above: tasks are audited
-//! one by one, and on any machine.
+//! Only integer arithmetic is used and task `i` depends only on the inputs above, so each task can be
+//! audited separately and on any machine.
 
 use super::data::{self, Example, INK_MAX, Image, PIXELS, PROBE, SIDE, TASKS};
 

@@ -1,9 +1,10 @@
-//! A miner that starts weak and learns from the rewards of each epoch.
+//! A miner that starts weak and learns from each epoch's rewards.
 //!
-//! It answers by the nearest image in its memory, which holds one example of each digit at first.
-//! After an epoch in which somebody scored better it takes a lesson: it looks at as many training
-//! images as in all lessons before and remembers those it got wrong or was unsure of (condensed
-//! nearest neighbours). The lesson is kept if it names images it never practises on no worse.
+//! It answers with the label of the nearest image in its memory, which starts with one example of each
+//! digit. After an epoch in which another miner scored better, it runs a training step (a lesson): it
+//! examines as many training images as in all earlier lessons together, and stores those it got wrong
+//! or was unsure of (condensed nearest neighbours). The lesson is kept only if accuracy on held-out
+//! images does not drop.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -188,7 +189,7 @@ fn load(file: &Path) -> Option<Memory> {
     let memory = parse(&text);
     if memory.is_none() {
         // What cannot be written there is lost.
-        let _ = writeln!(std::io::stderr(), "{} is damaged: starting anew", file.display());
+        let _ = writeln!(std::io::stderr(), "{} is damaged: starting from scratch", file.display());
     }
     memory
 }

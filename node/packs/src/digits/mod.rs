@@ -3,7 +3,7 @@
 //! Task input `{"pixels":[64 whole numbers from 0 to 16]}`, output and secret `{"label":7}`.
 //! Validators draw images from rows no model trained on, shift and blur them by a seed, and score
 //! 1 for the right digit. See [`data`] for the splits, [`draw`] for the drawing rule and
-//! [`accuracy_probe`] for the measure no validator takes part in.
+//! [`accuracy_probe`] for an accuracy measure that is independent of validators.
 
 pub mod classify;
 pub mod data;

@@ -1,4 +1,4 @@
-//! Measures how good a miner's worker really is.
+//! Measures the accuracy of a miner's worker on images that validators never use.
 
 use std::time::Duration;
 

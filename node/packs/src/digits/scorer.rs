@@ -1,4 +1,4 @@
-//! The validator's side of the digits task: draws tasks and judges answers.
+//! The validator's side of the digits task: generates tasks and scores answers.
 
 use serde_json::value::RawValue;
 
@@ -24,7 +24,7 @@ impl Worker for Scorer {
         hex::decode_to_slice(&call.seed, &mut seed)
             .map_err(|_| RpcError::new(INVALID_PARAMS, "seed must be 32 bytes in hex"))?;
         if call.n > TASKS_PER_CALL_MAX {
-            let message = format!("n is at most {TASKS_PER_CALL_MAX}");
+            let message = format!("n must be at most {TASKS_PER_CALL_MAX}");
             return Err(RpcError::new(INVALID_PARAMS, message));
         }
         let drawn = |index| {
@@ -37,7 +37,10 @@ impl Worker for Scorer {
 
     fn score(&mut self, call: &Score) -> Result<Vec<Option<f64>>, RpcError> {
         if call.task != TASK {
-            return Err(RpcError::new(INVALID_PARAMS, format!("the task is {TASK}")));
+            return Err(RpcError::new(
+                INVALID_PARAMS,
+                format!("this worker supports only the task {TASK}"),
+            ));
         }
         let secret: TaskLabel = serde_json::from_str(call.secret.get())
             .map_err(|e| RpcError::new(INVALID_PARAMS, format!("secret: {e}")))?;

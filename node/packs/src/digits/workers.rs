@@ -85,7 +85,7 @@ impl Worker for Miner {
     }
 
     fn forward(&mut self, call: &Forward) -> Result<Box<RawValue>, RpcError> {
-        let untrained = || RpcError::new(INVALID_REQUEST, "hello first");
+        let untrained = || RpcError::new(INVALID_REQUEST, "the first call must be hello");
         classify(self.model.as_deref().ok_or_else(untrained)?, call)
     }
 }
@@ -104,14 +104,14 @@ impl Worker for LearningMiner {
     }
 
     fn forward(&mut self, call: &Forward) -> Result<Box<RawValue>, RpcError> {
-        let untrained = || RpcError::new(INVALID_REQUEST, "hello first");
+        let untrained = || RpcError::new(INVALID_REQUEST, "the first call must be hello");
         classify(self.learner.as_ref().ok_or_else(untrained)?.memory(), call)
     }
 
     fn feedback(&mut self, feedback: &Feedback) -> Result<(), RpcError> {
         let Some(learner) = &mut self.learner else { return Ok(()) };
         learner.learn(feedback).map_err(|e| {
-            RpcError::new(INTERNAL_ERROR, format!("what was learned could not be saved: {e}"))
+            RpcError::new(INTERNAL_ERROR, format!("cannot save the learned state: {e}"))
         })
     }
 }

@@ -1,43 +1,43 @@
-//! The API of a node, asked or answering, with the statuses of HTTP.
+//! Error codes for the node's HTTP API and its clients.
 
 use crate::diagnostics::code::{Area, Code, area};
 
 area! { API "API"
-    API_ADDRESS "api-address" "A text is no address of a node's API."
-        "Give it like http://127.0.0.1:7880.";
-    API_UNREACHABLE "api-unreachable" "No node answers at the address of the API."
-        "Start a node with `ganglion run` or a whole subnet with `ganglion testnet up`, or name the API of \
-         another one with --api http://HOST:PORT.";
-    API_FOREIGN "api-foreign" "Something else than a node of this program answers at the address of the API."
-        "Name the API of a node with --api.";
-    NODE_ANSWER "node-answer" "The node answered with something that this program cannot use."
-        "Ask a node of the same version with --api.";
-    NODE_NOT_STARTED "node-not-started" "The node of that name has not been started yet."
-        "Start it with `ganglion run`, or name another one with --api.";
-    BAD_REQUEST "bad-request" "A path, query or body cannot be meant."
-        "Correct it as the message says; docs/API.md has every route.";
-    UNAUTHORIZED "unauthorized" "The request changes the node's state and does not show its token."
-        "Name the node's api.token with --api-token-file, or run the command on the node's machine as its user \
-         with --node.";
-    NOT_FOUND "not-found" "There is no such route, epoch, account or the like."
-        "Ask for one that is there: `ganglion epoch list`, `ganglion metagraph` and docs/API.md list them.";
-    GONE "gone" "It was decided, and this node does not keep what was asked."
-        "Ask an archive node, which has the items of every epoch: `ganglion peers` shows which are, and --api \
-         asks one.";
-    METHOD_NOT_ALLOWED "method-not-allowed" "The route does not take that method."
-        "Use the method that the header Allow names.";
-    TOO_LARGE "too-large" "The body of a request is too large."
-        "Send less than the limit that the message names.";
-    UNSUPPORTED_MEDIA_TYPE "unsupported-media-type" "A body does not say that it is JSON."
+    API_ADDRESS "api-address" "The API address is invalid."
+        "Use an address like http://127.0.0.1:7880.";
+    API_UNREACHABLE "api-unreachable" "No node responds at the API address."
+        "Start a node with `ganglion run` or a local subnet with `ganglion testnet up`, or select another node \
+         with --api http://HOST:PORT.";
+    API_FOREIGN "api-foreign" "The server at the API address is not a Ganglion node."
+        "Give a node's API address with --api.";
+    NODE_ANSWER "node-answer" "The node sent a response that this program cannot use."
+        "Select a node of the same version with --api.";
+    NODE_NOT_STARTED "node-not-started" "The named node has not been started yet."
+        "Start it with `ganglion run`, or select another node with --api.";
+    BAD_REQUEST "bad-request" "The request's path, query or body is invalid."
+        "Correct the request as the message describes; docs/API.md lists every route.";
+    UNAUTHORIZED "unauthorized" "The request changes node state and lacks a valid bearer token."
+        "Pass the node's api.token with --api-token-file, or run the command with --node on the node's machine as \
+         the node's user.";
+    NOT_FOUND "not-found" "The route, epoch, account or other resource does not exist."
+        "Check what exists with `ganglion epoch list`, `ganglion metagraph` or docs/API.md.";
+    GONE "gone" "The requested data was finalised, but this node does not store it."
+        "Query an archive node, which stores the items of every epoch: find one with `ganglion peers`, and select \
+         it with --api.";
+    METHOD_NOT_ALLOWED "method-not-allowed" "The route does not support that method."
+        "Use a method listed in the Allow header.";
+    TOO_LARGE "too-large" "The request body is too large."
+        "Keep the body within the limit given in the message.";
+    UNSUPPORTED_MEDIA_TYPE "unsupported-media-type" "The request body is not declared as JSON."
         "Send the header content-type: application/json.";
-    WRONG_HOST "wrong-host" "The header Host names somebody else than this node."
-        "Ask by IP address or as localhost.";
-    REFUSED "refused" "An operation breaks a rule."
-        "Correct what the message names; the same operation at /v1/ops/check says how it stands.";
+    WRONG_HOST "wrong-host" "The Host header does not name this node."
+        "Use the node's IP address or localhost.";
+    REFUSED "refused" "The operation violates a ledger rule."
+        "Correct the problem named in the message; /v1/ops/check validates an operation without submitting it.";
     INTERNAL "internal" "The node cannot read its own data."
-        "Read the node's log; `ganglion db verify` looks at all of its data once it is stopped.";
+        "Read the node's log; `ganglion db verify` checks all its data once it is stopped.";
     UNAVAILABLE "unavailable" "The node is busy or stopping."
         "Try again in a moment.";
-    TIMEOUT "timeout" "There was no answer in time."
-        "Try again, and give it longer where the request says how long it may take.";
+    TIMEOUT "timeout" "The request timed out."
+        "Try again, with a longer timeout if the request accepts one.";
 }

@@ -1,141 +1,143 @@
-//! What a user types or writes: the command line, files, keys, settings.
+//! Error codes for user input: the command line, files, keys, slashing-protection data and settings.
 
 use crate::diagnostics::code::{Area, Code, area};
 
 area! { USAGE "Command line"
     USAGE "usage" "The command line has an unknown command, flag or value."
-        "Compare it with what the same command prints with --help.";
-    UNEXPECTED "unexpected" "Something failed that no rule of this program foresees."
-        "Run it again; if it fails in the same way, report the sentence with the command and the version of \
+        "Run the same command with --help to see its usage.";
+    UNEXPECTED "unexpected" "An unexpected error occurred."
+        "Run the command again; if it fails the same way, report the message, the command and the output of \
          `ganglion --version`.";
     OUTPUT "output" "Standard output cannot be written."
-        "See that the disk or program behind it takes what is written.";
+        "Check the disk or program that standard output is redirected to.";
     SYSTEM_REFUSED "system-refused"
-        "The operating system refused something basic, such as a thread or an access to a file."
-        "See whether permissions, open files or processes run out; of a running node the log says more, and -v \
+        "The operating system refused a basic request, such as starting a thread or accessing a file."
+        "Check permissions and the limits on open files and processes; a running node's log has details, and -v \
          logs everything.";
-    NO_RANDOMNESS "no-randomness" "The operating system gives no random bytes."
-        "Run it on a system with a random generator that works: `getrandom` must answer.";
+    NO_RANDOMNESS "no-randomness" "The operating system's random number generator failed."
+        "Run it on a system where `getrandom` works.";
     FEATURE_MISSING "feature-missing" "This program was built without the feature that the command needs."
         "Build it with `cargo install --locked --path node --features chains`.";
 }
 
 area! { FILES "Files"
-    FILE_MISSING "file-missing" "A file that was named is not there."
+    FILE_MISSING "file-missing" "The file does not exist."
         "Check the path.";
-    FILE_EXISTS "file-exists" "A file is there already, and is not overwritten."
+    FILE_EXISTS "file-exists" "The file already exists and was not overwritten."
         "Choose another name, or replace it with --force.";
-    FILE_OPEN_TO_OTHERS "file-open-to-others" "A file with a secret may be read or changed by other users."
+    FILE_OPEN_TO_OTHERS "file-open-to-others" "A file containing a secret is readable or writable by other users."
         "Run: chmod 600 FILE";
-    FILE_TOO_LARGE "file-too-large" "A file is larger than any of its kind has to be."
+    FILE_TOO_LARGE "file-too-large" "The file exceeds the size limit for its type."
         "Check that this is the file you meant.";
-    FILE_NOT_TEXT "file-not-text" "A file that should be text is none."
+    FILE_NOT_TEXT "file-not-text" "The file is not valid UTF-8 text."
         "Check that this is the file you meant.";
-    FILE_UNUSABLE "file-unusable" "The operating system does not let this user read or write a file."
-        "Let this user have it (`ls -l` shows the owner), or name another one.";
-    FILE_RULES "file-rules" "A manifest or the file of a testnet breaks a rule; the sentence names the line."
-        "Mend that line; `ganglion subnet show FILE` checks a manifest again.";
+    FILE_UNUSABLE "file-unusable" "The file cannot be read or written."
+        "Check the path and this user's permissions (`ls -l` shows the owner), or use another file.";
+    FILE_RULES "file-rules" "A manifest or testnet file is invalid; the message names the line."
+        "Fix that line; `ganglion subnet show FILE` validates a manifest.";
 }
 
 area! { KEYS "Keys"
-    PHRASE_LENGTH "phrase-length" "A secret phrase has a number of words that BIP-39 does not know."
-        "Give a phrase of 12, 15, 18, 21 or 24 words, as BIP-39 has it.";
-    PHRASE_WORD "phrase-word" "A word of the secret phrase is not in the English list of BIP-39."
+    PHRASE_LENGTH "phrase-length" "The secret phrase has an invalid number of words."
+        "Give a BIP-39 phrase of 12, 15, 18, 21 or 24 words.";
+    PHRASE_WORD "phrase-word" "A word of the secret phrase is not in the English BIP-39 word list."
         "Compare the phrase with your copy, word by word.";
-    PHRASE_CHECKSUM "phrase-checksum" "The words of the secret phrase do not belong together."
+    PHRASE_CHECKSUM "phrase-checksum" "The secret phrase has an invalid checksum."
         "Compare the phrase with your copy, word by word.";
-    SOFT_STEP "soft-step" "A derivation path has a soft step, which ed25519 keys do not have."
-        "Write the hard step with two slashes.";
+    SOFT_STEP "soft-step" "The derivation path has a soft step, which ed25519 keys do not support."
+        "Use a hard step, written with two slashes.";
     EMPTY_STEP "empty-step" "A derivation path has an empty step."
         "Write a path like //miner//0.";
-    DEVELOPMENT_PHRASE "development-phrase" "The key would derive from a phrase that everybody knows."
-        "Add --dev if that is what you want: everybody can sign with such a key.";
+    DEVELOPMENT_PHRASE "development-phrase" "The key would be derived from the public development phrase."
+        "Add --dev if you intend this: anyone can sign with such a key.";
     SECRET_ON_COMMAND_LINE "secret-on-command-line"
-        "A secret stands on the command line, which every user of the machine can see."
-        "Put it in a file with mode 0600 and name that with --mnemonic-file, or pipe it to --mnemonic-file -.";
-    SEED_FORM "seed-form" "A secret seed is not 0x and 64 hexadecimal digits."
+        "A secret was passed on the command line, where every user of the machine can see it."
+        "Put it in a file with mode 0600 and pass that with --mnemonic-file, or pipe it to --mnemonic-file -.";
+    SEED_FORM "seed-form" "The secret seed is not 0x followed by 64 hexadecimal digits."
         "Check the seed; `ganglion keys export` prints one.";
-    SEED_PASSPHRASE "seed-passphrase" "A secret seed comes with a passphrase, which only phrases have."
-        "Leave the ///passphrase out: it is part of the seed already.";
-    KEY_NAME "key-name" "A name is none that a key file can have."
+    SEED_PASSPHRASE "seed-passphrase" "A passphrase was given with a secret seed, but applies only to phrases."
+        "Remove the ///passphrase: the seed already includes it.";
+    KEY_NAME "key-name" "The key name is invalid."
         "Use 1 to 64 of the characters a-z A-Z 0-9 . _ - and begin with a letter or digit.";
-    NO_SUCH_KEY "no-such-key" "There is no key file of that name."
-        "See the keys there are with `ganglion keys list`.";
-    KEY_FORM "key-form" "A file is no key file."
-        "Name a file that `ganglion keys` wrote.";
-    KEY_VERSION "key-version" "A key file is of a version that this program does not read."
+    NO_SUCH_KEY "no-such-key" "No key file has that name."
+        "List the available keys with `ganglion keys list`.";
+    KEY_FORM "key-form" "The file is not a valid key file."
+        "Use a file written by `ganglion keys`.";
+    KEY_VERSION "key-version" "The key file has an unsupported version."
         "Use the version of ganglion that wrote it, or a newer one.";
-    KEY_KIND "key-kind" "A coldkey stands where a hotkey is needed, or the other way round."
-        "Name the file of a key of the other kind; `ganglion keys list` shows both.";
-    WRONG_PASSWORD "wrong-password" "The password does not open the key file, or the file was edited."
-        "Check the password; a file that was edited does not open either.";
-    KEY_DAMAGED "key-damaged" "The secret in a key file does not belong to its address."
-        "Restore the file from a copy, or import its phrase again.";
-    KEY_WITHOUT_ADDRESS "key-without-address" "A key file has no public key that can be read."
-        "Restore it from a copy.";
-    NO_PASSWORD "no-password" "A password is needed, and there is no terminal to ask on."
-        "Name a file with the password in its first line: --password-file FILE or GANGLION_PASSWORD_FILE.";
-    EMPTY_PASSWORD "empty-password" "A password is empty."
-        "Name a file with the password in its first line (--password-file FILE), or store the key unencrypted \
-         on purpose (--no-password).";
-    PASSWORDS_DIFFER "passwords-differ" "The two answers to the question for a new password differ."
+    KEY_KIND "key-kind" "A coldkey was given where a hotkey is required, or vice versa."
+        "Use a key of the other kind; `ganglion keys list` shows both kinds.";
+    WRONG_PASSWORD "wrong-password" "The password is wrong, or the key file was modified."
+        "Check the password; if it is correct, restore the key file from a backup.";
+    KEY_DAMAGED "key-damaged" "The secret in the key file does not match its address."
+        "Restore the file from a backup, or import its phrase again.";
+    KEY_WITHOUT_ADDRESS "key-without-address" "The key file has no valid public key."
+        "Restore the file from a backup.";
+    NO_PASSWORD "no-password" "A password is required, but there is no terminal to prompt on."
+        "Give a file with the password on its first line: --password-file FILE or GANGLION_PASSWORD_FILE.";
+    EMPTY_PASSWORD "empty-password" "The password is empty."
+        "Give a file with the password on its first line (--password-file FILE), or store the key unencrypted \
+         (--no-password).";
+    PASSWORDS_DIFFER "passwords-differ" "The new password and its confirmation do not match."
         "Start again and type the same password twice.";
-    NO_TERMINAL "no-terminal" "The terminal cannot be asked for a password."
+    NO_TERMINAL "no-terminal" "The password cannot be read from the terminal."
         "Use --password-file FILE.";
-    NOTHING_TO_IMPORT "nothing-to-import" "No secret was named that could be imported."
-        "Name a --mnemonic-file.";
-    ADDRESS_FORM "address-form" "A text looks like an address and is none: a character is wrong or missing."
-        "Copy the whole address again.";
+    NOTHING_TO_IMPORT "nothing-to-import" "No secret to import was given."
+        "Add --mnemonic-file FILE.";
+    ADDRESS_FORM "address-form" "The address is invalid: a character is wrong or missing."
+        "Copy the complete address again.";
 }
 
-area! { HISTORY "Signing history"
-    HISTORY_FORM "history-form" "A file is no signing history."
-        "Copy the file again, or write it anew with `ganglion keys history export` on the machine that the key \
+area! { HISTORY "Slashing-protection data"
+    HISTORY_FORM "history-form" "The file is not valid slashing-protection data."
+        "Copy the file again, or re-export it with `ganglion keys history export` on the machine that the key \
          comes from.";
-    HISTORY_CHANGED "history-changed" "The checksum or the signature of a signing history does not hold."
-        "Copy the file again, or write it anew with `ganglion keys history export` on the machine that the key \
+    HISTORY_CHANGED "history-changed" "The slashing-protection data has an invalid checksum or signature."
+        "Copy the file again, or re-export it with `ganglion keys history export` on the machine that the key \
          comes from.";
-    HISTORY_NEWER "history-newer" "A signing history was written by a newer release."
+    HISTORY_NEWER "history-newer" "The slashing-protection data was written by a newer release."
         "Run the newer release.";
-    HISTORY_SUBNET "history-subnet" "A signing history is of another subnet than the node."
-        "Name the node of that subnet with --node.";
-    HISTORY_KEY "history-key" "A signing history is of another hotkey than the node's."
-        "Import that key first (`ganglion keys import`) and name it as `hotkey` in node.toml.";
-    HISTORY_NOT_LATER "history-not-later" "The node signed as far as the history says, or further."
-        "Start the node: there is nothing to take over. If this file should be the newer one, export it again \
-         from the machine that signed last.";
-    HISTORY_KEPT "history-kept" "The history of the node was not exported, so nothing keeps it from signing."
+    HISTORY_SUBNET "history-subnet" "The slashing-protection data belongs to a different subnet than the node."
+        "Select the node of that subnet with --node.";
+    HISTORY_KEY "history-key" "The slashing-protection data belongs to a different hotkey than the node's."
+        "Import that key first (`ganglion keys import`) and set it as `hotkey` in node.toml.";
+    HISTORY_NOT_LATER "history-not-later"
+        "The node's own slashing-protection data is at least as recent as the file."
+        "Start the node: there is nothing to import. If this file should be newer, export it again from the \
+         machine that signed last.";
+    HISTORY_KEPT "history-kept"
+        "The node's slashing-protection data was not exported, so signing is still enabled."
         "Start the node with `ganglion run`.";
     REINSTATE_UNSURE "reinstate-unsure"
-        "A node whose history was exported should sign again, and nobody said that its key signs nowhere else."
-        "If it was started nowhere else, or never will be again, repeat this with --yes.";
-    WATERMARK_UNKNOWN "watermark-unknown" "How far a node signed is not known any more."
-        "Do not move the key now. Run the node here: it stays silent until one whole epoch has passed, and then \
-         writes its watermark again. `ganglion recover` says more.";
+        "Re-enabling signing after an export requires confirmation that the key signs nowhere else."
+        "If the key was never started elsewhere, or never will be again, repeat the command with --yes.";
+    WATERMARK_UNKNOWN "watermark-unknown" "The record of how far the node has signed (its watermark) is lost."
+        "Do not move the key now. Run the node here: it signs nothing until a full epoch has passed, and then \
+         writes a new watermark. `ganglion recover` gives details.";
 }
 
 area! { SETTINGS "Settings and manifest"
-    SETTINGS "settings" "A setting of a node is unknown, out of range, missing, or contradicts another one."
-        "Set it as docs/SETTINGS.md says; `ganglion config show` lists every setting with its source.";
-    MANIFEST "manifest" "The manifest of a node is missing or breaks a rule."
-        "Put the subnet's manifest where `ganglion config show` looks for it; `ganglion subnet show` says what \
-         is wrong with one.";
+    SETTINGS "settings" "A node setting is unknown, out of range, missing, or conflicts with another."
+        "Correct it as described in docs/SETTINGS.md; `ganglion config show` lists every setting with its source.";
+    MANIFEST "manifest" "The node's manifest is missing or invalid."
+        "Put the subnet's manifest at the path shown by `ganglion config show`; `ganglion subnet show` validates \
+         a manifest.";
     MANIFEST_NO_SUBNET "manifest-no-subnet"
-        "A manifest makes no subnet, such as one without a validator that can close an epoch."
-        "See why with `ganglion subnet show`.";
-    INIT_NO_MANIFEST "init-no-manifest" "A data directory is to be made, and no manifest is named."
+        "The manifest does not define a working subnet, for example because no validator can close an epoch."
+        "Run `ganglion subnet show` for the reason.";
+    INIT_NO_MANIFEST "init-no-manifest" "A manifest is required to create a data directory."
         "Add --manifest FILE; `ganglion subnet new` writes one.";
     BEHAVIOUR_OUTSIDE_TESTNET "behaviour-outside-testnet"
-        "A node that no testnet made is told to break the rules."
-        "Leave it out; `behaviour` in the file of `ganglion testnet up` sets it.";
-    MINER_STAKE "miner-stake" "A miner of a manifest is given a stake."
-        "Leave --stake out.";
-    CHANGE_FORM "change-form" "A text is no change of a parameter."
+        "Byzantine behaviour was requested for a node that is not part of a testnet."
+        "Remove the option; set `behaviour` in the file for `ganglion testnet up` instead.";
+    MINER_STAKE "miner-stake" "A stake was given for a miner in the manifest."
+        "Omit --stake.";
+    CHANGE_FORM "change-form" "The parameter change is malformed."
         "Write NAME=VALUE, such as kappa=40000.";
-    CHANGE_UNKNOWN "change-unknown" "A change names a parameter that there is not."
-        "See all names with `ganglion subnet parameters`.";
-    CHANGE_VALUE "change-value" "A change gives a parameter a value that it cannot have."
+    CHANGE_UNKNOWN "change-unknown" "The change names an unknown parameter."
+        "List the parameters with `ganglion subnet parameters`.";
+    CHANGE_VALUE "change-value" "The change sets a parameter to an invalid value."
         "Give a value in the unit and range that `ganglion subnet parameters` shows.";
-    CHANGE_TWICE "change-twice" "A revision changes one parameter twice."
-        "Give one value for each.";
+    CHANGE_TWICE "change-twice" "The revision changes the same parameter twice."
+        "Give one value per parameter.";
 }

@@ -1,168 +1,169 @@
-//! Operations: what becomes of them, and every rule of the ledger that may refuse one.
+//! Error codes for the outcomes of operations and for every ledger rule that can reject one.
 
 use crate::diagnostics::code::{Area, Code, area};
 
 area! { OPERATIONS "Operations"
-    OPERATION_EXPIRED "operation-expired" "No cut took the operation before its last epoch."
-        "Run the command again; if it goes the same way, see `ganglion status` and `ganglion peers`.";
-    EPOCH_STALLED "epoch-stalled" "No epoch has been certified for a long time, so the operation waits."
-        "See `ganglion status`: validators with more than two thirds of the stake must be online. The operation \
-         stays; ask for it at /v1/ops later.";
-    OUTCOME_UNKNOWN "outcome-unknown" "The operation was decided, and the node no longer knows how."
-        "Compare `ganglion metagraph` and `ganglion wallet`, or ask another node.";
-    NOT_DONE "not-done" "The operation was decided and did nothing."
-        "Repeat the same command with --dry-run, which says how it stands now: something else came before it.";
-    NONCES_TAKEN "nonces-taken" "The account has sent as many operations as may wait at a time."
-        "Try again after the next epoch, or name the nonce of one to replace with --nonce.";
-    WORK_OVERTAKEN "work-overtaken" "Newer cuts came before a proof of work was taken."
-        "Give it more cores with --threads, or try when fewer others register.";
+    OPERATION_EXPIRED "operation-expired" "The operation expired before a cut included it."
+        "Run the command again; if it expires again, check `ganglion status` and `ganglion peers`.";
+    EPOCH_STALLED "epoch-stalled"
+        "No epoch has been certified for a long time, so the operation is still pending."
+        "Check `ganglion status`: validators with more than two thirds of the stake must be online. The operation \
+         stays pending; query it at /v1/ops later.";
+    OUTCOME_UNKNOWN "outcome-unknown" "The operation was decided, but the node no longer has its outcome."
+        "Check the effect with `ganglion metagraph` and `ganglion wallet`, or query another node.";
+    NOT_DONE "not-done" "The operation was included in a cut but had no effect."
+        "Repeat the command with --dry-run to check it against the current state, which an earlier operation \
+         changed.";
+    NONCES_TAKEN "nonces-taken" "The account has the maximum number of pending operations."
+        "Try again after the next epoch, or replace a pending operation by giving its nonce with --nonce.";
+    WORK_OVERTAKEN "work-overtaken" "The proof of work became stale before it was accepted."
+        "Use more cores with --threads, or try again when fewer others are registering.";
 }
 
-area! { RULES "Rules of the ledger"
-    RULE_SUBNET "rule-subnet" "It is signed for another subnet."
-        "Ask a node of that subnet with --api.";
-    RULE_KIND "rule-kind" "It is of a kind that no cut holds."
+area! { RULES "Ledger rules"
+    RULE_SUBNET "rule-subnet" "The item is signed for a different subnet."
+        "Select a node of that subnet with --api.";
+    RULE_KIND "rule-kind" "Items of this kind cannot be included in a cut."
         "Send operations only; docs/spec/operations.md lists them.";
-    RULE_EPOCH "rule-epoch" "It is for another epoch than the one being closed."
+    RULE_EPOCH "rule-epoch" "The item is not for the epoch being closed."
         "Send it again for the epoch that `ganglion status` shows.";
-    RULE_MECHANISM "rule-mechanism" "It names a mechanism that the subnet does not have."
-        "Name mechanism 0, the only one.";
-    RULE_NOT_REGISTERED "rule-not-registered" "The hotkey holds no uid."
-        "See the hotkeys with `ganglion metagraph --long`; one joins with `ganglion register`.";
-    RULE_NOT_VALIDATOR "rule-not-validator" "The hotkey is a miner's."
-        "Name a validator's hotkey; a miner becomes one with `ganglion serve --role validator`.";
+    RULE_MECHANISM "rule-mechanism" "The item names a mechanism that the subnet does not have."
+        "Use mechanism 0, the only one.";
+    RULE_NOT_REGISTERED "rule-not-registered" "The hotkey is not registered."
+        "List the registered hotkeys with `ganglion metagraph --long`, or register one with `ganglion register`.";
+    RULE_NOT_VALIDATOR "rule-not-validator" "The hotkey is registered as a miner."
+        "Use a validator's hotkey; a miner becomes a validator with `ganglion serve --role validator`.";
     RULE_NO_PERMIT "rule-no-permit" "The validator has too little stake for a permit."
-        "Put more stake on it with `ganglion stake` or `ganglion delegate`, and wait for the next epoch.";
-    RULE_STAKE_THRESHOLD "rule-stake-threshold" "The validator has less stake than the subnet asks for."
-        "Put more stake on it with `ganglion stake` or `ganglion delegate`.";
-    RULE_TOO_FEW_WEIGHTS "rule-too-few-weights" "A row of weights names fewer uids than the subnet asks for."
-        "Weigh more uids; `ganglion subnet parameters` shows min_allowed_weights.";
-    RULE_NOT_RISING "rule-not-rising" "The entries of a row of weights do not rise by uid."
-        "Sort the row by uid, with one entry for each.";
-    RULE_UID_OUT_OF_RANGE "rule-uid-out-of-range" "A row weighs a uid that there is not."
-        "Weigh uids that `ganglion metagraph` shows.";
-    RULE_SELF_WEIGHT "rule-self-weight" "A validator weighs itself."
-        "Leave the entry out.";
-    RULE_NOT_UPSCALED "rule-not-upscaled" "The largest weight of a row is not 65535."
-        "Scale the row so that its largest weight is 65535.";
-    RULE_MAX_WEIGHT "rule-max-weight" "One weight has more of its row than the subnet allows."
-        "Spread the weights; `ganglion subnet parameters` shows max_weights_limit.";
-    RULE_PREIMAGE "rule-preimage" "The task seed does not lead to the one shown before."
-        "Run one node with that hotkey, on the key that it registered with; `ganglion serve` gives it a new \
-         seed chain.";
+        "Add stake with `ganglion stake` or `ganglion delegate`, and wait for the next epoch.";
+    RULE_STAKE_THRESHOLD "rule-stake-threshold" "The validator's stake is below the subnet's threshold."
+        "Add stake with `ganglion stake` or `ganglion delegate`.";
+    RULE_TOO_FEW_WEIGHTS "rule-too-few-weights" "The weight vector has fewer entries than the subnet requires."
+        "Set weights for more uids; `ganglion subnet parameters` shows min_allowed_weights.";
+    RULE_NOT_RISING "rule-not-rising" "The weight vector is not in strictly ascending uid order."
+        "Sort the weights by uid, with one entry per uid.";
+    RULE_UID_OUT_OF_RANGE "rule-uid-out-of-range" "The weight vector contains a uid that does not exist."
+        "Use only uids that `ganglion metagraph` shows.";
+    RULE_SELF_WEIGHT "rule-self-weight" "The validator set a weight on its own uid."
+        "Remove that entry.";
+    RULE_NOT_UPSCALED "rule-not-upscaled" "The largest weight in the vector is not 65535."
+        "Scale the weights so that the largest is 65535.";
+    RULE_MAX_WEIGHT "rule-max-weight" "One weight's share of the vector exceeds the subnet's limit."
+        "Spread the weights more evenly; `ganglion subnet parameters` shows max_weights_limit.";
+    RULE_PREIMAGE "rule-preimage" "The task seed is not the preimage of the previously published one."
+        "Run only one node with that hotkey, using the key it registered with; `ganglion serve` starts a new seed \
+         chain.";
     RULE_WEIGHTS_MODE "rule-weights-mode"
-        "The subnet hides weights until they are revealed, and these are plain, or the other way round."
-        "Send weights as `ganglion subnet parameters` shows under commit_reveal_weights_enabled.";
-    RULE_RATE_LIMIT "rule-rate-limit" "The validator set weights too lately."
-        "Wait for the epochs that `ganglion subnet parameters` shows as weights_rate_limit.";
+        "Plain weights were sent to a subnet that uses commit-reveal, or vice versa."
+        "Send weights in the mode that `ganglion subnet parameters` shows as commit_reveal_weights_enabled.";
+    RULE_RATE_LIMIT "rule-rate-limit" "The validator set weights too recently."
+        "Wait for the number of epochs that `ganglion subnet parameters` shows as weights_rate_limit.";
     RULE_NO_COMMIT "rule-no-commit" "A reveal has no open commit."
-        "Commit first, and reveal before the grace ends: `ganglion subnet parameters` shows reveal_grace.";
-    RULE_COMMITTER "rule-committer" "A reveal names another hotkey than the one that committed."
-        "Name the hotkey that signed the commit.";
-    RULE_COMMITMENT "rule-commitment" "A reveal is of another row than the one committed to."
-        "Reveal the row, score root and salt that the commit was made of.";
-    RULE_EVIDENCE_EPOCH "rule-evidence-epoch" "Evidence is of an epoch that is too old or to come."
-        "Show offences while what was at stake still unbonds: `ganglion subnet parameters` shows \
-         unbonding_epochs.";
-    RULE_NOT_SLASHABLE "rule-not-slashable" "Evidence is against somebody who has nothing at stake."
-        "Leave it: there is nothing to slash.";
-    RULE_ALREADY_SLASHED "rule-already-slashed" "Evidence is against somebody who was slashed already."
-        "Leave it: one offence is slashed once.";
-    RULE_NOTHING_TO_LOSE "rule-nothing-to-lose" "Evidence is about weights that stand no more."
-        "Leave it: nothing that the offence brought is left.";
-    RULE_EXPIRED "rule-expired" "The operation was valid until an epoch that has ended."
+        "Commit first, and reveal within the grace period: `ganglion subnet parameters` shows reveal_grace.";
+    RULE_COMMITTER "rule-committer" "The reveal names a different hotkey than the one that committed."
+        "Use the hotkey that signed the commit.";
+    RULE_COMMITMENT "rule-commitment" "The reveal does not match the commitment."
+        "Reveal the weights, score root and salt that the commit was computed from.";
+    RULE_EVIDENCE_EPOCH "rule-evidence-epoch" "The evidence is for an epoch that is too old or in the future."
+        "Submit evidence within the unbonding period: `ganglion subnet parameters` shows unbonding_epochs.";
+    RULE_NOT_SLASHABLE "rule-not-slashable" "The evidence is against a hotkey with nothing at stake."
+        "Discard the evidence: there is nothing to slash.";
+    RULE_ALREADY_SLASHED "rule-already-slashed" "The evidence is against a hotkey that was already slashed."
+        "Discard the evidence: an offence is slashed only once.";
+    RULE_NOTHING_TO_LOSE "rule-nothing-to-lose" "The evidence concerns weights that are no longer in effect."
+        "Discard the evidence: no gain from the offence remains.";
+    RULE_EXPIRED "rule-expired" "The operation's last valid epoch has ended."
         "Run the command again.";
-    RULE_TOO_FAR_AHEAD "rule-too-far-ahead" "The operation is valid for longer than may be asked."
+    RULE_TOO_FAR_AHEAD "rule-too-far-ahead" "The operation's expiry is too far in the future."
         "Run the command again.";
     RULE_NO_ACCOUNT "rule-no-account" "The coldkey has no account."
-        "Let somebody send it a transfer, or register a hotkey for it.";
-    RULE_NONCE "rule-nonce" "The nonce is used up or too far ahead."
-        "Leave --nonce out: the next one is taken then.";
-    RULE_MIN_BALANCE "rule-min-balance" "The account holds less than it needs to send operations."
-        "Let somebody send it a transfer.";
-    RULE_REGISTRATION_CLOSED "rule-registration-closed" "The subnet takes no newcomers."
-        "Stand behind one that takes part: `ganglion delegate`.";
-    RULE_FULL "rule-full" "Every uid is held, and none may be replaced."
-        "Wait until a uid falls vacant, or choose another subnet.";
-    RULE_ALREADY_REGISTERED "rule-already-registered" "The hotkey holds a uid already."
-        "Register another hotkey: another uid takes another one.";
-    RULE_FORMER_HOTKEY "rule-former-hotkey" "The hotkey gave its uid to another one, or was slashed."
-        "Take a fresh hotkey: `ganglion keys new --role hotkey --name NAME`.";
-    RULE_TAKE "rule-take" "The take is above what any owner may keep."
-        "Ask for 18 % or less.";
-    RULE_CHANGE "rule-change"
-        "A revision changes what no revision may, or to a value that the parameter cannot have."
-        "See names, units and what is in force now with `ganglion subnet parameters`.";
-    RULE_EFFECTIVE "rule-effective" "A revision is for an epoch too far ahead."
-        "Name an earlier epoch with --effective.";
-    RULE_NO_VOICE "rule-no-voice" "The coldkey has no say in revisions."
+        "Fund the coldkey with a transfer, or register a hotkey for it.";
+    RULE_NONCE "rule-nonce" "The nonce is already used or too far ahead."
+        "Omit --nonce to use the next one.";
+    RULE_MIN_BALANCE "rule-min-balance" "The account's balance is below the minimum for sending operations."
+        "Fund the account with a transfer.";
+    RULE_REGISTRATION_CLOSED "rule-registration-closed" "Registration on this subnet is closed."
+        "Delegate to an existing participant instead: `ganglion delegate`.";
+    RULE_FULL "rule-full" "Every uid is taken, and none can be replaced."
+        "Wait until a uid becomes available, or choose another subnet.";
+    RULE_ALREADY_REGISTERED "rule-already-registered" "The hotkey is already registered."
+        "Register a different hotkey: each uid needs its own.";
+    RULE_FORMER_HOTKEY "rule-former-hotkey" "The hotkey was replaced by another one, or was slashed."
+        "Create a new hotkey: `ganglion keys new --role hotkey --name NAME`.";
+    RULE_TAKE "rule-take" "The take exceeds the maximum."
+        "Set a take of 18 % or less.";
+    RULE_CHANGE "rule-change" "The revision changes a parameter that cannot be revised, or sets an invalid value."
+        "Check names, units and current values with `ganglion subnet parameters`.";
+    RULE_EFFECTIVE "rule-effective" "The revision takes effect too far in the future."
+        "Choose an earlier epoch with --effective.";
+    RULE_NO_VOICE "rule-no-voice" "The coldkey is not eligible to vote on revisions."
         "Sign with the coldkey of a committee member; `ganglion subnet revisions` lists them.";
-    RULE_REGISTRATION_NONCE "rule-registration-nonce" "A registration has another nonce than 0."
-        "Leave --nonce out: a registration has none.";
+    RULE_REGISTRATION_NONCE "rule-registration-nonce" "The registration has a non-zero nonce."
+        "Omit --nonce: registrations do not use one.";
     RULE_REGISTERED_ELSEWHERE "rule-registered-elsewhere"
-        "Another chain registers the participants of this subnet."
-        "Register, stake and delegate on that chain; `ganglion registry show` reads what it lists.";
-    RULE_NO_REGISTRY "rule-no-registry"
-        "The subnet keeps its own registry, and the word is about another chain's."
-        "Leave `registry_rpc` out of the node's settings.";
+        "This subnet's participants are registered on another chain."
+        "Register, stake and delegate on that chain; `ganglion registry show` prints its registry.";
+    RULE_NO_REGISTRY "rule-no-registry" "An external registry was reported, but the subnet keeps its own."
+        "Remove `registry_rpc` from the node's settings.";
     RULE_OTHER_REGISTRY "rule-other-registry"
-        "A word is about another registry than the one that the subnet follows."
+        "The report is about a different registry than the one the subnet follows."
         "Compare the node's registry_rpc with the chain that `ganglion subnet show` names.";
-    RULE_OLD_REGISTRY "rule-old-registry" "A word is about a block whose registry was taken already."
-        "Leave it: a newer block is taken by itself.";
-    RULE_NO_SEAT "rule-no-seat" "The hotkey does not sit on the committee."
-        "See the committee with `ganglion metagraph`, and leave this to its members.";
-    RULE_WEAK_KEY "rule-weak-key" "Signatures of the key could be forged."
-        "Use a key that `ganglion keys new` made.";
+    RULE_OLD_REGISTRY "rule-old-registry" "The report is about a block whose registry was already adopted."
+        "Wait for a newer block, which is adopted automatically.";
+    RULE_NO_SEAT "rule-no-seat" "The hotkey is not a committee member."
+        "Use a committee member's hotkey; `ganglion metagraph` shows the committee.";
+    RULE_WEAK_KEY "rule-weak-key" "The key is weak: its signatures could be forged."
+        "Use a key created by `ganglion keys new`.";
     RULE_SEED_TAIL "rule-seed-tail" "A validator registers without a task-seed chain, or a miner with one."
-        "Repeat the registration with `ganglion register --role`, which makes what the role needs.";
-    RULE_STALE_WORK "rule-stale-work" "The proof of work is bound to a cut that is not recent."
-        "Run the command again: it works anew.";
-    RULE_LITTLE_WORK "rule-little-work" "The proof of work does not reach the difficulty."
-        "Run the command again: it works anew.";
+        "Repeat the registration with `ganglion register --role`, which generates what the role needs.";
+    RULE_STALE_WORK "rule-stale-work" "The proof of work refers to a cut that is not recent."
+        "Run the command again to compute a new proof of work.";
+    RULE_LITTLE_WORK "rule-little-work" "The proof of work does not meet the difficulty."
+        "Run the command again to compute a new proof of work.";
     RULE_NO_TASK_PARAMS "rule-no-task-params" "The subnet was created without task params, so they cannot be revised."
         "Create a subnet with `ganglion subnet new --param KEY=VALUE`, or with [task.params] in its manifest.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
-        "Name its owner with --coldkey, or stand behind it with `ganglion delegate`.";
+        "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."
-        "Give a smaller amount; `ganglion wallet` shows what is there and what is on its way.";
-    RULE_STAKE "rule-stake" "Less stake may leave than was asked."
-        "Give a smaller amount; `ganglion wallet` shows what may leave.";
-    RULE_RECEIVER "rule-receiver" "The transfer would open an account with less than one needs."
-        "Send at least that much, or check the address.";
-    RULE_REST "rule-rest" "The transfer would leave less than an account needs."
-        "Send the whole balance, or leave min_balance: `ganglion subnet parameters` shows it.";
-    RULE_LAST_MEMBER "rule-last-member" "Nobody would be left to close the next epoch."
+        "Give a smaller amount; `ganglion wallet` shows available and pending funds.";
+    RULE_STAKE "rule-stake" "The amount exceeds the stake that can be withdrawn."
+        "Give a smaller amount; `ganglion wallet` shows how much can be withdrawn.";
+    RULE_RECEIVER "rule-receiver" "The transfer would create an account below the minimum balance."
+        "Send at least the minimum balance, or check the address.";
+    RULE_REST "rule-rest" "The transfer would leave the sender below the minimum balance."
+        "Send the entire balance, or leave at least min_balance: `ganglion subnet parameters` shows it.";
+    RULE_LAST_MEMBER "rule-last-member" "No validator would be left to close the next epoch."
         "Leave some stake, or wait until another validator has a permit.";
     RULE_HOTKEY_TAKEN "rule-hotkey-taken"
-        "The hotkey holds a uid, maybe by an earlier operation of the same cut."
-        "Take another hotkey: another uid takes another one.";
-    RULE_TOO_SOON "rule-too-soon" "The hotkey took its uid too lately to give it up."
-        "Wait for that epoch.";
-    RULE_EPOCH_LIMIT "rule-epoch-limit" "The registrations of this epoch went to others."
+        "The hotkey is already registered, possibly by an earlier operation in the same cut."
+        "Use a different hotkey: each uid needs its own.";
+    RULE_TOO_SOON "rule-too-soon" "The hotkey received its uid too recently to give it up."
+        "Wait for the epoch given in the message.";
+    RULE_EPOCH_LIMIT "rule-epoch-limit" "This epoch's registration limit has been reached."
         "Send it again in the next epoch.";
-    RULE_PRICE "rule-price" "A registration costs more now than was allowed."
-        "Raise --max-price, or wait: the price halves each epoch that nobody pays it.";
-    RULE_OWN "rule-own" "The hotkey belongs to the signer, who does not delegate to it."
+    RULE_PRICE "rule-price" "The registration price exceeds the maximum that was offered."
+        "Raise --max-price, or wait: the price halves in each epoch in which nobody pays it.";
+    RULE_OWN "rule-own" "A coldkey cannot delegate to its own hotkey."
         "Use `ganglion stake` and `ganglion unstake` for your own hotkeys.";
-    RULE_SMALL_DELEGATION "rule-small-delegation" "The delegation is too small to keep."
+    RULE_SMALL_DELEGATION "rule-small-delegation" "The delegation is below the minimum."
         "Delegate more.";
-    RULE_DELEGATORS "rule-delegators" "As many coldkeys delegate to the hotkey as may, none of them less that may leave now."
+    RULE_DELEGATORS "rule-delegators"
+        "The hotkey has the maximum number of delegators, and no smaller delegation can be displaced now."
         "Delegate more, or choose another validator: `ganglion metagraph`.";
-    RULE_TAKE_RAISE "rule-take-raise" "The take was raised lately."
-        "Wait for that epoch; a take may be lowered at any time.";
-    RULE_RULES "rule-rules" "With these changes the parameters would break a rule of the manifest."
-        "See names, units and what is in force now with `ganglion subnet parameters`.";
-    RULE_OWN_REVISIONS "rule-own-revisions" "As many revisions of the proposer wait as may."
-        "See those that wait with `ganglion subnet revisions`.";
-    RULE_REVISIONS "rule-revisions" "As many revisions wait as may, each with as much support."
-        "See those that wait with `ganglion subnet revisions`.";
-    RULE_NO_REVISION "rule-no-revision" "No revision of that number waits."
-        "See those that wait with `ganglion subnet revisions`.";
-    RULE_APPROVED "rule-approved" "The revision is approved, by the signer or by enough others."
-        "See those that wait with `ganglion subnet revisions`.";
-    RULE_GAP "rule-gap" "An operation of the same account that comes first is missing."
-        "Wait for the operations that were sent before, or send the one with that nonce: --nonce.";
-    RULE_UNKNOWN "rule-unknown" "A rule refused that this version of the program does not know."
-        "Read docs/spec/operations.md of the node's version; --force sends it all the same.";
+    RULE_TAKE_RAISE "rule-take-raise" "The take was raised too recently."
+        "Wait for the epoch given in the message; a take can be lowered at any time.";
+    RULE_RULES "rule-rules" "The revised parameters would violate a manifest rule."
+        "Check names, units and current values with `ganglion subnet parameters`.";
+    RULE_OWN_REVISIONS "rule-own-revisions" "The proposer has the maximum number of pending revisions."
+        "List the pending revisions with `ganglion subnet revisions`.";
+    RULE_REVISIONS "rule-revisions"
+        "The list of pending revisions is full, and none has less support than this one."
+        "List the pending revisions with `ganglion subnet revisions`.";
+    RULE_NO_REVISION "rule-no-revision" "No pending revision has that number."
+        "List the pending revisions with `ganglion subnet revisions`.";
+    RULE_APPROVED "rule-approved" "The revision is already approved, by the signer or by enough other voters."
+        "List the pending revisions with `ganglion subnet revisions`.";
+    RULE_GAP "rule-gap" "An earlier operation of the same account is missing."
+        "Wait for the earlier operations, or send one with the missing nonce using --nonce.";
+    RULE_UNKNOWN "rule-unknown" "The operation violates a rule unknown to this version of the program."
+        "Read docs/spec/operations.md for the node's version; --force sends the operation anyway.";
 }
