@@ -1,4 +1,4 @@
-//! What a chain has to be able to do, and what it says.
+//! The interface that a chain backend implements, and the types it returns.
 
 use std::fmt;
 use std::future::Future;

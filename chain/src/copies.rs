@@ -1,4 +1,5 @@
-//! Copies of other witnesses' logs ([`crate::embedded`]): an entry binds its witness only towards whoever has kept it.
+//! Copies of other witnesses' logs ([`crate::embedded`]). A rewritten entry can only be proven by a
+//! node that kept the original.
 //!
 //! ```text
 //! answer to "from your last on" ─► take ─┬─► added

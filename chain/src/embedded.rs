@@ -1,19 +1,26 @@
-//! Anchors in a log of the node's own: the default, without a chain, an account or a setting.
+//! The default backend: anchors in the node's own signed log, which needs no chain, account or
+//! setting.
 //!
 //! ```text
 //!  0        8        16      48        80               264         328
 //!  ├ number ┼ time ms ┼ prev ─┼ hotkey ─┼ payload 184 ───┼ signature ─┤
 //! ```
-//! `number` counts from 0, `prev` is the id of the entry before (in the first one random bytes, which name the log), and the id
-//! of an entry is `H("ganglion/anchor-entry", all but the signature)`, which is what the hotkey signs.
 //!
-//! # What makes it more than a copy of the certificates
-//! A certificate says what a *committee* decided; whoever gets hold of enough of its keys years later can make other ones for the
-//! same epochs. An entry says what a *witness* saw, and when: any node with a hotkey, miners and observers too, whose
-//! log can not be changed later without a second entry after the same one. That pair ([`Rewrite`]) is proof against it, to anybody who
-//! remembers one entry. A node that lost its disk begins another log, which proves nothing against it, and lets everybody see
-//! that the old one is not shown any more. So a second history needs the keys of the old committees and the silence of every witness whose log somebody
-//! has looked at. It costs no money; it does not survive the loss of all copies, which a real chain does.
+//! `number` counts from 0. `prev` is the id of the previous entry; in the first entry it is random
+//! bytes that identify the log. An entry's id is
+//! `H("ganglion/anchor-entry", all but the signature)`, and the hotkey signs this id.
+//!
+//! # What the log adds to certificates
+//!
+//! A certificate states what a *committee* decided; an attacker who obtains enough of its keys
+//! years later can forge other certificates for the same epochs. An entry states what a *witness*
+//! saw, and when. Any node with a hotkey can be a witness, including miners and observers. It
+//! cannot change its log later without signing two entries with the same predecessor, and that pair
+//! ([`Rewrite`]) is proof against it for anyone who kept one entry. A node that lost its disk
+//! starts a new log, which is not proof of misbehaviour, but shows that the old log is no longer
+//! served. Forging a second history therefore requires both the old committees' keys and the
+//! silence of every witness whose log has been read. The log costs nothing, but unlike a real chain
+//! it does not survive the loss of all copies.
 
 use std::fmt;
 use std::io;

@@ -1,4 +1,4 @@
-//! What can go wrong with a chain, sorted by who can mend it.
+//! Errors of chain backends, grouped by how they can be resolved.
 
 use std::time::Duration;
 

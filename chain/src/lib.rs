@@ -1,16 +1,16 @@
-//! Puts the results of epochs on chains that this subnet does not run.
+//! Anchors the results of epochs on external chains.
 //!
-//! The crate knows cut ids, roots and chains. It never decides what is true about an epoch, holds no certificate,
-//! and no epoch ever waits for it: what a chain does late is late on that chain and nowhere else.
+//! The crate handles cut ids, roots and chains. It never decides an epoch's outcome and stores no
+//! certificates. No epoch waits for it, so a slow chain delays only its own anchors.
 //!
-//! Read first: [`AnchorPayload`] (what is said), [`Anchor`] (what a chain has to be able to do), [`outbox`]
-//! (how every epoch gets there once).
-//! Rules and bytes are in `docs/spec/anchors.md`, the reasons in `docs/adr/0009-anchors.md`.
+//! Start with [`AnchorPayload`] (the anchored data), [`Anchor`] (the backend interface) and
+//! [`outbox`] (which anchors every epoch once). `docs/spec/anchors.md` specifies the rules and
+//! encodings, and `docs/DECISIONS.md` gives the reasons.
 //!
 //! Invariants:
-//! - a payload names cuts and roots, never a certificate: other signatures for the same decision change no byte of it;
-//! - what is submitted was given to the caller before, whole, so that it can be synced first;
-//! - every answer comes from the chain as it is now, never from the memory of a backend.
+//! - a payload contains cuts and roots, never a certificate, so different signatures for the same decision do not change it;
+//! - a complete transaction is returned to the caller before it is submitted, so that it can be synced to disk first;
+//! - every answer reflects the chain's current state, never a backend's memory.
 //!
 //! ```text
 //!   certified cuts ──► AnchorPayload ──► prepare ──(synced)──► submit ──► status ──► final

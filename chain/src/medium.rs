@@ -1,4 +1,4 @@
-//! The seam between this crate and a file.
+//! The file abstraction that this crate stores its data through.
 
 use std::fmt;
 use std::io;

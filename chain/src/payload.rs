@@ -1,11 +1,12 @@
-//! What is anchored, byte for byte (`docs/spec/anchors.md`, section 1).
+//! The anchor payload and its encoding (`docs/spec/anchors.md`, section 1).
 //!
 //! ```text
 //!   0    4    5     8        16       24       56         88             120                   152          184
 //!   ├ magic ┼ 1 ┼ 0 0 0 ┼ first ┼ last ┼ subnet ┼ last cut ┼ result root ┼ next committee root ┼ range root ┤
 //! ```
-//! Numbers are big-endian. A single epoch is a range of one: its range root is that of one leaf, so that
-//! one decision has one payload and whoever reads it can recompute all of it.
+//!
+//! Numbers are big-endian. A single epoch is a range of one, whose range root is that of one leaf.
+//! Each decision thus has exactly one payload, which any reader can recompute.
 
 use ganglion_types::{Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, merkle};
 

@@ -1,7 +1,7 @@
-//! Who may close an epoch, and the proof that they did.
+//! Committees, and the certificates that prove a committee decided a cut.
 //!
-//! Weight is stake, never capped. A quorum is strictly more than 2/3 of it, compared without
-//! dividing (`3 * held > 2 * total`), so there is no rounding rule to disagree on.
+//! Voting weight is uncapped stake. A quorum is strictly more than 2/3 of it, compared without
+//! division (`3 * held > 2 * total`), so there is no rounding rule to disagree on.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,10 +1,13 @@
-//! Following certified cuts without their items: who may certify the next cut is in each.
+//! Verifies a chain of certified cuts without their items. Each cut commits to the committee that
+//! certifies the next.
 //!
 //! ```text
 //! checkpoint: Cut(e) ──next_committee_root──► committee ──certifies──► Cut(e+1) ──► …
 //! ```
-//! Safe only from a cut whose committee could still be punished for a second history: one younger
-//! than half the unbonding time, from the user, or genesis while the subnet is young.
+//!
+//! This is safe only from a cut whose committee could still be slashed for signing a second
+//! history: a user-supplied checkpoint younger than half the unbonding time, or genesis while the
+//! subnet is young.
 
 use ganglion_types::{Certificate, Cut, CutId, Digest, Epoch, SubnetId};
 

@@ -1,10 +1,11 @@
-//! Decides which inputs count and computes what they mean.
+//! Agreement on each epoch's inputs, and the ledger and reward computation that execute them.
 //!
 //! Everything here is a pure function of its arguments: no clock, no entropy, no IO, no floats and
-//! no arithmetic that can wrap or panic, because every node of a subnet must reach the same bits.
+//! no arithmetic that can wrap or panic, because every node of a subnet must compute identical
+//! results.
 //!
-//! Read first: [`yuma::run`], the epoch function; [`ledger::execute`], the state machine round it;
-//! [`agreement::Engine`], which agrees on a cut per epoch.
+//! Start with [`yuma::run`], the epoch function; [`ledger::execute`], the state machine around it;
+//! and [`agreement::Engine`], which agrees on one cut per epoch.
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::as_conversions)]
 #![cfg_attr(
     not(test),

@@ -1,11 +1,12 @@
-//! Whether a proof of one row proves it (`docs/spec/proofs.md`).
+//! Verifies the proof of one result row (`docs/spec/proofs.md`).
 //!
-//! What is believed beforehand is one cut id, the checkpoint. From there every committee follows from
-//! the cut before, every cut from the signatures of its committee, and the row from the last cut.
+//! The only trusted input is one cut id, the checkpoint. From there, each committee is verified
+//! against the previous cut, each cut against its committee's signatures, and the row against the
+//! last cut.
 //!
-//! A certificate may be left out for a cut that keeps its committee: the committee that signs a later
-//! cut of the same run signs the ids before it too, through `prev`. `docs/spec/proofs.md` says why that
-//! is enough, and why no cut can be left out.
+//! The certificate of a cut that keeps its committee may be omitted: by signing a later cut, the
+//! same committee also signs the earlier ids through `prev`. `docs/spec/proofs.md` explains why
+//! that suffices and why no cut can be omitted.
 //!
 //! Cost: about 45 us per signature, and a microsecond per ten items of a cut.
 

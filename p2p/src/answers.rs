@@ -1,4 +1,4 @@
-//! Answers on their way, which their askers may never read.
+//! Tracks responses in flight, which the requesting peer may never read.
 
 use std::collections::HashMap;
 use std::hash::Hash;

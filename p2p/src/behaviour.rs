@@ -1,4 +1,4 @@
-//! The protocols of one node, side by side.
+//! The combined libp2p behaviour: all protocols of one node.
 
 use std::time::Duration;
 

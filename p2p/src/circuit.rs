@@ -1,4 +1,4 @@
-//! Addresses as others write them: a place of their own, or a slot at a relay.
+//! Parses peers' addresses, which are either direct or circuits through a relay.
 //!
 //! ```text
 //! /ip4/192.0.2.1/tcp/4001[/p2p/PEER]                          direct

@@ -1,4 +1,4 @@
-//! What a node tells this crate, checked once.
+//! Network configuration and its validation.
 
 use std::fmt;
 use std::io;

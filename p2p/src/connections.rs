@@ -1,4 +1,4 @@
-//! Connections that come and go: the first of a peer, one more of it, the last.
+//! Handles a peer's first, additional and last connection opening or closing.
 
 use std::time::Instant;
 

@@ -1,7 +1,7 @@
-//! What libp2p counts by itself: its swarm, Kademlia, identify, ping, gossipsub and traffic.
+//! The metrics that libp2p collects itself: swarm, Kademlia, identify, ping, gossipsub and traffic.
 //!
-//! It has a registry of its own, in another form than ours. This module fills it and gives its text; which of it a
-//! node shows, under which bounds, is for the node to say.
+//! libp2p uses its own registry, in a different format from the node's. This module fills it and
+//! renders it as text; the node decides which series to expose and how to bound them.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! Finding peers: the rendezvous, the exchange of signed records, and whom to dial.
+//! Peer discovery: the rendezvous, the exchange of signed peer records, and the choice of peers to
+//! dial.
 //!
 //! ```text
 //! bootnode ──Kademlia: who provides this subnet?──► a few peers (hint only, can be squatted)

@@ -1,10 +1,11 @@
-//! One request or response on its stream.
+//! Framing of one request or response on its stream.
 //!
 //! ```text
 //! stream = length u32 BE ‖ Request    then, the other way,    length u32 BE ‖ Response
 //! ```
-//! A frame that breaks a rule is a value, not an IO error: libp2p reports an error of reading without
-//! the peer, and then nobody could be blamed for it.
+//!
+//! An invalid frame is returned as a value, not as an IO error: libp2p reports read errors without
+//! the peer, so the sender could not be penalized.
 
 use std::collections::HashMap;
 use std::io;

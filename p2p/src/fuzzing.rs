@@ -1,4 +1,4 @@
-//! Decoders of what peers send, as they are called behind libp2p. For the targets in `fuzz/` only.
+//! Exposes the decoders of peer input to the targets in `fuzz/`. Not for other use.
 
 use futures::executor::block_on;
 use futures::io::Cursor;

@@ -1,5 +1,5 @@
-//! Who may connect at all: ed25519 keys, not banned, and not too many from one address or relay; and how often
-//! a peer can make this node dial it again.
+//! Connection gating: requires an ed25519 key, rejects banned peers, limits connections per address
+//! and relay, and limits how often a peer can make this node redial it.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;

@@ -1,4 +1,4 @@
-//! Gossipsub: how it is set, what waits for a verdict, and what waits for a peer.
+//! Gossipsub configuration, and the messages that wait for validation or for a peer.
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::net::{Ipv4Addr, Ipv6Addr};

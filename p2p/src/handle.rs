@@ -1,4 +1,4 @@
-//! What the rest of the node holds: a cheap handle, and the events it gets.
+//! The interface for the rest of the node: a cheap handle and the events it receives.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,10 +1,10 @@
-//! Finds peers and moves bytes between them.
+//! Peer discovery, gossip and request-response transport, built on libp2p.
 //!
-//! The crate knows what a peer record is and nothing else of a subnet's life: it never looks into an
+//! The crate understands peer records and no other subnet data: it never inspects an
 //! item, a vote or a blob, never decides what is valid, and keeps nothing on disk. No libp2p type is
 //! in its public interface; peers are hotkeys, addresses are strings.
 //!
-//! Read first: [`Config`] and [`start`], then [`Handle`] (what to ask for) and [`Event`] (what happens).
+//! Read first: [`Config`] and [`start`], then [`Handle`] (commands) and [`Event`] (notifications).
 //! How it works is in `docs/spec/network.md`.
 //!
 //! ```text
@@ -17,10 +17,10 @@
 //! # Names
 //! Topics are `/ganglion/1/<subnet>/{tasks, outputs, weights, ops, agreement, peers}`, protocols
 //! `/ganglion/1/<subnet>/{rpc, kad, id}`; see [`topics`]. Gossip runs over `/meshsub/1.x`. The relay, `AutoNAT` and
-//! hole punch protocols have libp2p's names: what is asked by them waits until `identify` told the subnet.
+//! hole punch protocols have libp2p's names: their requests wait until `identify` confirms the subnet.
 //!
-//! # Who validates what
-//! | what | by whom |
+//! # Validation
+//! | data | validated by |
 //! |---|---|
 //! | key of a peer, bans, connections per address | this crate, before a connection counts |
 //! | size, counts and protobuf of requests and responses | this crate, before they are decoded |
@@ -30,7 +30,7 @@
 //! | content of requests and responses | the node; [`Handle::penalize`] for junk |
 //!
 //! # Scores
-//! A gossip score is a sum; below -20 a peer is not told what we have, below -50 own messages are not
+//! A gossip score is a sum; below -20 a peer receives no message announcements, below -50 own messages are not
 //! sent to it, below -80 nothing from it is read.
 //!
 //! | part | worth |
@@ -49,9 +49,9 @@
 //! # Limits
 //! Every queue, table and message has a bound, listed in [`limits`], each with its reason and a test.
 //!
-//! # What survives a restart
-//! Nothing here. The node keeps the records of [`Event::Record`] and gives them back as
-//! [`Config::known`]; with them a node finds the subnet although every bootnode is gone.
+//! # Persistence
+//! This crate persists nothing. The node stores the records of [`Event::Record`] and gives them back as
+//! [`Config::known`]; with them a node finds the subnet even if every bootnode is down.
 
 mod answers;
 mod behaviour;

@@ -1,4 +1,5 @@
-//! What the crate counts, through the `metrics` facade. The node's table of metrics tells what each means.
+//! The crate's metrics, reported through the `metrics` facade. The node's metrics table describes
+//! each one.
 
 use metrics::{counter, gauge};
 

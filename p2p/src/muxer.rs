@@ -1,7 +1,7 @@
-//! Yamux, with a bound on what one connection can make this node hold.
+//! Yamux with a limit on the memory that one connection can use.
 //!
-//! libp2p's own wrapper has no way to set one: the windows of a connection may grow to 1 GiB there. A window bounds the
-//! bytes of a stream that nobody read yet, and not what they cost.
+//! libp2p's own wrapper cannot set a limit: it lets the windows of a connection grow to 1 GiB. A
+//! window bounds a stream's unread bytes, not the memory they occupy.
 
 use std::collections::VecDeque;
 use std::io;

@@ -1,5 +1,5 @@
-//! Nodes that others cannot connect to: how one finds out, is reached through relays, and is connected directly
-//! after all.
+//! NAT traversal: detects that this node is unreachable, reserves slots at relays, and upgrades
+//! relayed connections to direct ones.
 //!
 //! ```text
 //! AutoNAT: a peer connects back ── it works ──► public: serves as a relay (`Relay::Auto`)

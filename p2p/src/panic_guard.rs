@@ -1,7 +1,8 @@
-//! Panics of a protocol of libp2p, kept from all else.
+//! Isolates panics in libp2p protocols.
 //!
-//! A connection is one task. When the handler of one protocol panics, the task is gone, but the swarm is never told: the
-//! peer counts as connected for ever, and no request to it ends. A panic of a behaviour takes the whole node's network.
+//! A connection is one task. If a protocol handler panics, the task ends without notifying the
+//! swarm: the peer counts as connected forever, and requests to it never complete. A panic in a
+//! behaviour stops the node's entire network.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::task::{Context, Poll};

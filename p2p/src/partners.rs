@@ -1,5 +1,5 @@
-//! Transfer partners: the participants that this node exchanges bundles with. Their connections have a budget of their
-//! own, beside `max_peers`, and are opened before a round needs them.
+//! Transfer partners: the participants that this node exchanges bundles with. Their connections
+//! have a separate budget, in addition to `max_peers`, and are opened before a round needs them.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;

@@ -1,4 +1,4 @@
-//! Peer records: what is taken from others, cheapest check first.
+//! Validation of received peer records, cheapest check first.
 
 use libp2p::{Multiaddr, PeerId};
 

@@ -1,4 +1,4 @@
-//! Requests and responses: kinds, limits, and what is under way.
+//! Requests and responses: their kinds and limits, and tracking of those in flight.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};

@@ -1,7 +1,8 @@
-//! What libp2p's own protocols are kept from: peers that are not known to be of this subnet.
+//! Restricts libp2p's built-in protocols to peers known to be in this subnet.
 //!
-//! The names of the relay, `AutoNAT` and hole punch protocols are fixed and do not carry the subnet, so a
-//! stranger could use them until `identify` tells who it is. What it asks for waits here until then.
+//! The names of the relay, `AutoNAT` and hole punch protocols are fixed and do not include the
+//! subnet, so any peer could use them before `identify` reports its subnet. Its requests wait here
+//! until then.
 
 use std::collections::{HashMap, HashSet};
 use std::task::{Context, Poll};

@@ -1,5 +1,5 @@
-//! Connections and streams that end although the other end stopped reading. libp2p waits for that without an end, and
-//! a connection that does not close keeps its place and all that it holds.
+//! Timeouts for closing connections and streams whose remote end has stopped reading. libp2p would
+//! wait forever, and the connection would keep its slot and its memory.
 
 use std::io;
 use std::pin::Pin;

@@ -2,7 +2,7 @@
 //! subnets on one host never mix.
 //!
 //! The gossip protocol itself keeps libp2p's own ids (`/meshsub/1.x`): a custom id would turn off
-//! version 1.2, with which a peer says that it does not want a large message again.
+//! version 1.2, with which a peer can decline duplicates of a large message.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! Gossip and requests on their way between swarm and node.
+//! Routes gossip and requests between the swarm and the node.
 
 use std::time::Instant;
 

@@ -1,4 +1,5 @@
-//! TCP with Noise and Yamux, names resolved by DNS, and circuits through relays; QUIC beside them if the feature is on.
+//! The transport: TCP with Noise and Yamux, DNS resolution and relay circuits, plus QUIC if that
+//! feature is enabled.
 
 use std::io;
 use std::pin::Pin;

@@ -1,5 +1,6 @@
-//! Bundle parts served to transfer partners. All partners ask at the same moment, so their requests wait in a queue for one
-//! of a few slots. They take neither the queue nor the answer memory that agreement needs.
+//! Serves bundle parts to transfer partners. All partners ask at the same moment, so their requests
+//! queue for one of a few slots. They use neither the queue nor the response memory that agreement
+//! needs.
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;

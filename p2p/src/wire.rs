@@ -1,8 +1,8 @@
-//! Counts before decoding: how many elements a request or response may hold.
+//! Limits the number of elements in a request or response before it is decoded.
 //!
-//! Two bytes on the wire can become a hundred in memory (an empty element of a repeated message), so
-//! a bound on bytes alone would let 8 MiB turn into hundreds. A walk over the fields, without
-//! allocation, refuses what no honest node sends before `prost` builds it.
+//! Two bytes on the wire can become a hundred in memory (an empty element of a repeated message),
+//! so a byte limit alone would let 8 MiB expand to hundreds. An allocation-free scan of the fields
+//! rejects counts that no honest node sends before `prost` builds the message.
 
 use ganglion_types::limits;
 

@@ -1,4 +1,4 @@
-//! What peers ask of the store.
+//! Answers peers' requests from the store.
 
 use ganglion_storage::Reader;
 use ganglion_types::limits;

@@ -1,4 +1,4 @@
-//! Certified epochs as one stream, for a backup.
+//! Exports and imports certified epochs as one stream, for backups.
 //!
 //! ```text
 //!  0        8         12          44        52       60        92
@@ -7,8 +7,10 @@
 //!  0      1        9         13                      13+n
 //!  ├ kind ┼ epoch ─┼ length ─┼ payload n … ──────────┼ chain 32 ─┤   1 a part of a snapshot, 2 an epoch, 0 the end
 //! ```
-//! Each record's chain covers everything before it, so a changed, missing or moved byte is seen at the record where it is.
-//! What is imported is trusted no further: every epoch is checked against the committee before and executed.
+//!
+//! Each record's chain hash covers everything before it, so a changed, missing or moved byte is
+//! detected at its record. Imported data is not trusted: every epoch is verified against the
+//! preceding committee and executed.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;

@@ -1,14 +1,17 @@
-//! What joins a participant to its store: what is written when, what a restart finds, what peers can read.
+//! Connects a participant to its store: persists its effects, recovers after a restart and serves
+//! stored data to peers.
 //!
-//! This crate does no IO of its own, reads no clock and knows no network: the node runs it over sled and files, the
-//! simulator over a disk that fails on command, and both run this same code.
+//! This crate does no IO of its own, reads no clock and has no network access. The node runs it
+//! over sled and files, and the simulator runs the same code over a disk with injected faults.
 //!
 //! ```text
-//! Participant ──effects──► Keeper ──rows, records──► Store        while running
+//! Participant ──effects──► StoreWriter ──rows, records──► Store   while running
 //! Store ──Recovered──► restart ──State, past──► Participant       at start
 //! Reader ──► answer, snapshots ──► peers                          at any time
 //! ```
-//! Read [`restart`] first (the order of recovery), then [`Keeper`] (the durable half of a host).
+//!
+//! Start with [`restart`] (the order of recovery), then `StoreWriter` (which writes a host's durable
+//! effects).
 
 #![cfg_attr(
     not(test),

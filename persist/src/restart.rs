@@ -1,10 +1,11 @@
-//! What a process does before its participant runs: the state, and what it must know of the process before it.
+//! Recovers the state and the previous process's records before the participant starts.
 //!
 //! ```text
 //! Store::open ─► recover ─► participant_past, known_forks, last_decided ─► Participant::new
 //!                   └ state ◄─ rows ◄─ genesis, or a snapshot; then every certified epoch that is not applied
 //! ```
-//! The log of the height to be closed is begun by the participant, once it may sign there.
+//!
+//! The participant starts the agreement log of the open height itself, once it may sign there.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,11 +1,13 @@
-//! Which items leave the certificate log, and when.
+//! Decides when items are pruned from the certificate log.
 //!
 //! ```text
 //!  epochs   1 ……………… segment ends ……… snapshot S ……… last − retained ……………… last
 //!           ├─ cuts and certificates ─┤├────────────── whole ──────────────────┤
 //! ```
-//! Items go once they are older than the time for which stake can be slashed and a snapshot of this node's own, read back
-//! and found to be the certified state, covers them: what is left rebuilds the tables from that snapshot.
+//!
+//! Items are pruned once they are older than the slashing period and are covered by a local
+//! snapshot that was read back and verified against the certified state. The tables can be rebuilt
+//! from that snapshot and the remaining items.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The durable half of a host: every effect that must be on the disk, as the store takes it.
+//! Writes a participant's durable effects to the store.
 
 use std::sync::Arc;
 

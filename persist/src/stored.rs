@@ -1,12 +1,14 @@
-//! The result of an epoch as the tables keep it.
+//! Encoding of an epoch's result in the tables.
 //!
 //! ```text
 //! (epoch, uid)      result row of that uid
 //! (epoch, u16::MAX) header of the result
 //! (epoch, u16::MAX - 1)  per state table: number u8 | digest 32
 //! ```
-//! No participant can have either of the last two numbers. The digests are what the state root of the
-//! cut was made of, so that an epoch executed again is compared table by table long after its rows went.
+//!
+//! The last two numbers are never valid uids. The digests are the inputs of the cut's state root,
+//! so a re-executed epoch can be compared table by table long after its state rows were
+//! overwritten.
 
 use ganglion_consensus::ledger::{State, Table};
 use ganglion_storage::{Reader, StoreError};

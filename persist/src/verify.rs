@@ -1,10 +1,12 @@
-//! Walks through everything that a store holds and compares each part with the others.
+//! Checks the consistency of everything in a store.
 //!
 //! ```text
 //!  certificate log ─► chain of cuts ─► certificates against committees ─► items against cuts
 //!        └─► tables: cuts, certificates, results ─► state against the applied cut ─► snapshots against the log
 //! ```
-//! Committees need no trust: each cut names the digest of the one that certifies the next.
+//!
+//! Committees need not be trusted: each cut contains the digest of the committee that certifies the
+//! next.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! Content by digest, kept by age within a bound of bytes: items, list bodies, blobs.
+//! Content-addressed storage of items, list bodies and blobs, evicted by age to stay within a byte
+//! limit.
 
 use crate::{
     codec::Fields,

@@ -1,9 +1,10 @@
-//! What this node has said at one height: votes, locks, its own list.
+//! Write-ahead log of this node's votes, locks and inclusion list at one height.
 //!
-//! One file per epoch, `agreement-<epoch, 20 digits>.log`, of numbered opaque records. A record is written and synced, then
-//! the [watermark](crate::watermark) that names it, then the message goes out. So a file that holds the record which the
-//! watermark names is *whole*, and what lies torn behind it never left this node and is cut. A file that does not is not
-//! whole, and the node stays mute at that height.
+//! Each epoch has one file, `agreement-<epoch, 20 digits>.log`, of numbered opaque records. A
+//! record is written and synced, then the [watermark](crate::watermark) that refers to it, and only
+//! then is the message sent. A file that contains the watermark's record is therefore *intact*; a
+//! torn tail after it was never sent and is truncated. If that record is missing, the node signs
+//! nothing at that height.
 
 use std::{
     io,

@@ -1,7 +1,7 @@
-//! The seam between the tables and what keeps them.
+//! The interface between the tables and the key-value store.
 //!
-//! A backend is one ordered map of bytes. All tables live in it under one-byte prefixes, because a sled batch is atomic
-//! within one tree only.
+//! A backend is one ordered map of bytes. All tables share it under one-byte prefixes, because a
+//! sled batch is atomic only within one tree.
 
 use std::fmt;
 

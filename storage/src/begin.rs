@@ -1,4 +1,4 @@
-//! Beginning with the state after some epoch, and not with genesis.
+//! Initialises a store from the state after a given epoch instead of genesis.
 
 use crate::{
     certificate_log::Logged,

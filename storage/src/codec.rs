@@ -1,4 +1,4 @@
-//! Reading fixed-width big-endian fields without ever panicking on what a disk gives back.
+//! Reads fixed-width big-endian fields from untrusted disk data without panicking.
 
 use std::sync::OnceLock;
 

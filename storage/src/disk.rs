@@ -1,4 +1,4 @@
-//! The seam between this crate and a file system.
+//! The file system abstraction of this crate.
 //!
 //! Every file of the store but sled's own goes through [`Disk`], so that the tests and the simulator can cut the power
 //! between any two operations ([`crate::faulty::FaultyDisk`]) while the shipped code runs unchanged.

@@ -1,4 +1,4 @@
-//! What can go wrong, as facts.
+//! Errors of opening and using a store.
 
 use std::{
     io,

@@ -1,4 +1,4 @@
-//! A disk in memory that fails the way disks fail.
+//! An in-memory disk with realistic fault injection.
 //!
 //! ```text
 //!  write ──► content ──► (un-synced changes, in order) ──sync_data──► durable

@@ -1,11 +1,12 @@
-//! What proves that an epoch has two certified cuts: one file per epoch, written once and never changed.
+//! Fork evidence: proof that an epoch has two certified cuts, in one immutable file per epoch.
 //!
 //! ```text
 //!  0        8         12          44       52         84
 //!  ├ magic ─┼ format ─┼ subnet id ┼ epoch ─┼ hash 32 ─┼ payload … ┤     "GNGLFORK", 1
 //! ```
-//! `hash` covers everything else. Kept beside the tables, which may be rebuilt: a node that knows of a fork
-//! must not forget it.
+//!
+//! `hash` covers everything else. The file is separate from the tables, which may be rebuilt,
+//! because a node must never forget a fork.
 
 use std::{
     io,

@@ -1,4 +1,4 @@
-//! What is in a data directory, found without changing or locking it: also beside a running node.
+//! Inspects a data directory without changing or locking it, even while a node is running.
 
 use std::{
     fs, io,

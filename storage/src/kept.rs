@@ -1,4 +1,5 @@
-//! What a store keeps beside its epochs: values of the node's own, items, list bodies, blobs and peers, each bounded.
+//! Bounded auxiliary data of a store: node-local values, items, list bodies, blobs and peer
+//! records.
 
 use std::collections::BTreeMap;
 

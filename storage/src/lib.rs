@@ -1,9 +1,9 @@
-//! Keeps what must survive a crash.
+//! Crash-safe storage for a node.
 //!
-//! It takes bytes and gives bytes back: what an item, a vote or a ledger row means is decided above. It reads no clock,
+//! It stores opaque bytes; higher layers interpret items, votes and ledger rows. It reads no clock,
 //! draws no entropy and spawns no thread of its own beyond the one that opens sled.
 //!
-//! Read [`Store`] first (one data directory, one writer), then [`Recovered`] (what a restart finds), then [`Reader`] (any
+//! Read [`Store`] first (one data directory, one writer), then [`Recovered`] (the result of recovery), then [`Reader`] (any
 //! thread). The files are [`certificate_log`], [`agreement_log`] and [`watermark`]; the bytes of all of them are in
 //! `docs/spec/storage.md`.
 //!
@@ -39,11 +39,11 @@
 //! | f1 | (journal) | none | a step too large for one batch |
 //!
 //! # Invariants
-//! - The unit of atomicity is the step: one call that writes. Whatever its size it happens whole or not at all.
-//! - What [`Store::commit_epoch`] and [`Store::persist`] have returned `Ok` for survives the loss of power.
+//! - The unit of atomicity is the step: one call that writes. It is atomic whatever its size.
+//! - Data for which [`Store::commit_epoch`] or [`Store::persist`] returned `Ok` survives a power loss.
 //! - The certificate log is ahead of the tables by at most one epoch, never behind.
 //! - After a failed write or sync nothing more is written ([`StoreError::Poisoned`]).
-//! - Whatever the disk gives back, callers get a value or an error, never a panic and never other bytes than were written.
+//! - Whatever the disk returns, callers get a value or an error, never a panic and never other bytes than were written.
 
 #![cfg_attr(
     not(test),

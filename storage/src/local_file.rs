@@ -1,11 +1,13 @@
-//! Values of the node's own, one file each: what no certificate brings back.
+//! Node-local values that cannot be rebuilt from certificates, one file each.
 //!
 //! ```text
 //!  local-<name>
 //!  0        8         12          44         76
 //!  ├ magic ─┼ format ─┼ subnet id ┼ hash 32 ─┼ value … ┤     "GNGLLOCL", 1
 //! ```
-//! No table, because tables may be made again: a row of weights that was committed to and is lost cannot be opened.
+//!
+//! They are not stored in a table, because tables may be rebuilt, and committed weights that are
+//! lost cannot be revealed.
 
 use std::{io, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! One process per data directory.
+//! The lock that restricts a data directory to one process.
 
 use std::{
     fs,

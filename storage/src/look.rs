@@ -1,6 +1,7 @@
-//! A data directory as a start would find it, without changing anything in it.
+//! Opens a data directory as a start would, without modifying it.
 //!
-//! Files are read in place. The tables are opened in a copy, among the system's temporary files: sled writes when it opens.
+//! Files are read in place. The tables are opened from a copy in the system's temporary directory,
+//! because sled writes when it opens.
 
 use std::{
     fs, io,

@@ -1,10 +1,12 @@
-//! From the layouts of older releases to the present one, at open and before anything is read.
+//! Migrates the layouts of older releases to the current one, at open and before anything is read.
 //!
 //! ```text
 //!  open ─► bring_up ─► for each migration, oldest first: found? ─► write the new beside the old ─► sync ─► remove the old
 //! ```
-//! Each can be interrupted anywhere: as long as the old part is there it counts, and the migration begins again. There is no
-//! way back: a release that does not know the new layout refuses it by its format number.
+//!
+//! A migration can be interrupted at any point: the old data stays authoritative until it is
+//! removed, and the migration starts over. There is no downgrade: an older release rejects the new
+//! layout by its format number.
 
 use std::{io, path::PathBuf, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Making a data directory, and finding out what one still knows.
+//! Creates a data directory, or opens one and recovers its contents.
 
 use std::{io, path::Path, sync::Arc};
 

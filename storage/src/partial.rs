@@ -1,7 +1,9 @@
-//! Pieces of a snapshot that is being fetched, so that a restart or another peer goes on where the last one ended.
+//! Stores the pieces of a snapshot download, so that it can resume after a restart or from another
+//! peer.
 //!
-//! One file, `snapshots/joining`, of frames; a piece's payload is its number and its bytes. Nothing is synced: a piece
-//! that a loss of power takes or tears is fetched again. Whoever reads pieces back checks them as those that came from a peer.
+//! The file `snapshots/joining` consists of frames, each with a piece's number and bytes. Nothing
+//! is synced: a piece that is lost or torn in a power loss is fetched again. The caller must verify
+//! pieces it reads back as if they came from a peer.
 
 use std::{io, path::Path, sync::Arc};
 

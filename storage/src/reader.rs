@@ -1,4 +1,4 @@
-//! Reading from any thread.
+//! Read access to a store from any thread.
 
 use std::sync::Arc;
 

@@ -1,11 +1,13 @@
-//! Putting damaged parts aside, so that a start can make them again. A copy of everything stays.
+//! Quarantines damaged parts so that the next start can rebuild them. A copy of everything is kept.
 //!
 //! ```text
 //!  certificates-*.log ─ epochs to keep ─► certificates.new/ ─ whole and synced ─► certificates.mended/ ─┐
 //!  certificates-*.log ─► certificates.corrupt-1/                                                         │
 //!  certificates-*.log ◄──────────────────────────────────────────────────────────────────────────────────┘
 //! ```
-//! Interrupted anywhere, a second run ends it: without `certificates.mended/` nothing was moved yet.
+//!
+//! If a repair is interrupted, a second run completes it. Nothing is moved until
+//! `certificates.mended/` exists.
 
 use std::{
     fs, io,

@@ -1,7 +1,7 @@
-//! Which tables there are and how their keys are written.
+//! The tables and their key encodings.
 //!
 //! Every key begins with the byte of its table; numbers in keys are big-endian, so key order is number order. This list is
-//! the only place where prefixes are given out; a new layout raises [`SCHEMA`].
+//! the only place where prefixes are assigned; a new layout raises [`SCHEMA`].
 
 use std::marker::PhantomData;
 

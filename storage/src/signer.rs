@@ -1,4 +1,5 @@
-//! Whose signing history a directory holds: a node that gets another hotkey must not go on from the history of the one before.
+//! Tracks which hotkey a directory's slashing-protection data belongs to, so that a new hotkey
+//! never continues from the previous one's data.
 //!
 //! ```text
 //!  signer                       whose are `watermark`, `agreement-<epoch>.log` and `retired`
@@ -7,8 +8,9 @@
 //!
 //!  another key: its first watermark, if it never signed here ► files in place put away ► signer ► its files put in place
 //! ```
-//! Interrupted anywhere, the next start ends it, for whichever key: what is put away is always of the key in its name, and what
-//! is in place of the one in `signer`.
+//!
+//! If a switch is interrupted, the next start completes it, for any key: archived files always
+//! belong to the key in their name, and active files to the key in `signer`.
 
 use std::{
     collections::BTreeSet,

@@ -1,10 +1,12 @@
-//! How far a node has signed, for whoever moves its key to another machine.
+//! Exports and imports slashing-protection data, for moving a key to another machine.
 //!
 //! ```text
 //!  source: read ─► file ─► retire          target: adopt ─► mute through that epoch ─► signs from the next one on
 //! ```
-//! The directory is locked meanwhile. Nothing here ever lowers a watermark. On both sides a second file says the same, since one
-//! lost file must not let two machines sign: `retired`, with what was given away, and an agreement log of the epoch taken over.
+//!
+//! The directory is locked throughout, and a watermark is never lowered. Each side keeps a second
+//! record, because one lost file must not let two machines sign: `retired` on the source, with the
+//! exported data, and an agreement log for the imported epoch on the target.
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 

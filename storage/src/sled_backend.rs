@@ -1,10 +1,10 @@
-//! sled, kept at arm's length.
+//! The sled backend, with workarounds for sled's measured behaviour (see `docs/spec/storage.md`).
 //!
-//! What it needs from us (measured, see `docs/spec/storage.md`): its `flush` leaves the drive's cache alone, so the database
-//! file is synced after it; its settings (`conf`) it writes once and never syncs, and refuses to open when they are torn, so
-//! they are synced at every opening; on a damaged file it panics, mostly inside `open`, so every call is caught and opening runs on a
-//! thread of its own; a stray `snap.*.generating` stops it from opening, so those go first; pages over 128 KiB leave the
-//! database file for files that nothing syncs, so rows stay small (see [`crate::table`]).
+//! - Its `flush` does not flush the drive's cache, so the database file is synced afterwards.
+//! - It never syncs its settings (`conf`) and does not open if they are torn, so they are synced at every open.
+//! - It panics on a damaged file, mostly in `open`, so panics are caught on every call and opening runs on its own thread.
+//! - A stray `snap.*.generating` file prevents opening, so those are removed first.
+//! - Pages over 128 KiB go to separate files that are never synced, so rows are kept small (see [`crate::table`]).
 
 use std::{
     any::Any,

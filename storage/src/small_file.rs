@@ -1,10 +1,11 @@
-//! A small file that is there whole or not at all.
+//! Small checksummed files that are written atomically.
 //!
 //! ```text
 //!  0       n          n + 32
 //!  ├ head ─┼ hash 32 ─┼ payload … ┤
 //! ```
-//! The head says what the file is and whose; `hash` covers head and payload.
+//!
+//! The head identifies the file's type and owner; `hash` covers head and payload.
 
 use std::{io, path::Path};
 

@@ -1,11 +1,12 @@
-//! Snapshots of the state, one file each.
+//! State snapshots, one file each.
 //!
 //! ```text
 //!  0        8         12       16                                    16+36n     48+36n
 //!  ├ magic ─┼ format ─┼ parts ─┼ n times: length u32 │ digest 32 ─ … ─┼ hash 32 ─┼ part 0 │ part 1 │ …
 //! ```
-//! What the parts are is the caller's business: a header, the certified cut, the chunks. A file is there
-//! whole or not at all, and is never changed.
+//!
+//! The caller defines the parts: a header, the certified cut and the chunks. A file is written
+//! atomically and never changed.
 
 use std::{
     io,

@@ -1,14 +1,14 @@
-//! One data directory, opened.
+//! The store: an open data directory.
 //!
 //! ```text
 //!  <dir>/lock                     held while the process lives
 //!  <dir>/certificates-<n>.log     every certified epoch, from which the state can be rebuilt
 //!  <dir>/state/                   tables, in sled
-//!  <dir>/agreement-<epoch>.log    what this node said at the height being decided
+//!  <dir>/agreement-<epoch>.log    what this node signed at the height being decided
 //!  <dir>/watermark                how far it signed
-//!  <dir>/retired                  that its signing history was given away
-//!  <dir>/signer                   whose the last three are
-//!  <dir>/local-<name>             what no certificate brings back
+//!  <dir>/retired                  marks that its slashing-protection data was exported
+//!  <dir>/signer                   the hotkey that the last three belong to
+//!  <dir>/local-<name>             values that cannot be rebuilt from certificates
 //!
 //!  at a height:  record ► sync ► watermark ► sync ► send                        Store::record, Store::persist
 //!  at decide:    certificate log ► sync ► tables, one step ► flush ► sync       Store::commit_epoch

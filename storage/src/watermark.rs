@@ -1,15 +1,17 @@
-//! How far this node has signed, in a file of two slots.
+//! The watermark: how far this node has signed, stored in a file with two slots.
 //!
 //! ```text
 //!  byte 0                      4096
 //!  ├─ slot 0 (154 bytes) ─ … ──├─ slot 1 (154 bytes) ─┤
 //! ```
-//! The generation rises by one per write and its parity picks the slot, so a torn write leaves the other slot whole. The
-//! valid slot with the higher generation counts. The byte layout is in `docs/spec/storage.md`.
 //!
-//! Damage of the newer slot brings the older one back. For what is written once per vote that is harmless: the records in
-//! the agreement log say the same and more. What has no record behind it (a new epoch, reserved item numbers) is
-//! therefore written to both slots.
+//! The generation increases by one per write and its parity selects the slot, so a torn write
+//! leaves the other slot intact. The valid slot with the higher generation is current. The byte
+//! layout is in `docs/spec/storage.md`.
+//!
+//! Damage to the newer slot restores the older one. That is harmless for per-vote updates, because
+//! the agreement log records them too. Updates without a log record (a new epoch, reserved item
+//! numbers) are therefore written to both slots.
 
 use std::{io, path::Path, sync::Arc};
 

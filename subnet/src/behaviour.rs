@@ -1,7 +1,8 @@
-//! How a participant misbehaves, for testnets: what the rules cost whoever breaks them.
+//! Deliberate misbehaviour, which testnets use to measure the cost of breaking the rules.
 //!
-//! Nobody else gets here: a participant is honest unless its [`Config`](crate::Config) says otherwise.
-//! Each departs from the honest path in one place and keeps to it everywhere else:
+//! A participant is honest unless its [`Config`](crate::Config) selects a behaviour. Each behaviour
+//! deviates in one step and is otherwise honest:
+//!
 //! ```text
 //! behaviour    where             instead of the honest step
 //! copier       publish_weights   the stake-weighted mean of the rows that others last showed

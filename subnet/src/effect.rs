@@ -1,4 +1,4 @@
-//! What a participant wants done, in this order.
+//! Effects: the actions that a participant asks its host to perform, in order.
 
 use std::sync::Arc;
 

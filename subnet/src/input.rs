@@ -1,4 +1,4 @@
-//! What a participant is told.
+//! Inputs: the events that drive a participant.
 
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 

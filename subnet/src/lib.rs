@@ -1,15 +1,15 @@
-//! The life of one participant, from task to certificate.
+//! The state machine of one subnet participant, from tasks to certificates.
 //!
-//! This crate refuses to do IO, to read a clock or to draw randomness: [`Participant::step`] takes an
-//! [`Input`] with the time of both clocks and gives [`Effect`]s, which [`runner::Runner`] carries out
-//! in order over one [`runner::Host`].
+//! This crate does no IO, reads no clock and draws no randomness: [`Participant::step`] takes an
+//! [`Input`] with the time of both clocks and returns [`Effect`]s, which [`runner::Runner`]
+//! performs in order on one [`runner::Host`].
 //!
-//! Read first: [`participant`] (the states), [`effect`] (what comes out), [`close`] (how an epoch
-//! ends), [`voting`] (who may sign).
+//! Start with [`participant`] (the states), [`effect`] (the outputs), [`close`] (how an epoch ends)
+//! and [`voting`] (when signing is allowed).
 //!
-//! Effect order: what is logged and synced stands before what is sent, and the runner stops at the
-//! first durable effect that fails. What survives a restart: the certified state, the agreement log
-//! and watermark of the height in progress, reserved item numbers, the validator's moving averages.
+//! Effect order: data is logged and synced before it is sent, and the runner stops at the first
+//! durable effect that fails. A restart preserves the certified state, the agreement log and
+//! watermark of the height in progress, reserved item numbers, and the validator's moving averages.
 #![deny(clippy::float_arithmetic, clippy::arithmetic_side_effects, clippy::as_conversions)]
 #![cfg_attr(
     not(test),

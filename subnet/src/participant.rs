@@ -1,4 +1,4 @@
-//! One participant of one subnet: `step(now, input) -> effects`, and nothing else.
+//! One participant of one subnet, as a pure state machine: `step(now, input) -> effects`.
 //!
 //! ```text
 //!            genesis            deadline, or lists of > 1/3      lists of > 2/3
@@ -6,9 +6,11 @@
 //!                        ▲                                                          │
 //!                        └────────────── commit (decided, or fetched) ◄─────────────┘
 //! ```
-//! Validators, miners and observers run the same code: what they hold (a seat, a uid, nothing)
-//! decides what they say. The parts live in modules of their own: [`crate::round::tasks`] and the work of a
-//! window in `work`, lists and agreement in `close`, catch-up in `sync`, the right to sign in `voting`.
+//!
+//! Validators, miners and observers run the same code; whether they are in the committee or have a
+//! uid determines what they sign. The work of a window is in `round` (see [`crate::round::tasks`]),
+//! lists, agreement and slashing protection in `close`, item exchange in `exchange`, and syncing in
+//! `catch_up`.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -65,7 +67,7 @@ pub struct Config {
     pub frozen: bool,
 }
 
-/// The state machine. See the module's head.
+/// The state machine of a validator, miner or observer: turns inputs into effects.
 #[derive(Debug)]
 pub struct Participant {
     pub(crate) config: Config,

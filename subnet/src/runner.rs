@@ -1,13 +1,13 @@
-//! Carries out effects, in order, over one host.
+//! Performs a participant's effects, in order, on one host.
 //!
 //! ```text
 //! input ──► Participant::step ──► effect, effect, … ──► Host
 //!   ▲                                  │
 //!   └────────── timers ◄───────────────┘
 //! ```
-//! The host is the world: the node's real one, or a simulator's. If a durable effect fails, nothing
-//! that follows it is carried out, and the runner takes no further input: what was not recorded must
-//! not be said.
+//!
+//! The host is either the real node or the simulator. If a durable effect fails, the runner
+//! performs no later effect and accepts no further input, so that nothing unrecorded is sent.
 
 use std::collections::BTreeMap;
 

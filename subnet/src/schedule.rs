@@ -1,4 +1,4 @@
-//! When things happen within an epoch (`docs/spec/epoch.md`).
+//! The timing of the phases of an epoch (`docs/spec/epoch.md`).
 //!
 //! ```text
 //! window opens                commit   batches    weights          deadline

@@ -1,4 +1,4 @@
-//! The contract `GanglionAnchor`: its bindings, made of its source, and payloads as it says them.
+//! Bindings of the `GanglionAnchor` contract, generated from its source, and payload conversions.
 
 use alloy::primitives::{Address, Bytes, LogData, hex};
 use alloy::sol_types::{SolCall as _, SolEvent as _};

@@ -1,4 +1,4 @@
-//! The account that pays, and what it signs.
+//! The key of the paying account, and transaction signing.
 
 use alloy::consensus::{SignableTransaction as _, Signed, TxEip1559};
 use alloy::eips::eip2718::{Decodable2718 as _, Encodable2718 as _};

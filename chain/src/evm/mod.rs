@@ -1,4 +1,4 @@
-//! Anchors in the contract `GanglionAnchor` of an EVM chain.
+//! Anchors in the `GanglionAnchor` contract on an EVM chain.
 //!
 //! ```text
 //! prepare   fees of the newest block, gas by trial, nonce given or next; signed, told to nobody
@@ -6,7 +6,8 @@
 //! find      logs of the contract, from the block it was made in
 //! verify    receipt, block hash at its height, final height
 //! ```
-//! Final is what the chain's node calls `finalized`, or a number of blocks where the settings say so.
+//!
+//! A block is final when the chain's node reports it as `finalized`, or at a configured depth.
 
 mod contract;
 mod key;

@@ -1,4 +1,4 @@
-//! What the chain is asked that costs nothing.
+//! Read-only queries of an EVM chain.
 
 use std::ops::RangeInclusive;
 

@@ -1,7 +1,8 @@
-//! How requests get to the chain's node and answers back: HTTP with or without TLS, bounded in bytes and time.
+//! JSON-RPC transport over HTTP or HTTPS, with size and time limits.
 //!
-//! alloy's own HTTP transport reads an answer of any length into memory. This one has the node's HTTP client beneath it, on
-//! tokio's blocking threads, and follows no redirect: whom the operator named is asked, and nobody else.
+//! alloy's own HTTP transport reads a response of any length into memory. This one uses the node's
+//! HTTP client on tokio's blocking threads and follows no redirects, so it only contacts the
+//! configured endpoint.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;

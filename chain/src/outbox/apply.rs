@@ -1,4 +1,4 @@
-//! What answers of a chain mean for what is under way.
+//! Applies a chain's responses to the pending anchors.
 
 use ganglion_types::Epoch;
 

@@ -1,4 +1,4 @@
-//! Carries out what the outbox asks, with one chain and the node's own cuts.
+//! Performs the outbox's requests against one chain, using the node's own cuts.
 
 use ganglion_types::{CutId, Epoch, SubnetId};
 

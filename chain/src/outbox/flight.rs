@@ -1,4 +1,4 @@
-//! One anchor on its way.
+//! The state of one pending anchor.
 
 use ganglion_types::Epoch;
 

@@ -1,7 +1,7 @@
-//! Brings every certified epoch to a chain once, through crashes on both sides (`docs/spec/anchors.md`, section 4).
+//! Anchors every certified epoch once, despite crashes of either side (`docs/spec/anchors.md`, section 4).
 //!
-//! A state machine without a clock, a network or a thread: [`Outbox::step`] takes what happened and says what to ask
-//! the chain next. What it must not forget is on its [`Medium`] before it says so.
+//! A state machine without a clock, a network or a thread: [`Outbox::step`] takes an event and returns what to ask
+//! the chain next. State that must survive a crash is written to its [`Medium`] first.
 //!
 //! ```text
 //! certified ──► queued ──find: somebody did it?──► prepared ══synced══► submitted ──► included ──► final
@@ -9,7 +9,7 @@
 //!                 │ └── dropped: all transactions dead┘ └─ replaced: waits ─┘◄── undone ─┘
 //!                 └──── undone: somebody else's block is gone
 //! ```
-//! The queue holds no epochs: it is what lies between the newest certified epoch and those under way, and the
+//! The queue stores no epochs: it is the range between the pending epochs and the newest certified one, and the
 //! cuts are in the node's own log. So it needs no bound, and an epoch that waits is coalesced with those after it.
 //!
 //! # Why a crash is harmless

@@ -1,4 +1,4 @@
-//! The outbox and its file: opened after whatever happened, and kept small.
+//! Opens and recovers the outbox's file, and compacts it.
 
 use std::collections::VecDeque;
 use std::io;

@@ -1,7 +1,8 @@
-//! What anchors have cost.
+//! Accounts for the fees paid for anchors.
 //!
-//! An anchor that is final, or of which no transaction can be included any more, is owed for: its transactions are asked for
-//! once, and the record of the sum takes it off the list. So a crash between any two steps counts nothing twice.
+//! Once an anchor is final, or none of its transactions can be included any more, its cost is
+//! pending. Its transactions are queried once, and the record of the sum also removes it from the
+//! list, so a crash between any two steps counts nothing twice.
 
 use super::{Flight, Outbox, OutboxError, Record};
 use crate::{AnchorError, Medium, limits};

@@ -1,4 +1,4 @@
-//! What the outbox writes down (`docs/spec/anchors.md`, section 4).
+//! The record format of the outbox's file (`docs/spec/anchors.md`, section 4).
 //!
 //! ```text
 //! frame = length u32 BE ‖ check 8 ‖ body         check = the first 8 bytes of the Merkle leaf of body

@@ -1,13 +1,14 @@
-//! The calls that carry an anchor, and what a call of somebody else carries.
+//! Encodes the calls that carry an anchor, and extracts anchors from other accounts' calls.
 //!
 //! ```text
 //! remark       System.remark_with_event(payload)
 //! commitment   Commitments.set_commitment(netuid, { fields: [Raw128(head), Raw56(tail)] })
 //! both         Utility.batch_all([remark, commitment])
 //! ```
-//! A commitment's fields have at most 128 bytes, and a runtime of 2024 knows no longer ones; a payload takes two of the
-//! three fields. A batch counts only in the form that fails as a whole, so that "the extrinsic succeeded" says
-//! that each call in it did.
+//!
+//! A commitment's fields have at most 128 bytes, and runtimes from 2024 support no longer ones; a
+//! payload takes two of the three fields. Only atomic batches count, so that the success of the
+//! extrinsic implies the success of each call in it.
 
 use subxt::dynamic::{self, Value};
 use subxt::ext::scale_decode::DecodeAsType;

@@ -1,8 +1,9 @@
-//! The anchors in the blocks of the last while, found by reading them.
+//! Finds anchors by scanning recent blocks.
 //!
-//! A remark leaves no state, so whoever looks for one reads blocks. What stands in final blocks is kept in memory, so that
-//! each block is read once; what is not final is read anew each time. The memory decides nothing: it is dropped when the
-//! chain turns out to be another one, and a new process reads the same blocks again.
+//! A remark leaves no state, so it can only be found by reading blocks. Anchors in finalized blocks
+//! are cached, so that each such block is read once; other blocks are read again each time. The
+//! cache is not authoritative: it is dropped if the chain turns out to be a different one, and a
+//! new process reads the same blocks again.
 
 use std::collections::VecDeque;
 

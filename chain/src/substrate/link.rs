@@ -1,4 +1,4 @@
-//! The connection to a node of the chain, made when it is needed and anew when it is lost.
+//! The connection to a chain node, opened on demand and reopened when lost.
 
 use std::fmt;
 use std::sync::Arc;

@@ -1,11 +1,11 @@
-//! The registry of a subnet of subtensor, read at a final block.
+//! Reads the registry of a subtensor subnet at a finalized block.
 //!
-//! The runtime answers `SubnetInfoRuntimeApi.get_metagraph` with a typed value whose fields are told by its metadata, so fields may be
-//! added and moved without a change here. Runtimes of 2024 and before answer with bytes of their own and say
-//! nothing about them: those are refused, not guessed at.
+//! `SubnetInfoRuntimeApi.get_metagraph` returns a typed value described by the runtime's metadata,
+//! so fields may be added or moved without a change here. Runtimes from 2024 and earlier return
+//! opaque bytes and are rejected.
 //!
-//! Which block is read decides what is read, so nodes take the newest final one whose height is a multiple of a
-//! number they share.
+//! The result depends on the block, so all nodes read the newest finalized block whose height is a
+//! multiple of a shared interval.
 
 use std::num::NonZeroU64;
 

@@ -1,21 +1,23 @@
-//! Anchors on a Substrate chain, signed by the hotkey of the node itself.
+//! Anchors on a Substrate chain, signed with the node's hotkey.
 //!
-//! Nothing about a chain is compiled in: calls are encoded, and answers decoded, by the metadata that the chain's runtime
-//! gives for the block in question. Finality is the chain's own ("finalized head"); everything that this backend calls
-//! final is at or below it.
+//! Nothing about a chain is compiled in: calls are encoded and responses decoded with the runtime's
+//! metadata for the block in question. Finality is the chain's own: everything that this backend
+//! reports as final is at or below the finalized head.
 //!
 //! ```text
 //!   prepare   final block = birth of the era ── nonce, call, fee ──► signed bytes, valid for ERA blocks
 //!   status    blocks of the last while ──► an anchor of ours? ──► else: nonce used or era over? ──► Dead
 //! ```
-//! A transaction dies by itself: after the last block of its era is final without it, it can never be included, and so
-//! nothing has to be undone before another one is made. What is replaced before that takes the same nonce, so
-//! that the runtime admits one of the two.
+//!
+//! Transactions expire: once the last block of its era is finalized without it, a transaction can
+//! never be included, so nothing has to be undone before another is created. An earlier replacement
+//! reuses the nonce, so the runtime accepts only one of the two.
 //!
 //! # Deviations
-//! - The fee of a Substrate transaction is set by the runtime when it is included; `fee_max` is its word when it was made.
-//! - A failed transaction uses its nonce up. Its status is [`Status::Dead`], and the reason is told by the next `prepare`,
-//!   which asks the chain for what made it fail (registration, room, balance).
+//!
+//! - The runtime sets the fee of a transaction on inclusion; `fee_max` is its estimate at the time of creation.
+//! - A failed transaction consumes its nonce. Its status is [`Status::Dead`], and the next `prepare` reports the reason
+//!   by querying the chain for the possible causes (registration, commitment space, balance).
 
 mod account;
 mod call;

@@ -1,8 +1,9 @@
-//! How often a hotkey may commit on subtensor.
+//! Computes how often a hotkey may set a commitment on subtensor.
 //!
-//! A runtime of today counts `max(100, bytes)` of every commitment against `MaxSpace` per hotkey and tempo; one of 2024 wanted a number of
-//! blocks between two. When a tempo begins differs between versions, so commitments are spread evenly: in any window
-//! of one tempo there are then at most as many as fit, wherever it begins.
+//! Current runtimes count `max(100, bytes)` of every commitment against `MaxSpace` per hotkey and
+//! tempo; runtimes from 2024 required a number of blocks between two commitments. The start of a
+//! tempo differs between versions, so commitments are spread evenly: any window of one tempo then
+//! stays within the limit.
 
 use crate::PAYLOAD_BYTES;
 

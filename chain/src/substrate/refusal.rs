@@ -1,10 +1,10 @@
-//! What a Substrate node's refusals mean for a transaction of ours.
+//! Classifies the errors with which a Substrate node rejects a transaction.
 //!
 //! | from the node | meaning | what follows |
 //! |---|---|---|
-//! | 1013 | it holds these bytes already | as good as accepted |
-//! | 1010 stale, ancient birth block, bad proof | nonce used, era over, or signed for a runtime that was replaced | ask the chain, prepare anew |
-//! | 1010 future | the chain has gone back behind our nonce | ask the chain, prepare anew |
+//! | 1013 | it already has this transaction | treated as accepted |
+//! | 1010 stale, ancient birth block, bad proof | nonce used, era over, or signed for a runtime that was replaced | ask the chain, prepare again |
+//! | 1010 future | the chain has gone back behind our nonce | ask the chain, prepare again |
 //! | 1010 payment | the account cannot pay | held until it is funded |
 //! | 1010 exhausts resources, 1012 banned, 1016 pool full | not now | later |
 //! | 1014 | another transaction has this nonce in the pool | prepare with a tip |

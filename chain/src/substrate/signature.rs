@@ -1,8 +1,8 @@
-//! Whether the account named in an extrinsic signed it: the one thing about an anchor that no node of the chain can forge.
+//! Verifies an extrinsic's signature, the only part of an anchor that a chain node cannot forge.
 //!
-//! What is signed is the call, what the extrinsic says about itself, and what it only implies: the versions of the
-//! runtime, the chain's first block and the block its era begins with. All but the last is known here; a wrong word of
-//! the node about that one makes the signature fail.
+//! The signature covers the call, the extrinsic's explicit fields, and implicit data: the runtime
+//! versions, the genesis block and the first block of the era. All but the last are known here; if
+//! the node misreports that one, verification fails.
 
 use ed25519_dalek::VerifyingKey;
 use subxt::client::{ClientAtBlock, OfflineClientAtBlockT};

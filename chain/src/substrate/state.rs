@@ -1,4 +1,4 @@
-//! What the chain's state says about an account: by names, decoded by the metadata of the block.
+//! Reads an account's on-chain state by storage name, decoded with the block's metadata.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Whether an anchor stands where somebody says it stands: for readers without a key.
+//! Verifies that an anchor is at its claimed location. Needs no key.
 
 use subxt::config::substrate::H256;
 

@@ -1,4 +1,4 @@
-//! What a message must pass before its signature is looked at, cheapest first.
+//! Checks that a message must pass before its signature is verified, cheapest first.
 
 use arc_malachitebft_core_consensus::Input;
 use arc_malachitebft_core_types as bft;

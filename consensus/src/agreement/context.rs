@@ -1,4 +1,4 @@
-//! Our types as the BFT core wants to see them. Private: nothing here leaves the module.
+//! Adapts this crate's types to the BFT core's traits. Private to the agreement module.
 
 use std::fmt;
 use std::sync::Arc;

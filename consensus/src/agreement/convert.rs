@@ -1,4 +1,4 @@
-//! Between our messages and the BFT core's.
+//! Conversions between Ganglion's messages and the BFT core's.
 
 use arc_malachitebft_core_types as bft;
 use ganglion_types::agreement::{proposal_hash, vote_hash};

@@ -1,7 +1,7 @@
-//! Answers what the BFT core asks during one step, and collects what it wants done.
+//! Handles the BFT core's effects during one step and collects the resulting outputs.
 //!
-//! The handler cannot fail: the core would take a failure for success. What goes wrong is kept in
-//! `fault`, and the engine stops before any output of that step leaves.
+//! The handler cannot return an error, because the core would treat it as success. A failure is
+//! stored in `fault`, and the engine stops before any output of that step is released.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -40,7 +40,7 @@ pub(super) struct KnownCut {
     pub(super) valid: Option<bool>,
 }
 
-/// See the module.
+/// Handles the BFT core's effects and collects the outputs of one step.
 #[derive(Debug)]
 pub(super) struct Handler {
     pub(super) subnet: SubnetId,

@@ -1,4 +1,4 @@
-//! The engine: one call in, an ordered list of outputs out.
+//! The agreement engine: each call returns an ordered list of outputs.
 
 use std::fmt;
 

@@ -1,13 +1,13 @@
-//! Which inputs count: byzantine agreement on one cut per epoch.
+//! Byzantine agreement on one cut per epoch, which decides the inputs that count.
 //!
-//! [`Engine`] wraps the BFT core so that nothing of it shows: plain calls in, an ordered list of
-//! [`Output`]s out. [`inclusion`] says what a cut must hold, [`proposer`] whose turn it is. The
-//! protocol, with its argument for safety and liveness, is `docs/spec/agreement.md`.
+//! [`Engine`] hides the BFT core behind plain calls that return an ordered list of [`Output`]s.
+//! [`inclusion`] determines what a cut must contain, and [`proposer`] selects each round's
+//! proposer. `docs/spec/agreement.md` specifies the protocol and argues its safety and liveness.
 //!
-//! Fault bound: members with less than 1/3 of stake may do anything. Then no two cuts are
+//! Fault bound: members with less than 1/3 of stake may behave arbitrarily. Then no two cuts are
 //! certified for one epoch, whatever the network does, and one is certified once the network is
-//! timely and members with more than 2/3 of stake find a common cut valid. With 1/3 or more the
-//! subnet may halt; with 1/3 or more signing twice it may fork, which two certificates prove.
+//! timely and members with more than 2/3 of stake find a common cut valid. With 1/3 or more faulty,
+//! the subnet may halt; with 1/3 or more equivocating it may fork, which two certificates prove.
 //!
 //! ```text
 //!              ┌──────────── start(epoch, previous cut, committee, log) ───────────┐
@@ -16,8 +16,9 @@
 //!      ▲      └── (others) ──────────┴► Judge ► judged() ► prevote ► precommit ► Decided
 //!      └───────────── timeout(), round certificate ◄────────┴──────────┘
 //! ```
-//! Every answer is `Log*, Sync, everything else`: what a message promises is durable before it
-//! leaves.
+//!
+//! Outputs are always ordered `Log*, Sync, everything else`, so a message is durable before it is
+//! sent.
 
 mod checks;
 mod context;

@@ -1,4 +1,4 @@
-//! What the engine says and asks: outputs, timers, watermark, reasons, errors.
+//! The engine's outputs, timers, watermark, rejection reasons and errors.
 
 use std::time::Duration;
 

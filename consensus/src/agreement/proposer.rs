@@ -1,18 +1,19 @@
-//! Who may propose in which round.
+//! Selects the proposer of each round.
 //!
 //! ```text
 //! x_k   = first 8 bytes, big-endian, of H("ganglion/proposer", subnet, epoch u64 BE, prev, k u32 BE)
 //! point = floor(x_k * stake left / 2^64)
 //! ```
-//! The k-th proposer is the member whose share of the stake still left, laid out by rising hotkey,
-//! covers `point`; then it leaves the draw. The multiplication maps 2^64 equally likely values to
-//! the stake left, so a member's chance is off by less than 2^-64.
+//!
+//! The k-th proposer is the member whose share of the remaining stake, laid out by ascending
+//! hotkey, covers `point`; it then leaves the draw. The multiplication maps 2^64 equally likely
+//! values to the remaining stake, so a member's probability is off by less than 2^-64.
 //!
 //! Sampling is without replacement: after as many failed rounds as there are faulty members, an
-//! honest one proposes. The seed holds the id of the previous cut, never its certificate, of which
-//! honest nodes hold different ones. The last proposer can try a few cuts to move itself forward in
-//! the next order; that buys a place in the queue and nothing else, since the mandatory items of a
-//! cut are not the proposer's choice.
+//! honest one proposes. The seed contains the id of the previous cut, never its certificate,
+//! because honest nodes may have different certificates. The last proposer can try several cuts to
+//! move itself forward in the next order. That gains only an earlier turn, since a proposer does
+//! not choose a cut's mandatory items.
 
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{CutId, Epoch, Hotkey, SubnetId};

@@ -1,4 +1,4 @@
-//! One epoch in the engine.
+//! The engine's state for the epoch in progress.
 
 use std::convert::Infallible;
 

@@ -1,12 +1,12 @@
-//! One record of the agreement log.
+//! Record format of the agreement log (a write-ahead log).
 //!
-//! The log of an epoch is the list of what the BFT core was told, in order: fed to a fresh core it
-//! leads to the same votes. Only five kinds of input are in it; what else reaches the core can be
-//! repeated, or comes in as single votes.
+//! An epoch's log lists the BFT core's inputs in order; replaying it into a fresh core yields the
+//! same votes. Only five kinds of input are logged. The others can be repeated, or arrive as single
+//! votes.
 //!
-//! Records are protobuf and belong to this release alone: they live for one epoch. A verdict on a
-//! proposal names its cut, which an earlier record holds; the verdict on a cut that this node built
-//! brings the cut along.
+//! Records are protobuf and specific to this release, since they live for only one epoch. A verdict
+//! on a proposal refers to a cut stored in an earlier record; a verdict on a cut that this node
+//! built includes the cut.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Hidden rows of weights that wait to be shown (state table 6).
+//! Weight commits that have not been revealed yet (state table 6).
 
 use ganglion_types::{Digest, Epoch, Hotkey, Uid};
 

@@ -1,4 +1,4 @@
-//! Who closes an epoch.
+//! Selects the committee that certifies an epoch.
 
 use ganglion_types::{Digest, Hotkey, Rao};
 

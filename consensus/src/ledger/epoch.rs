@@ -1,5 +1,5 @@
-//! Yuma over the ledger: which field comes from where (`docs/spec/ledger.md`, "Inputs of Yuma"),
-//! and what its output is worth in rao ("Emission").
+//! Runs Yuma on the ledger: builds its input (`docs/spec/ledger.md`, "Inputs of Yuma") and converts
+//! its output to rao ("Emission").
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,8 @@
-//! Hotkeys that stand no more (state table 11): rotated away, or slashed.
+//! Former hotkeys (state table 11): those that were rotated out or slashed.
 //!
-//! Each is remembered as long as it can be called to account, and a uid changes its hotkey once in that time: so there are
-//! never more names than uids and tenancies that ended, and a name leads to its successor in one step.
+//! Each is remembered for as long as it can be slashed, and a uid changes its hotkey at most once
+//! in that time. So there are never more entries than uids plus ended memberships, and an entry
+//! leads to its successor in one step.
 
 use ganglion_types::{Epoch, Hotkey, Uid};
 

@@ -1,9 +1,9 @@
-//! What the items of a cut mean: the state machine that every node runs, epoch by epoch.
+//! The ledger: the state machine that every node runs on the items of each cut.
 //!
 //! [`execute()`] takes the state after the last cut and the items of the next one, and gives the next
-//! state, the epoch's result and the roots that the cut holds. It is total and pure: the same items
-//! in any order give the same bits, and what cannot be executed is an error that names the item.
-//! `docs/spec/ledger.md` and `docs/spec/operations.md` are the rules.
+//! state, the epoch's result and the roots that the cut contains. It is total and pure: the same items
+//! in any order give the same bits, and an item that cannot be executed yields an error that names it.
+//! `docs/spec/ledger.md` and `docs/spec/operations.md` specify the rules.
 //!
 //! Read first: [`State`], [`execute()`], [`admissible`].
 //!
@@ -15,7 +15,7 @@
 //!
 //! Invariants, besides those of [`State`]:
 //! - supply changes by what was emitted, burned and slashed, checked after each execution;
-//! - the id of the cut being built decides nothing and stands in no root.
+//! - the id of the cut being built affects no outcome and is part of no root.
 //!
 //! # Deviations
 //! From Bittensor: entries of weights and bonds towards a uid that changes hands are removed, where

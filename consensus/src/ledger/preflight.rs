@@ -1,4 +1,4 @@
-//! What would become of an operation, told before it is signed.
+//! Predicts the outcome of an operation before it is signed.
 
 use ganglion_types::{Coldkey, Epoch, Operation, Rao, RegistryOp};
 

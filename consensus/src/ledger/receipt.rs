@@ -1,4 +1,4 @@
-//! What became of the items of a cut.
+//! Receipts: the outcome of each item of a cut.
 
 use ganglion_types::{Epoch, Hotkey, ItemId, Rao, Uid};
 

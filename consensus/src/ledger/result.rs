@@ -1,4 +1,4 @@
-//! What an epoch decided, as the certificate covers it.
+//! The result of an epoch, in the form that the certificate covers.
 
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid, merkle, proto};
 use prost::Message as _;

@@ -1,4 +1,4 @@
-//! Which items a member lists, and which a proposer puts into its cut.
+//! Selects the items for a member's inclusion list and for a proposer's cut.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

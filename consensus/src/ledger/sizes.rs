@@ -1,8 +1,9 @@
-//! How much a cut may hold, and what of the items that lists demand must be in.
+//! Size limits of a cut, and which mandatory items take priority when not all fit.
 //!
-//! Whoever lists more than a list may name, or many versions of one thing, can make more demanded than
-//! a cut has room for. So room is given in a fixed order, and what finds none need not be in: such a
-//! cut is valid, and the rest is listed again. `docs/spec/ledger.md`, "Sizes", has the sums.
+//! A member that lists too many items, or many versions of one, can make more items mandatory than
+//! a cut can contain. Capacity is therefore allocated in a fixed order, and items that do not fit
+//! may be omitted: the cut is still valid, and they are listed again. See `docs/spec/ledger.md`,
+//! "Sizes".
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

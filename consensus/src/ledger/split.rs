@@ -1,5 +1,4 @@
-//! How an amount is shared out: to the last rao, by largest remainder (`docs/spec/ledger.md`,
-//! "Emission").
+//! Splits an amount exactly, by the largest remainder method (`docs/spec/ledger.md`, "Emission").
 
 use std::cmp::Reverse;
 

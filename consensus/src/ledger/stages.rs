@@ -1,12 +1,14 @@
-//! An epoch taken apart for comparison: what each root of its cut is made of, row by row.
+//! Breaks the roots of a cut down into stages and rows, so that two executions of an epoch can be
+//! compared.
 //!
 //! ```text
 //! state root          = Merkle root over the digests of the state's tables, by number
 //! result root         = digest of stage `result`        rows: header (empty key), then one per uid
 //! next committee root = digest of stage `committee`     rows: hotkey -> stake u64 BE
 //! ```
-//! A stage's digest follows from its rows and a root from the digests, so that what a peer says about
-//! its stages is shown right or wrong by the roots of the cut. See `docs/spec/ledger.md`, "Stages".
+//!
+//! A stage's digest follows from its rows, and a root from the digests, so a peer's claims about
+//! its stages can be verified against the roots of the cut. See `docs/spec/ledger.md`, "Stages".
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Whose stake it is, and where amounts are between balance and stake.
+//! Stake ownership, and amounts in transit between balance and stake.
 //!
 //! ```text
 //! balance ──stake, delegate──► entering ──churn──► stake ──unstake──► leaving (still stake)

@@ -1,4 +1,4 @@
-//! What every node knows after an epoch.
+//! The ledger state that every node has after an epoch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

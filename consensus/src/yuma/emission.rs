@@ -1,4 +1,4 @@
-//! Who is paid how much (`docs/spec/yuma.md`, "Emission").
+//! Computes each participant's emission (`docs/spec/yuma.md`, "Emission").
 
 use super::fixed::{Divisor, Q, total};
 

@@ -1,4 +1,4 @@
-//! What an epoch reads, and which inputs are refused.
+//! The input of the epoch function and its validation.
 
 use thiserror::Error;
 

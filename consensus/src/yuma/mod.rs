@@ -1,8 +1,8 @@
-//! Yuma Consensus: what one epoch of weights is worth, to the bit.
+//! Yuma Consensus: the bit-exact reward computation for one epoch.
 //!
 //! [`run`] turns the state of a subnet at the end of an epoch into incentives, dividends, new bonds
 //! and permits. It is specified in `docs/spec/yuma.md`, whose sections the comments here name, and
-//! it gives the bits of the production (sparse) epoch of `opentensor/subtensor`.
+//! it matches, bit for bit, the production (sparse) epoch of `opentensor/subtensor`.
 //!
 //! ```text
 //! stake ──► active stake ─┐
@@ -10,9 +10,9 @@
 //!                                       └► followed WB ► bonds ► dividends ┴► emission
 //! ```
 //!
-//! Shares in here do not add up to one: every quotient is cut off, and the specification says in
+//! Shares in here do not add up to one: every quotient is truncated, and the specification says in
 //! which direction. Only sums are exact. So no step may be merged, reordered or skipped unless that
-//! provably leaves every bit alone.
+//! provably changes no bit.
 //!
 //! # Deviations
 //! Inputs for which the reference wraps, panics or means nothing are refused with a [`YumaError`]

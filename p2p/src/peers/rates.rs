@@ -1,4 +1,4 @@
-//! How much one peer may ask and say.
+//! Per-peer rate limits for requests and gossip.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! A cut that the user trusts.
+//! A checkpoint: a cut that the user trusts.
 
 use std::fmt;
 use std::str::FromStr;

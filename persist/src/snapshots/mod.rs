@@ -1,4 +1,5 @@
-//! Snapshots: made every so many epochs, kept as files, given to peers, and what a newcomer begins with.
+//! State snapshots: created periodically, stored as files, served to peers and used by new nodes to
+//! join.
 //!
 //! ```text
 //! file = header ‖ certified cut ‖ chunk ‖ chunk …        docs/spec/snapshots.md

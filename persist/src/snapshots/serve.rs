@@ -1,4 +1,4 @@
-//! What peers ask of the store about snapshots and the way to them.
+//! Answers peers' requests for snapshots and the certified cuts that lead to them.
 
 use ganglion_storage::Reader;
 use ganglion_types::proto::{self, response::Response};

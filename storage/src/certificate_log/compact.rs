@@ -1,10 +1,12 @@
-//! Removing items from the certificate log, while it is read and written.
+//! Prunes items from the certificate log while it is in use.
 //!
 //! ```text
 //!  certificates-7.log ── records without items ──► certificates-7.new ─ sync ─ read back ─ rename ─ sync of the directory
 //! ```
-//! One segment at a time, and never the last. Whichever file a power loss leaves under the name is a whole one, so nothing else
-//! has to be durable and no failure here says anything about what was written elsewhere.
+//!
+//! Segments are compacted one at a time, and never the last. A power loss leaves either the
+//! complete old file or the complete new one, so nothing else has to be durable, and a failure here
+//! does not affect other writes.
 
 use std::{io, path::Path, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Every certified epoch, from which everything else can be rebuilt.
+//! The log of all certified epochs, from which everything else can be rebuilt.
 //!
 //! ```text
 //!  certificates-00000000.log   certificates-00000001.log   …       one segment per 64 epochs; the last one grows
@@ -10,11 +10,12 @@
 //!                                                │          └ blake3 of the payload
 //!                                                └ hash of the record before; of the file's header for the first
 //! ```
-//! Epochs have no gaps. The chain of headers is checked at every open, payloads near the end too, and every payload again
-//! when it is read. Opening needs to be told which epoch is known to have been durable: then a lost last record is damage
-//! and not a torn tail.
 //!
-//! Items go, cuts and certificates stay: see [`Compactor`].
+//! Epochs have no gaps. Opening verifies the chain of headers and the payloads near the end; every
+//! payload is also verified when read. The caller passes the last epoch known to be durable, so
+//! that a lost final record is reported as damage instead of being treated as a torn tail.
+//!
+//! Items are pruned, while cuts and certificates are kept: see [`Compactor`].
 
 mod compact;
 mod salvage;

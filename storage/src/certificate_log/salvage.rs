@@ -1,4 +1,4 @@
-//! What can be saved of a damaged log: the epochs before the damage.
+//! Salvages the epochs before the damage from a damaged log.
 
 use std::{path::Path, sync::Arc};
 

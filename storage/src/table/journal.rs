@@ -1,5 +1,5 @@
-//! Steps larger than a batch: written whole to a journal first, then applied, at the next open if
-//! need be.
+//! Journal for steps larger than one batch: they are written in full first and then applied, at the
+//! next open if necessary.
 
 use super::{
     Tables,

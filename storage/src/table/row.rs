@@ -1,4 +1,4 @@
-//! What one row is in the database: its key, its head, its pieces.
+//! Encoding of one row in the database: its key, head and pieces.
 
 use super::VALUE_BYTES_MAX;
 use crate::{

@@ -1,11 +1,13 @@
-//! What a participant does when it must not go on: it finds out why, or it freezes.
+//! Handles conditions under which a participant must stop: it diagnoses a divergence, or freezes on
+//! a fork.
 //!
 //! ```text
 //! certified roots, own roots differ ──► Inquiry: digests of a peer ──► rows of the first stage that
 //!                                          differs ──► Halt with that row       (at most one length, or 10 s)
 //! two certified cuts of one epoch   ──► KeepFork, durable ──► frozen: answers requests, says nothing else
 //! ```
-//! Nothing that a peer says is believed: digests must lead to the certified roots, rows to their digest.
+//!
+//! Peers are not trusted: digests must hash to the certified roots, and rows to their digest.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;

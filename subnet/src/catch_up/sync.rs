@@ -1,4 +1,4 @@
-//! Following: who is how far, and fetching the epochs that we lack.
+//! Syncing: tracks how far each peer is and fetches missing epochs.
 
 use std::collections::{BTreeMap, BTreeSet};
 

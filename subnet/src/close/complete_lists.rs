@@ -1,7 +1,7 @@
-//! Lists held with their body.
+//! Inclusion lists whose header and body have both arrived.
 //!
-//! Header and body are joined once, when the later of the two comes: every list, late item and early vote
-//! asks for all lists, and a body may hold 1,600 ids.
+//! Header and body are joined once, when the later of the two arrives, because every list, late
+//! item and early vote triggers a read of all lists, and a body may contain 1,600 ids.
 
 use std::sync::Arc;
 

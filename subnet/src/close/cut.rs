@@ -1,4 +1,4 @@
-//! The cut: built, judged, decided.
+//! Builds, validates and commits the cut of an epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,7 +1,8 @@
-//! What proves that somebody said two things where it may say one.
+//! Collects evidence of equivocation.
 //!
-//! The engine finds votes and proposals, the pool rows of weights and commits. A proof is held for the next list and gossiped;
-//! whoever holds it can show it, and nobody is rewarded for it.
+//! The engine detects conflicting votes and proposals, and the pool detects conflicting weight
+//! vectors and commits. Evidence is gossiped and kept for the next inclusion list. Any node can
+//! submit it, and there is no reward.
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,10 @@
-//! What must outlive everybody's restart.
+//! Persists the data needed to close an epoch even if all nodes restart.
 //!
-//! What more than 1/3 of stake listed must be in the cut, and a cut that was voted for may be decided. If
-//! all who hold such an item, list or body in memory alone restart at once, the epoch could never close:
-//! nobody could build a valid cut, nor execute the one that is locked. So they are in the agreement log,
-//! synced with the list that names them or with the vote for the cut.
+//! An item listed by more than 1/3 of stake must be in the cut, and a cut that received votes may
+//! be decided. If such an item, list or body existed only in memory and all nodes that had it
+//! restarted at once, the epoch could never close: no node could build a valid cut or execute the
+//! locked one. They are therefore written to the agreement log, and synced with the list that names
+//! them or with the vote for the cut.
 
 use std::collections::BTreeSet;
 

@@ -1,12 +1,13 @@
-//! What was said at the height being closed, as far as it may still matter.
+//! Buffers the agreement messages of the current height that may still be needed.
 //!
 //! ```text
 //! round   0 … polka … round-6 │ round-5 … round … round+10 │ …
 //! kept        its votes       │ everything                  │ certificates
 //! ```
-//! A height may take any number of rounds, and a committee has up to 256 members, so what is kept is
-//! bounded by rounds and signers, never by a count that those who came first can use up: then nothing
-//! new would be taken, and the height would stay open for ever.
+//!
+//! A height may take any number of rounds, and a committee has up to 256 members. The buffer is
+//! therefore bounded per round and signer, never by a total that early senders could exhaust;
+//! otherwise new messages would be dropped and the height would never close.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -58,7 +59,7 @@ impl Slot {
     }
 }
 
-/// See the module. Everything in it is authentic.
+/// Authenticated agreement messages of the current height, bounded per round and signer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MessageBuffer {
     held: BTreeMap<Digest, Arc<AgreementMessage>>,

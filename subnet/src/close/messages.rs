@@ -1,4 +1,4 @@
-//! Messages of agreement: what comes in, what goes out, what goes out again.
+//! Receives, sends and resends agreement messages.
 
 use std::sync::Arc;
 

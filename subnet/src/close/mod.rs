@@ -1,6 +1,7 @@
-//! Closing an epoch: lists, the cut, agreement on it.
+//! Closes an epoch: inclusion lists, the cut, and agreement on it.
 //!
-//! Protocol section 3 and 4, `docs/spec/epoch.md`. What is durable before what:
+//! See `docs/spec/epoch.md`. Data becomes durable in this order:
+//!
 //! ```text
 //! own list, engine records ► log ► sync ► watermark ► sync ► send
 //! ```

@@ -1,8 +1,8 @@
-//! What a new round changes: what only served an older one goes.
+//! Discards data that only earlier rounds needed when a new round starts.
 //!
-//! Liars can sign any number of lists, propose any number of cuts, and name any number of items. What is
-//! held or wanted for their sake alone must not stand in the way of what others propose, so it lasts for
-//! their round.
+//! Byzantine nodes can sign any number of lists, propose any number of cuts and name any number of
+//! items. Data stored or requested only on their behalf must not crowd out other proposals, so it
+//! expires with their round.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
-//! Whether this process may sign.
+//! Slashing protection: decides whether this process may sign.
 //!
-//! A hotkey must never sign two different votes for one slot, whatever happened to its disk and
-//! whoever else runs with it. So a validator signs only if the agreement log of the open height is here
-//! and whole, or if it has listened for its own key for one epoch length.
+//! A hotkey must never sign two different votes for one slot, even after disk damage or when
+//! another process uses the same key. A validator therefore signs only if the agreement log of the
+//! open height is present and intact, or after listening for its own key for one epoch length.
 //!
 //! ```text
 //! log of the open height:  whole ► Probing   none ► Listening   torn ► Mute   no watermark ► MuteOneEpoch
@@ -13,10 +13,12 @@
 //! Listening           ── its key at a height that has no log here ► Mute
 //! Mute, MuteOneEpoch  ── that epoch has passed ───────────────────► Listening
 //! ```
-//! The log of a height is begun once this node may sign there, not while it listens for what a process before
-//! it may have signed. So however often it restarts meanwhile, it finds no log, and listens again.
 //!
-//! What only a copied or rolled-back disk could break is guarded by the listening alone.
+//! The log of a height is created only once this node may sign there, not while it listens for
+//! messages that an earlier process may have signed. If it restarts in the meantime, it finds no
+//! log and listens again.
+//!
+//! Listening is the only protection against a copied or rolled-back disk.
 
 use ganglion_types::{Epoch, Role};
 

@@ -1,4 +1,4 @@
-//! What arrives: the checks that an item passes, cheapest first, and where it goes from there.
+//! Handles arriving items: checks them, cheapest check first, and routes them.
 
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, ItemId, Role, proto};

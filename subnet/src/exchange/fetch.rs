@@ -1,4 +1,4 @@
-//! What is known by name but not held, and whom to ask for it.
+//! Tracks data that is referenced but missing, and chooses the peers to request it from.
 
 use std::collections::{BTreeMap, BTreeSet};
 

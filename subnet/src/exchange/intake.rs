@@ -3,9 +3,11 @@
 //! ```text
 //! size ► canonical form ► subnet ► kind ► epoch ► signer ► duplicate ► room ► peer's rate ► signature ► meaning
 //! ```
-//! What anybody may sign, operations and evidence, is asked for its meaning before the signature. Until that holds, only
-//! the sending peer can be to blame. Whether an item is admissible never depends on anything here: what we refuse to
-//! forward may still be right in a cut.
+//!
+//! Items that any key may sign (operations and evidence) are checked for meaning before their
+//! signature. Until the signature is verified, only the sending peer can be blamed. Admissibility
+//! never depends on these checks: an item that this node refuses to forward may still be valid in a
+//! cut.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Authentic items that a cut may still take.
+//! The pool of authenticated items that can still be included in a cut.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

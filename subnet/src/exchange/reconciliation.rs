@@ -1,4 +1,5 @@
-//! Anti-entropy: what gossip lost is found by comparing notes (`docs/spec/network.md`, section 6).
+//! Anti-entropy: recovers items that gossip lost by reconciling pools with a peer
+//! (`docs/spec/network.md`, section 6).
 //!
 //! ```text
 //! asker                                   answerer
@@ -8,8 +9,10 @@
 //!   │◄─ Trade: what you wanted ──────────────┤
 //!   └ arrival checks
 //! ```
-//! Both must be closing the same epoch; else they learn of it from the statuses, and the later one
-//! is followed. While gossip works the sums are almost always equal, and nothing but sums travels.
+//!
+//! Both nodes must be closing the same epoch; otherwise their statuses reveal the difference and
+//! the one that is behind syncs. While gossip works, the sums are almost always equal and nothing
+//! else is sent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -1,4 +1,4 @@
-//! Requests of peers: answered from what is held in memory, or handed on to the store.
+//! Answers peers' requests from memory, or forwards them to the store.
 
 use ganglion_types::{Canonical, Hotkey, limits, proto};
 

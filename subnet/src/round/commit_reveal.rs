@@ -1,11 +1,12 @@
-//! Hidden weights: a validator commits to its row in one epoch and opens it in the next.
+//! Commit-reveal: a validator commits to its weight vector in one epoch and reveals it in the next.
 //!
 //! ```text
 //! epoch e:    row ► sealed on disk ► WeightCommit ──► Cut(e)
 //! epoch e+1:                         certificate of e held ► WeightReveal ──► Cut(e+1)
 //! ```
-//! Whoever copies a row that was opened is an epoch late. What was sealed is durable before the
-//! commit leaves, so a validator that restarts opens what it committed to.
+//!
+//! A validator that copies revealed weights is one epoch late. The weights are durable before the
+//! commit is sent, so a validator can still reveal them after a restart.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! What a participant reports about a round of tasks, so that its operator can be told why a score
-//! is zero.
+//! Events of a task round, which let an operator find out why a score is zero.
 
 use ganglion_types::{Epoch, Hotkey};
 

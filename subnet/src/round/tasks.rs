@@ -1,4 +1,5 @@
-//! One round of tasks: what a validator asked, what a miner answered, what counts.
+//! State of one task round: the tasks that validators sent, the miners' answers, and which of them
+//! count.
 //!
 //! ```text
 //! validator:  make tasks ► TaskBatch ► commits until the deadline ► batches ► score ► weights

@@ -1,4 +1,4 @@
-//! Whether a cut is what its cited lists allow.
+//! Validates a cut against the inclusion lists it cites.
 
 use std::collections::{BTreeMap, BTreeSet};
 

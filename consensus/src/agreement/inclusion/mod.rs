@@ -1,8 +1,8 @@
-//! What a cut must hold and may hold, from the inclusion lists it cites.
+//! Derives the items a cut must and may contain from the inclusion lists it cites.
 //!
-//! Everything is a pure function of signed data, so a cut that leaves out what it must hold is
-//! invalid for everybody, and its proposer signed the proof. Signatures of lists are checked on
-//! arrival, not here; whether an item is admissible and all items are there, is for the caller.
+//! Everything is a pure function of signed data, so a cut that omits a mandatory item is invalid
+//! for every node, and its proposer has signed the proof. List signatures are verified on arrival,
+//! not here. The caller checks that all items are available and admissible.
 
 mod check;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Evidence.
+//! Admissibility of evidence.
 
 use ganglion_types::{Epoch, Evidence, Uid};
 

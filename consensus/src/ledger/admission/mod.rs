@@ -1,5 +1,5 @@
-//! Which items a cut may hold: a pure function of the item and of the state after the previous cut
-//! (`docs/spec/operations.md`). When an item arrived, and from whom, plays no part.
+//! Decides which items a cut may contain, as a pure function of the item and the state after the
+//! previous cut (`docs/spec/operations.md`). An item's arrival time and sender are irrelevant.
 
 use ganglion_types::{
     Body, Change, Coldkey, CutId, Digest, Epoch, Hotkey, Item, Kind, Rao, Role, SubnetId, Uid, seed,

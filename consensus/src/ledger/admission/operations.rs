@@ -1,4 +1,4 @@
-//! Operations on the registry and on stake.
+//! Admissibility of registry and stake operations.
 
 use ganglion_types::op::PowChallenge;
 use ganglion_types::sign::is_sound_key;

@@ -1,4 +1,4 @@
-//! Rows of weights that were committed to.
+//! Admissibility of weight reveals.
 
 use ganglion_types::{WeightReveal, seed};
 

@@ -1,4 +1,4 @@
-//! Rows of weights and commits to them.
+//! Admissibility of weight vectors and weight commits.
 
 use ganglion_types::{Epoch, Hotkey, Hyperparameters, Role, Uid, WeightCommit, Weights, seed};
 

@@ -1,4 +1,5 @@
-//! The end of an epoch: stake enters and leaves within bounds, unbonded amounts are released, empty accounts go.
+//! End-of-epoch processing: applies bounded stake churn, releases unbonded amounts and removes
+//! empty accounts.
 
 use std::collections::BTreeSet;
 

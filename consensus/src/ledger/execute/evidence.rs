@@ -1,4 +1,4 @@
-//! Step 1: what double statements cost.
+//! Step 1: applies the penalties for equivocation.
 
 use std::collections::{BTreeMap, BTreeSet};
 

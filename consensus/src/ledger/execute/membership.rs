@@ -1,4 +1,4 @@
-//! What a hotkey does, and whether it stays.
+//! Operations that change a hotkey's role or end its membership.
 
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Role, Uid};
 

@@ -1,6 +1,6 @@
-//! One epoch of the ledger: from the items of a cut to the next state.
+//! Executes one epoch of the ledger: applies the items of a cut to produce the next state.
 //!
-//! Each step of the order of execution (`docs/spec/ledger.md`) has a file of its own.
+//! Each step in the order of execution (`docs/spec/ledger.md`) has its own file.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,5 @@
-//! Registrations, by burn among the operations and by work after them, and what the next one costs.
+//! Registrations by burn (among the operations) and by proof of work (after them), and the cost of
+//! the next one.
 
 use std::collections::BTreeMap;
 

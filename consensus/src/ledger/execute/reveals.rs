@@ -1,4 +1,4 @@
-//! Step 2: hidden rows are shown, by epoch of their commits.
+//! Step 2: applies weight reveals, ordered by the epoch of their commits.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Proposals, approvals, and what becomes of them at the end of an epoch.
+//! Revision proposals and approvals, and their resolution at the end of an epoch.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Operations on stake: an owner's and others'. What they move waits for the end of an epoch.
+//! Staking and delegation operations. The amounts move at the end of an epoch.
 
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
 

@@ -1,4 +1,4 @@
-//! Steps 2 and 3: plain rows of weights, commits to hidden ones, and the end of old commits.
+//! Steps 2 and 3: applies plain weight vectors and weight commits, and expires old commits.
 
 use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 

@@ -1,4 +1,4 @@
-//! The keys of each table: fixed widths, big-endian, so that bytes and values have one order.
+//! Row keys of each table. They are fixed-width and big-endian, so byte order equals value order.
 
 use ganglion_types::{Coldkey, Epoch, Hotkey, Uid};
 

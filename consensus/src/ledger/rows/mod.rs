@@ -1,8 +1,8 @@
-//! The state as rows: what is stored, hashed and compared (`docs/spec/ledger.md`, "State rows").
+//! The state as rows, the form in which it is stored, hashed and compared (`docs/spec/ledger.md`, "State rows").
 //!
 //! ```text
 //! leaf        = key length u16 BE ‖ key ‖ value          value: canonical protobuf of the row
-//! stage       = Merkle root over the leaves of one table, rising by key
+//! stage       = Merkle root over the leaves of one table, ascending by key
 //! state root  = Merkle root over the stages of all tables
 //! ```
 

@@ -1,4 +1,4 @@
-//! From rows back to a state.
+//! Rebuilds and validates a state from its rows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The chunks of one snapshot from all peers that offer it, each chunk from one of them.
+//! Downloads the chunks of one snapshot from all peers that offer it, each chunk from one peer.
 
 use std::collections::VecDeque;
 

@@ -1,14 +1,17 @@
-//! Joining by a snapshot: from a trusted cut, by certified cuts, to the newest snapshot of the peers.
+//! Joins a subnet from a snapshot: verifies certified cuts from a trusted checkpoint to the peers'
+//! newest snapshot.
 //!
 //! ```text
 //! offers, alike ones together ─► newest first ─► cuts from the checkpoint on, each certified ─► chunks ─► state root
 //!   from all peers                                 from any peer, one after the other            from several at a time
 //! ```
-//! Whoever gives something that does not hold is to blame and loses its place; what has held stays, whoever gave it.
-//! Nothing is stored before everything has held, but chunks in a file of their own, so that a restart goes on with them.
 //!
-//! It knows its peers and the time by [`Surroundings`] alone: in a node these are its network and its clock, in the
-//! simulator both are made up.
+//! A peer that sends invalid data is blamed and dropped; data that was already verified is kept,
+//! whichever peer sent it. Nothing is stored until everything is verified, except chunks, which go
+//! to a separate file so that a restart can resume.
+//!
+//! Peers and time are accessed only through [`Surroundings`]: the real network and clock in a node,
+//! simulated ones in the simulator.
 
 mod chunks;
 mod progress;

@@ -1,4 +1,4 @@
-//! How far joining has come, for the log and the status.
+//! Progress of joining, for the log and the node's status.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! From a cut that is trusted to the certified cuts of the epochs that peers offer.
+//! Verifies the chain from a trusted cut to the certified cuts of the epochs that peers offer.
 
 use std::collections::{BTreeMap, BTreeSet};
 

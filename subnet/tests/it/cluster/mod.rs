@@ -95,7 +95,7 @@ pub(crate) struct Node {
     made: BTreeMap<JobId, Vec<u8>>,
 }
 
-/// See the module's head.
+/// A set of participants that run together in one test.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     pub(crate) now: u64,
