@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! answer to "from your last on" ─► take ─┬─► added
-//!                                        ├─► another entry in a known place ─► compare, page by page back ─┬─► Rewrite
-//!                                        │                                                                └─► another log: begin anew
+//!                                        ├─► another entry at a known position ─► compare, page by page back ─┬─► Rewrite
+//!                                        │                                                                └─► another log: start over
 //!                                        └─► odd: of another witness, a gap, not chained
 //! ```
 

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! AutoNAT: a peer connects back ── it works ──► public: serves as a relay (`Relay::Auto`)
-//!                               └─ it fails ──► behind: slots at two relays, told in the own record
+//!                               └─ it fails ──► behind: slots at two relays, listed in its peer record
 //! a peer dials a slot ──► circuit through the relay ──DCUtR: both dial at once──► direct, circuit closed
 //! ```
 

@@ -2,11 +2,11 @@
 //! never continues from the previous one's data.
 //!
 //! ```text
-//!  signer                       whose are `watermark`, `agreement-<epoch>.log` and `retired`
+//!  signer                       the hotkey that owns `watermark`, `agreement-<epoch>.log` and `retired`
 //!  <name>.of-<hotkey>           such a file of another key that signed here; it comes back with its key
-//!  <name>.of-unknown            the same of a key that a damaged `signer` named: who has no file of their own may have been it
+//!  <name>.of-unknown            the same of a key that a damaged `signer` named: it may be any key without its own file
 //!
-//!  another key: its first watermark, if it never signed here ► files in place put away ► signer ► its files put in place
+//!  another key: its first watermark, if it never signed here ► active files archived ► signer ► its files restored
 //! ```
 //!
 //! If a switch is interrupted, the next start completes it, for any key: archived files always

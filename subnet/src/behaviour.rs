@@ -5,10 +5,10 @@
 //!
 //! ```text
 //! behaviour    where             instead of the honest step
-//! copier       publish_weights   the stake-weighted mean of the rows that others last showed
+//! copier       publish_weights   the stake-weighted mean of the weights that others last revealed
 //! lazy         on_task_batch     what another miner answered in the round before
-//! equivocator  say, publish      beside each own vote, proposal or row of weights a second one
-//! withholder   reveal_weights    nothing: what it committed to stays closed
+//! equivocator  say, publish      a second, conflicting vote, proposal or weight vector
+//! withholder   reveal_weights    nothing: its commit is never revealed
 //! damaged      open_window       once, before the window of an epoch: another state than it had
 //! ```
 

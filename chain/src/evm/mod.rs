@@ -1,7 +1,7 @@
 //! Anchors in the `GanglionAnchor` contract on an EVM chain.
 //!
 //! ```text
-//! prepare   fees of the newest block, gas by trial, nonce given or next; signed, told to nobody
+//! prepare   fees of the newest block, gas estimate, nonce given or next; signed, not sent
 //! status    what the contract states at the final block, else at the newest; else the account's nonces
 //! find      logs of the contract, from the block it was made in
 //! verify    receipt, block hash at its height, final height

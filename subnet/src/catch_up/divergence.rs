@@ -4,7 +4,7 @@
 //! ```text
 //! certified roots, own roots differ ──► Inquiry: digests of a peer ──► rows of the first stage that
 //!                                          differs ──► Halt with that row       (at most one length, or 10 s)
-//! two certified cuts of one epoch   ──► KeepFork, durable ──► frozen: answers requests, says nothing else
+//! two certified cuts of one epoch   ──► KeepFork, durable ──► frozen: answers requests, sends nothing else
 //! ```
 //!
 //! Peers are not trusted: digests must hash to the certified roots, and rows to their digest.

@@ -5,7 +5,7 @@
 //! open height is present and intact, or after listening for its own key for one epoch length.
 //!
 //! ```text
-//! log of the open height:  whole ► Probing   none ► Listening   torn ► Mute   no watermark ► MuteOneEpoch
+//! log of the open height:  intact ► Probing   none ► Listening   torn ► Mute   no watermark ► MuteOneEpoch
 //!
 //! Probing             ── nobody is further ───────────────────────► Active
 //! Probing, Active     ── others lead on through epochs ───────────► Listening

@@ -1,4 +1,4 @@
-//! Operations that change a hotkey's role or end its membership.
+//! Operations on a membership: serving, hotkey rotation and deregistration.
 
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Role, Uid};
 
