@@ -74,7 +74,7 @@ pub(super) fn begin() {
     for by in Disagreement::ALL.map(Disagreement::name) {
         counter!(DISAGREEMENTS, "by" => by).increment(0);
     }
-    for step in SIGNED.map(Spoken::name) {
+    for step in SIGNED_STEPS.map(Spoken::name) {
         counter!(SIGNED, "step" => step).increment(0);
     }
     for step in TIMERS.map(timer_name) {
@@ -84,7 +84,8 @@ pub(super) fn begin() {
 }
 
 /// What a node signs by itself; certificates are put together from what others signed.
-const SIGNED: [Spoken; 4] = [Spoken::List, Spoken::Proposal, Spoken::Prevote, Spoken::Precommit];
+const SIGNED_STEPS: [Spoken; 4] =
+    [Spoken::List, Spoken::Proposal, Spoken::Prevote, Spoken::Precommit];
 const TIMERS: [TimerKind; 4] =
     [TimerKind::Propose, TimerKind::Prevote, TimerKind::Precommit, TimerKind::Rebroadcast];
 
