@@ -14,11 +14,7 @@ impl Random {
 
     /// The next 64 bits.
     pub(crate) const fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut word = self.0;
-        word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        word ^ (word >> 31)
+        ganglion_types::splitmix::next(&mut self.0)
     }
 
     /// Below `bound`; 0 for a bound of 0.

@@ -237,11 +237,7 @@ impl Draw {
 
     /// `SplitMix64`.
     fn next(&mut self, below: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut word = self.0;
-        word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        word ^= word >> 31;
+        let word = ganglion_types::splitmix::next(&mut self.0);
         usize::try_from(word % (below.max(1) as u64)).unwrap_or(0)
     }
 

@@ -1,4 +1,5 @@
-//! Ids and positions. Each wraps its bytes so that one cannot be taken for another.
+//! Identifiers: 32-byte hashes and keys, signatures, and numbers such as epochs and uids. Each has a type
+//! of its own, so that one cannot be passed for another.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -239,26 +240,12 @@ impl Uid {
 /// Lower-case hexadecimal of any bytes.
 #[must_use]
 pub fn hex(bytes: &[u8]) -> String {
-    use fmt::Write as _;
-    bytes.iter().fold(String::with_capacity(bytes.len().saturating_mul(2)), |mut text, byte| {
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    ::hex::encode(bytes)
 }
 
 fn unhex(text: &str) -> Option<[u8; 32]> {
-    let text = text.strip_prefix("0x").unwrap_or(text);
-    if text.len() != 64 || !text.is_ascii() {
-        return None;
-    }
     let mut bytes = [0; 32];
-    for (byte, pair) in bytes.iter_mut().zip(text.as_bytes().chunks(2)) {
-        let pair = std::str::from_utf8(pair).ok()?;
-        if pair.starts_with('+') {
-            return None;
-        }
-        *byte = u8::from_str_radix(pair, 16).ok()?;
-    }
+    ::hex::decode_to_slice(text.strip_prefix("0x").unwrap_or(text), &mut bytes).ok()?;
     Some(bytes)
 }
 

@@ -45,6 +45,7 @@ pub mod registry;
 pub mod seed;
 pub mod sign;
 pub mod snapshot;
+pub mod splitmix;
 pub mod ss58;
 pub mod task;
 pub mod task_params;

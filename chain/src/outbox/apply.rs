@@ -330,11 +330,7 @@ impl<M: Medium> Outbox<M> {
         let (first, most) = self.pace.back_off;
         let doubled = first.saturating_mul(1_u64 << self.failures.saturating_sub(1).min(30));
         let wait = doubled.min(most).max(1);
-        // Splitmix: good enough to spread, and needs no state but a number.
-        self.entropy = self.entropy.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.entropy;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed ^= mixed >> 27;
+        let mixed = self.jitter.u64(..);
         let half = wait / 2;
         half.saturating_add(mixed.checked_rem(wait.saturating_sub(half).max(1)).unwrap_or(0))
     }

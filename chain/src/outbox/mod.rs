@@ -201,7 +201,7 @@ pub struct Outbox<M> {
     chain: ChainName,
     pace: Pace,
     /// Splitmix state for the jitter.
-    entropy: u64,
+    jitter: fastrand::Rng,
     /// No epoch up to this one has anything left to do.
     done: Epoch,
     /// Newest certified epoch and the rank for it.

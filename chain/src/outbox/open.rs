@@ -47,7 +47,7 @@ impl<M: Medium> Outbox<M> {
             medium,
             chain,
             pace,
-            entropy,
+            jitter: fastrand::Rng::with_seed(entropy),
             done,
             tip: Epoch::GENESIS,
             rank: 0,

@@ -1,14 +1,17 @@
-//! Durations and points in time as people write them. Integers only: what a manifest says must not
-//! depend on rounding.
+//! Parses and formats durations, timestamps and byte counts. Only integers are used, because the values
+//! in a manifest determine the subnet id and must not depend on rounding.
 
 use std::time::Duration;
 
-/// Text that is no duration.
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
+
+/// The text is not a duration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a duration with a unit, such as 500ms, 10s, 1m30s, 20m or 1h")]
 pub struct DurationError;
 
-/// Text that is no point in time.
+/// The text is not an RFC 3339 timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a time with its offset from UTC, such as 2026-01-31T12:00:00Z")]
 pub struct TimeError;
@@ -87,94 +90,26 @@ pub fn parse_time(text: &str) -> Result<u64, TimeError> {
     read_time(text.trim()).and_then(|ms| u64::try_from(ms).ok()).ok_or(TimeError)
 }
 
-fn read_time(text: &str) -> Option<i64> {
-    if !text.is_ascii() {
+fn read_time(text: &str) -> Option<i128> {
+    // The `time` crate also takes any other separator, and leap seconds; manifests never did.
+    let separated = matches!(text.as_bytes().get(10), Some(b'T' | b't' | b' '));
+    if !separated || text.get(17..19) == Some("60") {
         return None;
     }
-    let (date, rest) = text.split_at_checked(10)?;
-    let rest = rest.strip_prefix(['T', 't', ' '])?;
-    let (clock, offset) = rest.split_at(rest.find(['Z', 'z', '+', '-'])?);
-    let [year, month, day] = numbers(date, '-', [4, 2, 2])?;
-    let (whole, fraction) = clock.split_once('.').unwrap_or((clock, "0"));
-    let [hour, minute, second] = numbers(whole, ':', [2, 2, 2])?;
-    let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let days_in_month = match month {
-        1 | 3 | 5 | 7 | 8 | 10 | 12 => 31,
-        4 | 6 | 9 | 11 => 30,
-        2 if leap => 29,
-        2 => 28,
-        _ => return None,
-    };
-    if !(1..=days_in_month).contains(&day) || hour > 23 || minute > 59 || second > 59 {
-        return None;
-    }
-    if fraction.is_empty() || !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    let ms: i64 = format!("{fraction:0<3}").get(..3)?.parse().ok()?;
-    let offset_minutes = match offset {
-        "Z" | "z" => 0,
-        _ => {
-            let (sign, digits) = offset.split_at(1);
-            let [hours, minutes] = numbers(digits, ':', [2, 2])?;
-            if hours > 23 || minutes > 59 {
-                return None;
-            }
-            (hours * 60 + minutes) * if sign == "-" { -1 } else { 1 }
-        }
-    };
-    let seconds = days_from_epoch(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second
-        - offset_minutes * 60;
-    Some(seconds * 1_000 + ms)
+    let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
+    Some(time.unix_timestamp_nanos().div_euclid(1_000_000))
 }
 
-fn numbers<const N: usize>(text: &str, separator: char, widths: [usize; N]) -> Option<[i64; N]> {
-    let mut parts = text.split(separator);
-    let mut found = [0; N];
-    for (number, width) in found.iter_mut().zip(widths) {
-        let part = parts.next()?;
-        if part.len() != width || !part.bytes().all(|byte| byte.is_ascii_digit()) {
-            return None;
-        }
-        *number = part.parse().ok()?;
-    }
-    parts.next().is_none().then_some(found)
-}
-
-/// Days from 1970-01-01 in the proleptic Gregorian calendar. Years begin in March here, so that the
-/// leap day comes last, and 400 of them are 146,097 days.
-fn days_from_epoch(year: i64, month: i64, day: i64) -> i64 {
-    let year = if month <= 2 { year - 1 } else { year };
-    let (era, of_era) = (year.div_euclid(400), year.rem_euclid(400));
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    era * 146_097 + of_era * 365 + of_era / 4 - of_era / 100 + day_of_year - 719_468
-}
-
-/// Unix milliseconds as `2026-01-31T12:00:00Z`, with milliseconds where there are any.
+/// Unix milliseconds as `2026-01-31T12:00:00Z`, with milliseconds where there are any. A time after
+/// the year 9999, which RFC 3339 cannot express, is shown as its number of milliseconds.
 #[must_use]
 pub fn show_time(ms: u64) -> String {
-    let (seconds, millis) = (ms / 1_000, ms % 1_000);
-    let (days, second) = (seconds / 86_400, seconds % 86_400);
-    let (year, month, day) = date_of(i64::try_from(days).unwrap_or(i64::MAX / 2));
+    let Ok(time) = OffsetDateTime::from_unix_timestamp_nanos(i128::from(ms) * 1_000_000) else {
+        return ms.to_string();
+    };
+    let (hour, minute, second, millis) = time.to_hms_milli();
     let fraction = if millis == 0 { String::new() } else { format!(".{millis:03}") };
-    format!(
-        "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}{fraction}Z",
-        second / 3_600,
-        second / 60 % 60,
-        second % 60
-    )
-}
-
-/// The inverse of [`days_from_epoch`].
-fn date_of(days: i64) -> (i64, i64, i64) {
-    let days = days + 719_468;
-    let (era, of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-    let year = (of_era - of_era / 1_460 + of_era / 36_524 - of_era / 146_096) / 365;
-    let day_of_year = of_era - (365 * year + year / 4 - year / 100);
-    let from_march = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * from_march + 2) / 5 + 1;
-    let month = if from_march < 10 { from_march + 3 } else { from_march - 9 };
-    (era * 400 + year + i64::from(month <= 2), month, day)
+    format!("{}T{hour:02}:{minute:02}:{second:02}{fraction}Z", time.date())
 }
 
 /// Bytes as `12 KiB`: three digits that matter.
@@ -259,6 +194,8 @@ mod tests {
         }
         assert_eq!(parse_time("2026-11-22 16:32:28.5+01:30"), Ok(1_795_359_748_500));
         assert_eq!(parse_time("1970-01-01T00:00:00-00:01"), Ok(60_000));
+        assert_eq!(parse_time("1970-01-01t00:00:00.0019999999999z"), Ok(1));
+        assert_eq!(show_time(u64::MAX), u64::MAX.to_string());
     }
 
     #[test]
@@ -285,6 +222,8 @@ mod tests {
             "2026-01-01T00:00:00.Z",
             "2026-01-01T00:00:00+25:00",
             "2026-01-01T00:00:00Zz",
+            "2026-01-01_00:00:00Z",
+            "2016-12-31T23:59:60Z",
         ] {
             assert_eq!(parse_time(bad), Err(TimeError), "{bad:?}");
         }

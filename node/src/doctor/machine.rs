@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use super::{Patient, Report};
 use crate::diagnostics::Code;
@@ -76,8 +76,7 @@ fn open_files_most(limits: &str) -> Option<u64> {
 
 /// The clock against what was certified: no epoch is certified before its window ends.
 pub(super) fn clock(patient: &Patient, report: &mut Report) {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let now = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
+    let now = crate::units::now_ms();
     let genesis = patient.manifest.genesis_time;
     let epochs = patient.certified.unwrap_or_default();
     let least = genesis.saturating_add(epochs.saturating_mul(patient.manifest.epoch_ms));

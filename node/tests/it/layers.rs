@@ -12,7 +12,7 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-types",
         ours: &[],
-        others: &["blake2", "blake3", "bs58", "ed25519-dalek", "prost", "thiserror"],
+        others: &["blake2", "blake3", "bs58", "ed25519-dalek", "hex", "prost", "thiserror"],
         build: &["prost-build", "protox"],
     },
     Layer {
@@ -55,6 +55,7 @@ const LAYERS: &[Layer] = &[
         others: &[
             "blake3",
             "ed25519-dalek",
+            "fastrand",
             "futures",
             "libp2p",
             "metrics",
@@ -76,6 +77,7 @@ const LAYERS: &[Layer] = &[
         others: &[
             "alloy",
             "ed25519-dalek",
+            "fastrand",
             "serde_json",
             "subxt",
             "thiserror",
@@ -88,7 +90,7 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-base",
         ours: &["ganglion-types"],
-        others: &["anyhow", "hex", "serde_json", "strsim", "thiserror", "toml_edit"],
+        others: &["anyhow", "hex", "serde_json", "strsim", "thiserror", "time", "toml_edit"],
         build: &[],
     },
     Layer {

@@ -59,13 +59,13 @@ pub(crate) struct Table {
     partners: Partners,
     /// Longest back-off for partners, if it is shorter than for others.
     partner_wait: Option<Duration>,
-    random: u64,
+    random: fastrand::Rng,
 }
 
 impl Table {
     pub(crate) fn new() -> Self {
         // Not for secrets: it spreads dials and picks whom to tell and to ask.
-        let random = RandomState::new().build_hasher().finish() | 1;
+        let random = fastrand::Rng::with_seed(RandomState::new().build_hasher().finish());
         Self { peers: HashMap::new(), partners: Partners::default(), partner_wait: None, random }
     }
 
@@ -296,7 +296,7 @@ impl Table {
         given: bool,
         now: Instant,
     ) -> Vec<PeerId> {
-        let mut random = self.random;
+        let mut random = self.random.fork();
         let mut candidates: Vec<(u32, u64, PeerId, bool)> = self
             .peers
             .iter()
@@ -304,51 +304,49 @@ impl Table {
             .filter(|(id, _)| !self.is_partner(id))
             .filter(|(_, peer)| !given || !peer.hints.is_empty())
             .filter(|(_, peer)| peer.next_dial <= now && !peer.addresses(loopback).is_empty())
-            .map(|(id, peer)| (peer.failures, next(&mut random), *id, peer.proven))
+            .map(|(id, peer)| (peer.failures, random.u64(..), *id, peer.proven))
             .collect();
         candidates.sort_unstable_by_key(|(failures, order, ..)| (*failures, *order));
         let (proven, others): (Vec<_>, Vec<_>) = candidates.into_iter().partition(|held| held.3);
         let (mut proven, mut others) = (proven.into_iter(), others.into_iter());
         let picked = std::iter::from_fn(|| {
-            if next(&mut random).is_multiple_of(4) {
+            if random.u64(..).is_multiple_of(4) {
                 others.next().or_else(|| proven.next())
             } else {
                 proven.next().or_else(|| others.next())
             }
         });
         let picked = picked.take(most).map(|(_, _, id, _)| id).collect();
-        self.random = random;
         picked
     }
 
     /// Records to tell: connected peers first, then proven ones, then the rest; by chance within each.
     pub(crate) fn sample(&mut self, most: usize, unix: u64) -> Vec<Item> {
-        let mut random = self.random;
+        let mut random = self.random.fork();
         let mut held: Vec<(u8, u64, &Item)> = self
             .peers
             .values()
             .filter_map(|peer| {
                 let record = peer.record.as_ref().filter(|r| r.record.expires > unix)?;
                 let class = if peer.connected.is_some() { 0 } else { 2 - u8::from(peer.proven) };
-                Some((class, next(&mut random), &record.item))
+                Some((class, random.u64(..), &record.item))
             })
             .collect();
         held.sort_unstable_by_key(|(class, order, _)| (*class, *order));
         let sample = held.into_iter().take(most).map(|(_, _, item)| item.clone()).collect();
-        self.random = random;
         sample
     }
 
     /// A connected peer, by chance.
     pub(crate) fn any_connected(&mut self) -> Option<PeerId> {
         let count = u64::try_from(self.connected_count()).ok().filter(|count| *count > 0)?;
-        let at = usize::try_from(next(&mut self.random) % count).ok()?;
+        let at = usize::try_from(self.random.u64(..) % count).ok()?;
         self.connected().nth(at).map(|(id, _, _)| *id)
     }
 
     /// Between nothing and `most`.
     pub(crate) fn jitter(&mut self, most: Duration) -> Duration {
-        let share = u32::try_from(next(&mut self.random) >> 40).unwrap_or(0);
+        let share = u32::try_from(self.random.u64(..) >> 40).unwrap_or(0);
         most.mul_f64(f64::from(share) / f64::from(1u32 << 24))
     }
 }
@@ -356,15 +354,6 @@ impl Table {
 /// `first`, doubled with each failure after the first.
 fn doubled(first: Duration, failures: u32) -> Duration {
     first.saturating_mul(1 << failures.saturating_sub(1).min(10))
-}
-
-/// Splitmix64.
-fn next(state: &mut u64) -> u64 {
-    *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let mut mixed = *state;
-    mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    mixed ^ (mixed >> 31)
 }
 
 /// The network a public address lies in; loopback lies in none.

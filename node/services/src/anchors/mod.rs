@@ -213,7 +213,7 @@ pub fn start(
             let mut salt = [0; 32];
             getrandom::fill(&mut salt).map_err(|error| StartError::Key(error.to_string()))?;
             let (key, salt) = (hotkey.signing_key().clone(), Digest::new(salt));
-            let log = Embedded::open(file, subnet, key, salt, unix_ms)?;
+            let log = Embedded::open(file, subnet, key, salt, ganglion_base::units::now_ms)?;
             let reader = log.reader();
             let others = WitnessLogs::open(&dir.join(WITNESSES_DIR), subnet)?;
             (Arc::new(log), Some(Witness { own: reader, others }))
@@ -235,9 +235,4 @@ pub fn start(
     let cuts = anchors.cuts.clone();
     let task = Task::new(outbox, anchor, cuts, (subnet, view, board, orders_out));
     Ok(Some((anchors, task)))
-}
-
-fn unix_ms() -> u64 {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-    u64::try_from(now.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)
 }
