@@ -26,7 +26,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use axum::Router;
+pub use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
@@ -175,7 +175,23 @@ pub async fn serve(
     context: Context,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
-    let router = router(context);
+    serve_with(listener, context, Router::new(), shutdown).await
+}
+
+/// Like [`serve`], with `extra` routes. They pass the same host check and limits as the built-in ones.
+///
+/// # Errors
+/// If the socket cannot be served at all.
+///
+/// # Panics
+/// If an extra route collides with a built-in one.
+pub async fn serve_with(
+    listener: TcpListener,
+    context: Context,
+    extra: Router,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    let router = router_with(context, extra);
     let listener = listen::Bounded::new(listener, CONNECTIONS_MAX, SILENCE_MAX);
     let (stopping, stopped) = tokio::sync::oneshot::channel();
     let signal = async move {
@@ -214,6 +230,10 @@ pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
 
 /// The server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
+    router_with(context, Router::new())
+}
+
+fn router_with(context: Context, extra: Router) -> Router {
     let task_body_bytes = v1::tasks::body_bytes(&context.view.state());
     let guard = Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes));
     let app = Arc::new(App {
@@ -230,6 +250,7 @@ pub fn router(context: Context) -> Router {
         .fallback(unknown_route)
         .method_not_allowed_fallback(wrong_method)
         .with_state(app)
+        .merge(extra)
         .layer(axum::middleware::from_fn_with_state(guard, guard::check))
 }
 

@@ -576,3 +576,16 @@ fn an_open_connection_does_not_keep_the_server_from_ending() {
     assert_eq!(get(&world, "/healthz").0, 200);
     world.stop(Duration::from_secs(10));
 }
+
+#[test]
+fn extra_routes_are_served_behind_the_host_check() {
+    let world = World::new();
+    let ask = |host: &str| {
+        let mut stream = std::net::TcpStream::connect(world.address).unwrap();
+        let request = format!("GET /extra HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n");
+        std::io::Write::write_all(&mut stream, request.as_bytes()).unwrap();
+        std::io::read_to_string(stream).unwrap()
+    };
+    assert!(ask("localhost").ends_with("\"extra\""));
+    assert!(ask("other.test").starts_with("HTTP/1.1 421"));
+}

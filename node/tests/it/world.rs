@@ -392,7 +392,8 @@ impl World {
         let bound = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
         let address = bound.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
-        let served = runtime.spawn(http::serve(bound, context, async {
+        let extra = http::Router::new().route("/extra", axum::routing::get(async || "\"extra\""));
+        let served = runtime.spawn(http::serve_with(bound, context, extra, async {
             let _ = stopped.await;
         }));
         let (stop, served, runtime) = (Some(stop), Some(served), Some(runtime));

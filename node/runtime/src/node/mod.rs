@@ -160,6 +160,19 @@ fn take_up(
 /// # Errors
 /// Why it could not start, or had to stop.
 pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Result<(), NodeError> {
+    run_with(start, |_| http::Router::new(), shutdown).await
+}
+
+/// Like [`run`], and also serves the HTTP routes that `routes` builds once the node is assembled. This
+/// lets a program add a gateway or web pages without the runtime depending on them.
+///
+/// # Errors
+/// Why the node could not start, or had to stop.
+pub async fn run_with(
+    start: Start,
+    routes: impl FnOnce(&http::Context) -> http::Router + Send,
+    shutdown: impl Future<Output = ()> + Send,
+) -> Result<(), NodeError> {
     let exporter = metrics::install()
         .map_err(|error| NodeError::Ended { task: "metrics", reason: error.to_string() })?;
     let disk = tokio::spawn(metrics::watch_disk(start.config.data_dir.clone()));
@@ -167,7 +180,8 @@ pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Res
     let Some(parts) = assemble(start, exporter.clone(), shutdown.as_mut()).await? else {
         return Ok(());
     };
-    let mut running = parts.begin()?;
+    let routes = routes(&parts.context);
+    let mut running = parts.begin(routes)?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.until(shutdown).await;
     tracing::info!(target: LOG, "stopping");
@@ -313,7 +327,7 @@ struct Running {
 }
 
 impl Assembly {
-    fn begin(self) -> Result<Running, NodeError> {
+    fn begin(self, routes: http::Router) -> Result<Running, NodeError> {
         let Self { participant, host, drive, driver, network, server, workers, .. } = self;
         let view = self.context.view.clone();
         let blobs = server.blobs.clone();
@@ -330,7 +344,7 @@ impl Assembly {
             })?;
         let beside = self.beside.start();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let serving = tokio::spawn(http::serve(self.listener, self.context, async {
+        let serving = tokio::spawn(http::serve_with(self.listener, self.context, routes, async {
             let _ = stopped.await;
         }));
         let bridge =
