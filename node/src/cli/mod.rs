@@ -1,4 +1,6 @@
-//! The command line: one file per command.
+//! The command line: parses the arguments, runs the command and prints its failure.
+//!
+//! Each family of commands has a folder, and each command a file.
 
 mod common;
 mod develop;
@@ -14,7 +16,7 @@ mod wallet;
 use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 
-use clap::{ArgAction, Args, CommandFactory as _, Parser, Subcommand};
+use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use exit::{Exit, Failure};
 
 use crate::diagnostics::Code;
@@ -25,23 +27,22 @@ use crate::home::Home;
 #[command(name = "ganglion", version, max_term_width = 100)]
 #[command(after_help = "\
 First steps:
-  ganglion new demo                              a subnet project with Python workers
-  ganglion testnet up demo/testnet.toml          that subnet, running on this machine
-  ganglion keys new --role hotkey --name v1      a key for a node
-  ganglion subnet new --name demo                a manifest to edit
-  ganglion subnet show demo.toml                 what it means, or what is wrong with it
-  ganglion init --manifest demo.toml --hotkey v1 a node's data directory
+  ganglion testnet up                      Run the demonstration subnet on this machine
+  ganglion new demo                        Create your own subnet, with Python workers
+  ganglion testnet up demo/testnet.toml    Run it
 
-Exit codes: 0 done, 1 a check did not hold, 2 wrong usage or input, 3 port, lock or permission,
-4 a node found that it cannot reproduce a certified epoch.")]
+Add --help to a command for its options and examples.
+
+Exit codes: 0 success, 1 a check failed, 2 invalid usage or input, 3 a port, lock or permission
+problem, 4 the node cannot reproduce a certified epoch.")]
 struct Cli {
-    #[command(flatten, next_help_heading = "Everywhere")]
+    #[command(flatten, next_help_heading = "Global options")]
     global: Global,
     #[command(subcommand)]
     command: Option<Command>,
 }
 
-/// Flags that every command takes.
+/// Options that every command accepts.
 #[derive(Debug, Args)]
 pub struct Global {
     /// Directory of keys and nodes [default: ~/.ganglion]
@@ -50,7 +51,7 @@ pub struct Global {
     /// Print JSON for scripts
     #[arg(long, global = true)]
     pub json: bool,
-    /// Log more; twice for everything
+    /// Log more detail; repeat for trace logs
     #[arg(short, long, global = true, action = ArgAction::Count)]
     pub verbose: u8,
     /// Log errors only
@@ -70,101 +71,112 @@ impl Global {
 enum Command {
     /// Create a subnet project: a validator, a miner and a testnet file
     New(develop::new::NewArgs),
-    /// Create, import and look at hotkeys and coldkeys
+    /// Create, import and list hotkeys and coldkeys
     #[command(subcommand)]
     Keys(keys::KeysCommand),
-    /// Manifests, and the parameters of a running subnet
+    /// Create and check manifests; show and revise a subnet's parameters
     #[command(subcommand)]
     Subnet(subnet::SubnetCommand),
     /// Create a node's data directory
     Init(operate::init::InitArgs),
     /// Run a node
     Run(Box<operate::run::RunArgs>),
-    /// Run a whole subnet on this machine, and look at it
+    /// Run and control a complete subnet on this machine
     #[cfg(unix)]
     #[command(subcommand)]
     Testnet(develop::testnet::TestnetCommand),
-    /// Take a uid in the subnet of a running node, paid by proof of work or out of a balance
+    /// Register a hotkey, paying with proof of work or from a balance
     Register(Box<wallet::register::RegisterArgs>),
-    /// Give a uid back
+    /// Deregister a hotkey and release its uid
     Deregister(wallet::membership::DeregisterArgs),
-    /// Change what a hotkey does, or give a validator a new task-seed chain
+    /// Change a hotkey's role, or renew a validator's task-seed chain
     Serve(wallet::membership::ServeArgs),
-    /// Give a uid a new hotkey
+    /// Replace the hotkey of a uid
     Rotate(wallet::rotate::RotateArgs),
-    /// Show all that a coldkey owns, and what it waits for
+    /// Show a coldkey's balance, stake and pending amounts
     Wallet(wallet::show::WalletArgs),
-    /// Move balance of a coldkey to stake on one of its validators
+    /// Stake a coldkey's balance on one of its validators
     Stake(wallet::funds::StakeArgs),
-    /// Move stake back to the balance of its coldkey
+    /// Return stake to its coldkey's balance
     Unstake(wallet::funds::UnstakeArgs),
-    /// Move balance to another coldkey
+    /// Transfer balance to another coldkey
     Transfer(wallet::funds::TransferArgs),
-    /// Put balance at stake behind somebody else's validator
+    /// Delegate stake to a validator
     Delegate(wallet::delegation::DelegateArgs),
-    /// Take delegated stake back
+    /// Withdraw delegated stake
     Undelegate(wallet::delegation::UndelegateArgs),
-    /// Set the share that a validator's owner keeps of what delegated stake earns
+    /// Set a validator's commission on delegated stake
     Take(wallet::delegation::TakeArgs),
-    /// Give tasks to the subnet's miners
+    /// Send tasks to the subnet's miners
     #[command(subcommand)]
     Task(develop::task::TaskCommand),
-    /// Show what a node does and how its subnet is
+    /// Show the state of a node and its subnet
     Status(inspect::status::StatusArgs),
-    /// Show a node's recent rounds of tasks, and why it lost score
+    /// Show a node's recent task rounds, and why it lost score
     Rounds(inspect::rounds::RoundsArgs),
-    /// Show all participants with what they earned in the last epoch
+    /// Show all participants and their rewards in the last epoch
     Metagraph(inspect::metagraph::MetagraphArgs),
-    /// List and explain decided epochs
+    /// List, explain, prove and replay certified epochs
     #[command(subcommand)]
     Epoch(inspect::epoch::EpochCommand),
-    /// Epochs on other chains: how far, what is under way, who anchored what
+    /// Inspect and manage the anchoring of epochs to other chains
     #[command(subcommand)]
     Anchor(operate::anchor::AnchorCommand),
-    /// Participants that another chain lists
+    /// Show the participants registered on an external chain
     #[command(subcommand)]
     Registry(inspect::registry::RegistryCommand),
-    /// Check a proof of one row, with no node and no keys
+    /// Verify a proof offline, without a node or keys
     Verify(inspect::verify::VerifyArgs),
-    /// List, export and import snapshots of the state
+    /// List, export and import state snapshots
     #[command(subcommand)]
     Snapshot(operate::snapshot::SnapshotCommand),
-    /// Look at a node's data, check it, back it up
+    /// Inspect, verify, export and import a node's data
     #[command(subcommand)]
     Db(operate::db::DbCommand),
     Recover(operate::recover::RecoverArgs),
-    /// Find what hinders a node, and how to mend it
+    /// Diagnose node problems and suggest fixes
     Doctor(Box<operate::doctor::DoctorArgs>),
-    /// Say what the code of an error means, and what to do
+    /// Explain an error code and how to fix the error
     Explain(help::explain::ExplainArgs),
-    /// Show the nodes that a node knows
+    /// List a node's peers
     Peers(inspect::peers::PeersArgs),
     /// Show the weights that counted in an epoch
     Weights(inspect::weights::WeightsArgs),
-    /// Look at a node's configuration
+    /// Show a node's configuration
     #[command(subcommand)]
     Config(operate::config::ConfigCommand),
-    /// Run and check vectors of the epoch function, Yuma Consensus
+    /// Run and check test vectors of Yuma Consensus
     #[command(subcommand)]
     Yuma(inspect::yuma::YumaCommand),
-    /// Check a model before it mines, or be one of the built-in workers
+    /// Test a model before it mines, or run a built-in worker
     Worker(develop::worker::WorkerArgs),
-    /// Print a page that is made from the program itself
+    /// Print a generated reference page
     #[command(hide = true)]
     Reference(help::reference::ReferenceArgs),
-    /// Print a completion script for a shell
+    /// Print a shell completion script
     Completions(help::completions::CompletionsArgs),
 }
 
 /// Runs the command of this process. Prints its failure and gives its exit code.
 #[must_use]
 pub fn main() -> Exit {
-    let cli = match Cli::try_parse() {
+    let cli = match parse() {
         Ok(cli) => cli,
         Err(usage) => return misused(&usage),
     };
     let json = cli.global.json;
     run(cli).map_or_else(|failure| ended(&failure, json), |()| Exit::Ok)
+}
+
+/// The command tree, with the top-level help grouped by audience.
+fn program() -> clap::Command {
+    help::groups::apply(Cli::command())
+}
+
+fn parse() -> Result<Cli, clap::Error> {
+    let mut program = program();
+    let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
+    Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
 }
 
 fn ended(failure: &Failure, json: bool) -> Exit {
@@ -191,7 +203,7 @@ fn misused(usage: &clap::Error) -> Exit {
 fn run(cli: Cli) -> Result<(), Failure> {
     let Some(command) = cli.command else {
         // Not clap's own check: a set GANGLION_HOME would count as an argument there.
-        return output::print(&format!("{}\n", Cli::command().render_help()));
+        return output::print(&format!("{}\n", program().render_help()));
     };
     match command {
         Command::New(args) => develop::new::run(&cli.global, &args),

@@ -2,4 +2,5 @@
 
 pub(crate) mod completions;
 pub(crate) mod explain;
+pub(crate) mod groups;
 pub(crate) mod reference;
