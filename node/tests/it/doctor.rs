@@ -375,7 +375,9 @@ fn faults_of_the_machine_are_found() {
 /// Every code is explained to operators.
 #[test]
 fn the_page_lists_every_code() {
-    let page = fs::read_to_string("../docs/OPERATING.md").unwrap();
+    let page = ["OPERATING", "ERRORS"]
+        .map(|page| fs::read_to_string(format!("../docs/{page}.md")).unwrap())
+        .concat();
     let mut codes = std::collections::BTreeSet::new();
     for file in fs::read_dir("src/doctor").unwrap() {
         let text = fs::read_to_string(file.unwrap().path()).unwrap();
@@ -394,7 +396,7 @@ fn the_page_lists_every_code() {
     }
     assert!(codes.len() > 40, "{codes:?}");
     let missing: Vec<_> =
-        codes.iter().filter(|code| !page.contains(&format!("| `{code}` |"))).collect();
-    assert!(missing.is_empty(), "docs/OPERATING.md lacks {missing:?}");
+        codes.iter().filter(|code| !page.contains(&format!("`{code}`"))).collect();
+    assert!(missing.is_empty(), "neither docs/OPERATING.md nor docs/ERRORS.md has {missing:?}");
     assert!(Path::new("src/doctor/mod.rs").is_file());
 }

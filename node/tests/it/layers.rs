@@ -73,7 +73,7 @@ const LAYERS: &[Layer] = &[
         // Neither the network nor the store: what it keeps goes through a trait of its own.
         ours: &["ganglion-types"],
         // All but the key and the errors only with the features of chains. `evm`: alloy, and beneath it ureq on tokio's
-        // blocking threads, as a service of tower's form (docs/adr/0013-alloy.md). `substrate`: subxt.
+        // blocking threads, as a service of tower's form (docs/DECISIONS.md). `substrate`: subxt.
         others: &[
             "alloy",
             "ed25519-dalek",
@@ -613,5 +613,37 @@ fn tests_of_the_pure_crates_reach_nothing_outside() {
         for dependency in ["tokio", "libp2p", "sled", "getrandom", "rand"] {
             assert!(!found[name].dev.contains(dependency), "tests of {name} use {dependency}");
         }
+    }
+}
+
+/// Cargo allows a cycle through dev-dependencies; the table's order allows none.
+#[test]
+fn crates_depend_only_on_earlier_layers() {
+    let found = workspace();
+    for (index, layer) in LAYERS.iter().enumerate() {
+        let crates = &found[layer.name];
+        for name in crates.normal.iter().chain(&crates.dev).filter(|name| is_ours(name)) {
+            let earlier = LAYERS[..=index].iter().any(|earlier| earlier.name == name);
+            assert!(earlier, "{} depends on the later crate {name}", layer.name);
+        }
+    }
+}
+
+/// A worker or an API client builds without the node.
+#[test]
+fn workers_packs_and_api_need_neither_network_nor_store_nor_bft_core() {
+    let tree = |package: &str| {
+        let output = Command::new(env!("CARGO"))
+            .args(["tree", "--offline", "--edges", "normal", "--prefix", "none", "-p", package])
+            .current_dir(env!("CARGO_MANIFEST_DIR"))
+            .output()
+            .expect("cargo runs");
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    };
+    let node = tree("ganglion-runtime");
+    let light = ["ganglion-worker", "ganglion-packs", "ganglion-api"].map(tree).concat();
+    for heavy in ["libp2p ", "sled ", "arc-malachitebft-core-consensus "] {
+        assert!(node.contains(heavy) && !light.contains(heavy), "{heavy}");
     }
 }
