@@ -439,10 +439,10 @@ impl ByzantineNode {
             return None;
         }
         if let Some(Request::Status(status)) = &mut request.request
-            && self.does(Trick::ByzantineNode)
+            && self.does(Trick::Liar)
             && let Some(mine) = &mut status.mine
         {
-            self.acts(Trick::ByzantineNode);
+            self.acts(Trick::Liar);
             Self::claim(mine, random);
         }
         Some(request)
@@ -459,7 +459,7 @@ impl ByzantineNode {
 
     /// Whether it tells those who join the truth, but as slowly as it can, on the way to a snapshot that will never be.
     fn dawdles(&self) -> bool {
-        self.does(Trick::ByzantineNode) && self.friends % 12 == 11
+        self.does(Trick::Liar) && self.friends % 12 == 11
     }
 
     /// How long it waits with an answer, in milliseconds.
@@ -497,30 +497,28 @@ impl ByzantineNode {
         match &mut response.response {
             Some(Response::Trade(trade)) if self.two_faced() => trade.messages.clear(),
             Some(Response::Differences(told)) if self.two_faced() => told.sections.clear(),
-            Some(Response::Status(status)) if self.does(Trick::ByzantineNode) => {
+            Some(Response::Status(status)) if self.does(Trick::Liar) => {
                 Self::claim(status, random);
                 status.cut = vec![1; 32];
             }
             // Nor is the other half told that the epoch is closed.
             Some(Response::Epochs(epochs)) if self.does(Trick::Unlock) => epochs.epochs.clear(),
-            Some(Response::Epochs(epochs)) if self.does(Trick::ByzantineNode) => {
+            Some(Response::Epochs(epochs)) if self.does(Trick::Liar) => {
                 match (self.mind(random), &self.stored) {
                     (OLD, Some((first, _))) => epochs.epochs = vec![first.to_proto()],
                     (mind, _) => spoil::epochs(epochs, mind, random),
                 }
             }
-            Some(Response::Forks(told)) if self.does(Trick::ByzantineNode) => {
+            Some(Response::Forks(told)) if self.does(Trick::Liar) => {
                 let made_up = self.stored.iter().map(|(first, last)| spoil::fork(first, last + 1));
                 told.forks = made_up.collect();
             }
-            Some(Response::Items(told))
-                if self.does(Trick::ByzantineNode) && random.permille(300) =>
-            {
+            Some(Response::Items(told)) if self.does(Trick::Liar) && random.permille(300) => {
                 spoil::signature(told, random);
             }
             Some(Response::Snapshots(told)) if self.dawdles() => spoil::far_offer(told),
             Some(Response::Cuts(told)) if self.dawdles() => told.cuts.truncate(1),
-            Some(Response::Snapshots(told)) if self.does(Trick::ByzantineNode) => {
+            Some(Response::Snapshots(told)) if self.does(Trick::Liar) => {
                 spoil::offers(told, self.mind(random), random);
             }
             Some(Response::Cuts(told))
@@ -531,12 +529,10 @@ impl ByzantineNode {
             Some(Response::Cuts(told)) if self.does(Trick::Forged) => {
                 spoil::copied_history(told);
             }
-            Some(Response::Cuts(told))
-                if self.does(Trick::ByzantineNode) && self.mind(random) < 4 =>
-            {
+            Some(Response::Cuts(told)) if self.does(Trick::Liar) && self.mind(random) < 4 => {
                 spoil::cuts(told, random.below(7), random);
             }
-            Some(Response::Chunk(chunk)) if self.does(Trick::ByzantineNode) => {
+            Some(Response::Chunk(chunk)) if self.does(Trick::Liar) => {
                 spoil::chunk(chunk, self.mind(random), random);
             }
             Some(Response::Chunk(chunk)) if self.does(Trick::Junk) => {

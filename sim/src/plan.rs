@@ -49,7 +49,7 @@ pub enum Trick {
     /// Forgets at restart what it signed.
     Amnesia,
     /// Claims epochs that there are not, and answers with wrong ones.
-    ByzantineNode,
+    Liar,
     /// Says nothing at all in agreement.
     Mute,
     /// Shows evidence of offences that nobody committed.
@@ -88,7 +88,7 @@ impl Trick {
         Self::Censor,
         Self::Twin,
         Self::Amnesia,
-        Self::ByzantineNode,
+        Self::Liar,
         Self::Mute,
         Self::FalseEvidence,
         Self::Unopened,
@@ -125,7 +125,7 @@ impl Trick {
             Self::Censor => "censor",
             Self::Twin => "twin",
             Self::Amnesia => "amnesia",
-            Self::ByzantineNode => "liar",
+            Self::Liar => "liar",
             Self::Mute => "mute",
             Self::FalseEvidence => "false-evidence",
             Self::Unopened => "unopened",

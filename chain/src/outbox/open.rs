@@ -140,7 +140,7 @@ impl<M: Medium> Outbox<M> {
             Record::Parked { kind, reason } => self.parked = Some((kind, reason)),
             Record::Resumed => self.parked = None,
             Record::Paid { spent } => self.paid(spent),
-            Record::PendingCosts { transactions, most } => {
+            Record::Owed { transactions, most } => {
                 self.owed.push_back(PendingCosts { transactions, most })
             }
         }
@@ -220,10 +220,12 @@ impl<M: Medium> Outbox<M> {
         records.extend(self.history.iter().flat_map(Flight::records));
         records.push(Record::Opened { chain: self.chain.clone(), done: self.done });
         records.push(Record::Paid { spent: self.spent });
-        records.extend(self.owed.iter().map(|owed| Record::PendingCosts {
-            transactions: owed.transactions.clone(),
-            most: owed.most,
-        }));
+        records.extend(
+            self.owed.iter().map(|owed| Record::Owed {
+                transactions: owed.transactions.clone(),
+                most: owed.most,
+            }),
+        );
         records.extend(self.flights.iter().flat_map(Flight::records));
         if let Some((kind, reason)) = &self.parked {
             records.push(Record::Parked { kind: kind.clone(), reason: reason.clone() });

@@ -76,7 +76,7 @@ pub enum Record {
         spent: u128,
     },
     /// An anchor is done with and its cost is not known; written where the records that say so are left out.
-    PendingCosts {
+    Owed {
         /// Hashes of its transactions.
         transactions: Vec<[u8; 32]>,
         /// Most that they may have cost.
@@ -127,7 +127,7 @@ impl Record {
             Self::Paid { spent } => {
                 out.byte(9).fixed(&spent.to_be_bytes());
             }
-            Self::PendingCosts { transactions, most } => {
+            Self::Owed { transactions, most } => {
                 out.byte(10).fixed(&most.to_be_bytes()).bytes(&transactions.concat());
             }
         }
@@ -170,7 +170,7 @@ impl Record {
                 let (ids, []) = from.bytes(32 * limits::ATTEMPTS)?.as_chunks::<32>() else {
                     return None;
                 };
-                Self::PendingCosts { transactions: ids.to_vec(), most }
+                Self::Owed { transactions: ids.to_vec(), most }
             }
             _ => return None,
         };
@@ -323,7 +323,7 @@ pub(crate) mod tests {
             Record::Parked { kind: "refused".into(), reason: Reason::new("no such call") },
             Record::Resumed,
             Record::Paid { spent: 1 << 90 },
-            Record::PendingCosts { transactions: vec![[6; 32], [7; 32]], most: 1 << 80 },
+            Record::Owed { transactions: vec![[6; 32], [7; 32]], most: 1 << 80 },
         ]
     }
 

@@ -579,13 +579,8 @@ fn an_open_connection_does_not_keep_the_server_from_ending() {
 
 #[test]
 fn extra_routes_are_served_behind_the_host_check() {
-    let world = World::new();
-    let ask = |host: &str| {
-        let mut stream = std::net::TcpStream::connect(world.address).unwrap();
-        let request = format!("GET /extra HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n");
-        std::io::Write::write_all(&mut stream, request.as_bytes()).unwrap();
-        std::io::read_to_string(stream).unwrap()
-    };
-    assert!(ask("localhost").ends_with("\"extra\""));
-    assert!(ask("other.test").starts_with("HTTP/1.1 421"));
+    let world = World::new(&[50, 30, 20], 2);
+    assert_eq!(get(&world, "/extra").2, "\"extra\"");
+    let foreign = "GET /extra HTTP/1.1\r\nhost: other.test\r\nconnection: close\r\n\r\n";
+    assert_eq!(raw(&world, foreign).0, 421);
 }

@@ -316,8 +316,7 @@ impl Table {
                 proven.next().or_else(|| others.next())
             }
         });
-        let picked = picked.take(most).map(|(_, _, id, _)| id).collect();
-        picked
+        picked.take(most).map(|(_, _, id, _)| id).collect()
     }
 
     /// Records to tell: connected peers first, then proven ones, then the rest; by chance within each.
@@ -333,8 +332,7 @@ impl Table {
             })
             .collect();
         held.sort_unstable_by_key(|(class, order, _)| (*class, *order));
-        let sample = held.into_iter().take(most).map(|(_, _, item)| item.clone()).collect();
-        sample
+        held.into_iter().take(most).map(|(_, _, item)| item.clone()).collect()
     }
 
     /// A connected peer, by chance.
