@@ -160,7 +160,7 @@ fn what_is_no_registry_is_refused_by_name() {
         says(refused(&answer(&metadata, lists), 11), "mismatch", &format!("0 of {short}"));
     }
     let twice = [(10, 1, true, 1), (10, 1, true, 1)];
-    says(refused(&answer(&metadata, lists(&twice)), 11), "mismatch", "in no two slots");
+    says(refused(&answer(&metadata, lists(&twice)), 11), "mismatch", "hotkey must be unique");
     let rich = [(10, u64::MAX / 2, true, 1), (11, u64::MAX / 2, true, 1)];
     says(refused(&answer(&metadata, lists(&rich)), 11), "mismatch", "2^62");
 }

@@ -209,7 +209,7 @@ impl Snapshot {
         self.state.uid_of(&self.hotkey)
     }
 
-    /// `validator`, `miner` or `registry_watcher`.
+    /// `validator`, `miner` or `observer`.
     #[must_use]
     pub fn role(&self) -> &'static str {
         self.uid()

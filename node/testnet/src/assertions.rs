@@ -516,7 +516,7 @@ mod tests {
             (with("epochs = \"5-9\""), ["t.toml:6: assert[0].epochs", "\"5..30\""]),
             (with("epochs = \"0..9\""), ["must start at epoch 1", "\"all\""]),
             (with("of = \"most\""), ["must be mean, each", "\"mean\""]),
-            (with("treshold = 1"), ["assert[0].treshold: is no field", "Remove it"]),
+            (with("treshold = 1"), ["assert[0].treshold: is not a known field", "Remove it"]),
             (
                 "name = \"a\"\nmetric = \"paid\"\ncomparison = \"=>\"\nagainst = {}\n".into(),
                 ["t.toml:4: assert[0].comparison", ">=, <=, >, < or =="],

@@ -103,7 +103,7 @@ pub struct EpochReport {
 pub struct NodeReport {
     /// Its name.
     pub name: String,
-    /// `bootnode`, `validator`, `miner` or `registry_watcher`.
+    /// `bootnode`, `validator`, `miner` or `observer`.
     pub role: Role,
     /// `honest`, or what else it does.
     pub behaviour: String,

@@ -79,7 +79,7 @@ fn a_log_that_is_written_anew_is_proven_by_those_who_kept_it() {
     let read = |bytes| ganglion_chain::embedded::Entry::from_bytes(bytes).unwrap();
     assert!(ganglion_chain::embedded::Rewrite::of(&read(one), &read(other)).is_some());
     let shown = home.ok(&["anchor", "witnesses", "--node", "v"]);
-    assert!(shown.contains("WRITTEN ANEW"), "{shown}");
+    assert!(shown.contains("REWRITTEN"), "{shown}");
     let metrics = keeper.text("/metrics").unwrap();
     assert!(metrics.contains("ganglion_anchor_rewrites_total 1"), "{metrics}");
 }

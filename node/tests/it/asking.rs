@@ -65,9 +65,12 @@ fn a_miner_registers_by_its_own_work() {
     assert_eq!((seat.coldkey, seat.role.name()), (coldkey(20), "miner"));
     let again = ask(&ganglion, &world, &args);
     assert_eq!(again.code, 1, "{again:?}");
-    assert!(again.err.contains("it would be refused") && again.err.contains("holds uid 2 already"));
     assert!(
-        again.err.contains("help: Register another hotkey: another uid takes another one."),
+        again.err.contains("the operation would be refused")
+            && again.err.contains("is already registered as uid 2")
+    );
+    assert!(
+        again.err.contains("help: Register a different hotkey: each uid needs its own."),
         "{again:?}"
     );
 }
@@ -106,7 +109,7 @@ fn a_validator_registers_with_the_tail_of_its_chain_and_takes_stake() {
         &["unstake", "0.5", "--hotkey", &hotkey(21).to_string(), "--coldkey", "c0"],
     );
     assert_eq!(stake(&world), "5".parse::<Rao>().unwrap());
-    assert!(text.contains("0.5 units are balance again after epoch 103 (in about"), "{text}");
+    assert!(text.contains("0.5 units return to the balance after epoch 103 (in about"), "{text}");
 }
 
 #[test]
@@ -142,7 +145,12 @@ fn a_transfer_moves_units_and_says_what_it_cannot() {
     assert_eq!(world.view.now().state.account(&coldkey(2)).balance.to_string(), "130");
     let much = ask(&ganglion, &world, &["transfer", "71", "--to", &to, "--coldkey", "c1"]);
     assert_eq!(much.code, 1, "{much:?}");
-    assert!(much.err.contains("it would fail: it takes 71, but the balance is 70"), "{much:?}");
+    assert!(
+        much.err.contains(
+            "the operation would fail: insufficient balance: 71 needed, but the balance is 70"
+        ),
+        "{much:?}"
+    );
     assert!(much.err.contains("help: Give a smaller amount; `ganglion wallet` shows"), "{much:?}");
     assert_eq!(world.view.now().state.account(&coldkey(1)).nonce, 1, "no nonce was used");
     let typo = to.replace('5', "6");
@@ -158,7 +166,7 @@ fn a_transfer_moves_units_and_says_what_it_cannot() {
     let dust = coldkey(40).to_string();
     let dust = ask(&ganglion, &world, &["transfer", "0.000001", "--to", &dust, "--coldkey", "c1"]);
     assert_eq!(dust.code, 1, "{dust:?}");
-    assert!(dust.err.contains("a new one takes at least 0.001"), "{dust:?}");
+    assert!(dust.err.contains("creating one requires at least 0.001"), "{dust:?}");
 }
 
 #[test]

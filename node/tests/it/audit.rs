@@ -144,10 +144,7 @@ fn a_diff_names_the_first_stage_and_row_of_two_nodes_or_of_a_file() {
     assert_eq!(report["difference"]["item"], "uid 1", "{report}");
     assert_eq!(report["misses"]["theirs"], "state root", "{report}");
     let text = ganglion.run(&["epoch", "diff", "3", "--with", &file, "--api", &ours.api()]).out;
-    assert!(
-        text.contains("theirs  cut") && text.contains("do NOT lead to its state root"),
-        "{text}"
-    );
+    assert!(text.contains("theirs  cut") && text.contains("do NOT match its state root"), "{text}");
     assert_eq!(diff("2", &file).code, 2, "the file is of another epoch");
 }
 
@@ -173,7 +170,7 @@ fn a_frozen_node_shows_both_cuts() {
     assert_eq!(status.forks[0].proof, ganglion_types::hex(&fork.to_bytes()));
     let text = Ganglion::new().ok(&["status", "--api", &world.api()]);
     assert!(text.contains("FORKED     epoch 4 has two certified cuts: "), "{text}");
-    assert!(text.contains("the kept proof is damaged"), "{text}");
+    assert!(text.contains("the stored proof is damaged"), "{text}");
 }
 
 /// A node that lived for three epochs and was stopped: its home, and its data directory.
@@ -236,9 +233,9 @@ fn a_node_whose_state_was_changed_does_not_start_and_the_cure_that_it_prints_cur
     let ended = run(&ganglion, &dir);
     assert_eq!(ended.code, 4, "{ended:?}");
     assert!(
-        ended
-            .err
-            .contains("error[cannot-reproduce]: epoch 3 in the store executes to another result"),
+        ended.err.contains(
+            "error[cannot-reproduce]: executing epoch 3 from the store gives a result that differs"
+        ),
         "{ended:?}"
     );
     assert!(ended.err.contains("help: Keep a copy of the data directory."), "{ended:?}");

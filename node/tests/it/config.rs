@@ -58,14 +58,14 @@ fn init_writes_nothing_when_anything_is_wrong() {
         &["init", "--manifest", "demo.toml", "--hotkey", "v2", "--node", "n1"],
         2,
         "there is no key named 'v2' in home/keys/hotkeys",
-        "See the keys there are with `ganglion keys list`.",
+        "List the available keys with `ganglion keys list`.",
     );
     let coldkey = ganglion.path("home/keys/coldkeys/owner.json").display().to_string();
     ganglion.refused(
         &["init", "--manifest", "demo.toml", "--hotkey", &coldkey, "--node", "n1"],
         2,
-        "home/keys/coldkeys/owner.json holds a coldkey, and a hotkey is needed",
-        "Name the file of a hotkey.",
+        "home/keys/coldkeys/owner.json contains a coldkey, but a hotkey is required",
+        "Specify a hotkey file.",
     );
     assert!(!ganglion.path("home/nodes").exists());
 }
@@ -77,7 +77,7 @@ fn a_second_init_needs_force_and_keeps_earlier_settings() {
     ganglion.refused(
         &[&INIT[..], &["n1"]].concat(),
         2,
-        "home/nodes/n1/node.toml exists and is not overwritten",
+        "home/nodes/n1/node.toml already exists and was not overwritten",
         "Choose another name, or replace it with --force.",
     );
     ganglion.ok(&[&INIT[..], &["n1", "--force", "--log-format", "json"]].concat());

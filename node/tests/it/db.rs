@@ -93,7 +93,7 @@ fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
     let before = files(&dir);
     let dry = home.run(&["recover", "--node", "n", "--dry-run"]);
     assert_eq!(dry.code, 0, "{part}: {dry:?}");
-    assert!(dry.out.contains("wrong: ") && dry.out.contains("Nothing was changed"), "{dry:?}");
+    assert!(dry.out.contains("problem: ") && dry.out.contains("Nothing was changed"), "{dry:?}");
     home.run(&["db", "info", "--node", "n"]);
     assert_eq!(changed(&before, &dir), [] as [PathBuf; 0], "{part}: looking changes nothing");
     let done = home.json(&["recover", "--node", "n"]);
@@ -107,7 +107,7 @@ fn mended(damage: impl Fn(&Path), part: &str, applied: Option<u64>) {
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!(info["epochs"]["applied"].as_u64(), applied, "{part}: {info}");
     let again = home.ok(&["recover", "--node", "n"]);
-    assert!(!again.contains("put aside"), "{part}: {again}");
+    assert!(!again.contains("quarantined"), "{part}: {again}");
 }
 
 /// Every file with its bytes; a directory has none.
@@ -214,9 +214,9 @@ fn what_only_time_mends_is_explained_and_left_alone() {
     fs::remove_file(dir.join("watermark")).unwrap();
     let found = home.run(&["db", "verify", "--node", "n"]);
     assert_eq!(found.code, 1);
-    assert!(found.err.contains("watermark: it is gone"), "{found:?}");
+    assert!(found.err.contains("watermark: it is missing"), "{found:?}");
     let told = home.ok(&["recover", "--node", "n"]);
-    assert!(told.contains("nothing has to be done: it follows silently"), "{told}");
+    assert!(told.contains("none needed: the node syncs without signing"), "{told}");
     assert!(!dir.join("watermark").exists(), "the watermark is not made up");
 
     let (home, dir) = lived(3);
@@ -276,7 +276,7 @@ fn an_archive_makes_a_node_of_equal_state_and_is_refused_when_changed() {
     fs::write(&part, &whole[..whole.len() * 2 / 3]).unwrap();
     let broken = home.run(&["db", "import", "--node", "m", &part]);
     assert_eq!(broken.code, 1, "{broken:?}");
-    assert!(broken.err.contains("cut off after epoch"), "{broken:?}");
+    assert!(broken.err.contains("truncated after epoch"), "{broken:?}");
     let begun = home.json(&["db", "info", "--node", "m"])["epochs"]["applied"].as_u64().unwrap();
     assert!((1..6).contains(&begun), "{begun}");
     let imported = home.json(&["db", "import", "--node", "m", &out]);
@@ -340,7 +340,7 @@ fn a_node_that_was_started_and_has_certified_nothing_still_begins_with_a_snapsho
     let import = ["snapshot", "import", "--node", "m", &snapshot, "--checkpoint", checkpoint];
     home.ok(&import);
     let again = home.run(&import);
-    assert!(again.err.contains("has epochs already") && again.err.contains("keys history"));
+    assert!(again.err.contains("already has epochs") && again.err.contains("keys history"));
     assert_eq!(started(&m, 0).epoch, 3);
 
     // An archive that begins with that snapshot.
@@ -458,7 +458,7 @@ fn an_archive_is_refused_by_a_node_that_signed_later() {
     drop(store);
     let refused = home.run(&["db", "import", "--node", "m", &out]);
     assert_eq!(refused.code, 2, "{refused:?}");
-    assert!(refused.err.contains("has signed at epoch 7, and the archive ends with 4"));
+    assert!(refused.err.contains("has signed at epoch 7, but the archive ends at epoch 4"));
 }
 
 #[test]
@@ -472,7 +472,7 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     let file = home.file("h", &history, 0o600);
     let refused = home.run(&["run", "--node", "n"]);
     assert_eq!(refused.code, 3, "{refused:?}");
-    assert!(refused.err.contains("history of this node was exported"), "{refused:?}");
+    assert!(refused.err.contains("slashing-protection data was exported"), "{refused:?}");
     let told = home.run(&["recover", "--node", "n"]);
     assert!(told.code == 1 && told.err.contains("reinstate"), "{told:?}");
     assert_eq!(home.json(&["db", "info", "--node", "n"])["standing"], "retired");
@@ -485,7 +485,10 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     let info = home.json(&["db", "info", "--node", "m"]);
     assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"mute".into()));
     let again = home.run(&["keys", "history", "import", "--node", "m", &file]);
-    assert!(again.code == 2 && again.err.contains("not before the history"), "{again:?}");
+    assert!(
+        again.code == 2 && again.err.contains("not before the imported slashing-protection data"),
+        "{again:?}"
+    );
 
     let unsure = home.run(&["keys", "history", "reinstate", "--node", "n"]);
     assert!(unsure.code == 2 && unsure.err.contains("--yes"), "{unsure:?}");

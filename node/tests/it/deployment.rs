@@ -31,7 +31,7 @@ fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
     assert_eq!(made["nodes"].as_array().map(Vec::len), Some(4), "{made}");
     let again = home.run(&keys);
     assert_eq!(again.code, 2, "{again:?}");
-    assert!(again.err.contains("keys are never replaced"), "{again:?}");
+    assert!(again.err.contains("keys are never overwritten"), "{again:?}");
 
     let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
     let validator = start(&home, "validator-1", &listen, &[]);

@@ -138,7 +138,7 @@ const FAULTS: [Fault; 34] = [
         nothing()
     }),
     fault!("key", "error", "does not exist", "", |ward| settings(ward, "hotkey = \"nobody\"")),
-    fault!("key", "error", "open to others", "chmod 600", |ward| {
+    fault!("key", "error", "accessible to other users", "chmod 600", |ward| {
         use std::os::unix::fs::PermissionsExt as _;
         let path = ward.home.path("home/keys/hotkeys/v.json");
         fs::set_permissions(path, fs::Permissions::from_mode(0o644)).unwrap();
@@ -163,7 +163,7 @@ const FAULTS: [Fault; 34] = [
     fault!(
         "not-initialised",
         "error",
-        "no data directory",
+        "data directory not found",
         "ganglion init",
         |ward| {
             // Settings and manifest come from elsewhere, as in a container.
@@ -177,7 +177,7 @@ const FAULTS: [Fault; 34] = [
         "other-subnet",
         "error",
         "subnet",
-        "data directory of its own",
+        "a new data directory",
         |ward| {
             let args =
                 ["subnet", "new", "--name", "t", "--genesis-in", "1s", "--epoch-length", "2s"];
@@ -196,7 +196,7 @@ const FAULTS: [Fault; 34] = [
         fs::write(path, bytes).unwrap();
         nothing()
     }),
-    fault!("mute", "warning", "signs nothing", "ends by itself", |ward| {
+    fault!("mute", "warning", "does not sign", "resumes automatically", |ward| {
         fs::remove_file(ward.data("watermark")).unwrap();
         nothing()
     }),
@@ -204,11 +204,11 @@ const FAULTS: [Fault; 34] = [
         ward.home.ok(&["keys", "history", "export", "--node", "v"]);
         nothing()
     }),
-    fault!("set-aside", "note", "put aside", "", |ward| {
+    fault!("set-aside", "note", "quarantined", "", |ward| {
         fs::write(ward.data("watermark.corrupt-1"), "x").unwrap();
         nothing()
     }),
-    fault!("stray", "note", "not of this program", "", |ward| {
+    fault!("stray", "note", "not created by ganglion", "", |ward| {
         fs::write(ward.data("holiday.jpg"), "x").unwrap();
         nothing()
     }),
@@ -218,7 +218,7 @@ const FAULTS: [Fault; 34] = [
         assert_eq!(mode(&ward.data("")), 0o777);
         nothing()
     }),
-    fault!("held", "error", "does not answer", "SIGTERM", |ward| {
+    fault!("held", "error", "does not respond", "SIGTERM", |ward| {
         let mut options = fs::File::options();
         let lock =
             options.write(true).create(true).truncate(false).open(ward.data("lock")).unwrap();
@@ -240,7 +240,7 @@ const FAULTS: [Fault; 34] = [
     fault!(
         "listen-loopback",
         "warning",
-        "own machine only",
+        "only on loopback",
         "0.0.0.0",
         |ward| { with_bootnode(ward, "/ip4/192.0.2.1/tcp/7800", "") },
         &["--offline"]
@@ -249,21 +249,27 @@ const FAULTS: [Fault; 34] = [
         "external-private",
         "warning",
         "10.1.2.3",
-        "others reach",
+        "other nodes can reach",
         |ward| {
             let more = "listen = [\"/ip4/0.0.0.0/tcp/0\"]\nexternal = [\"/ip4/10.1.2.3/tcp/7800\"]";
             with_bootnode(ward, "/ip4/8.8.8.8/tcp/7800", more)
         },
         &["--offline"]
     ),
-    fault!("no-bootnodes", "warning", "knows nobody", "--bootnode", |_| nothing()),
+    fault!("no-bootnodes", "warning", "knows no peers", "--bootnode", |_| nothing()),
     fault!("bootnode-unreachable", "error", "refused", "firewalls", |ward| {
         with_bootnode(ward, &format!("/ip4/127.0.0.1/tcp/{}", free_port()), "")
     }),
-    fault!("bootnode-unreachable", "error", "resolve", "its name", |ward| {
+    fault!("bootnode-unreachable", "error", "resolve", "its host name", |ward| {
         with_bootnode(ward, "/dns4/nowhere.invalid/tcp/7800", "")
     }),
-    fault!("bootnode-stranger", "error", "no node of this subnet", "peer id", stranger_at),
+    fault!(
+        "bootnode-stranger",
+        "error",
+        "did not identify as a node of this subnet",
+        "peer id",
+        stranger_at
+    ),
     fault!("bootnode-self", "note", "this node itself", "", |ward| {
         let peer = peer_of(&ward.home, "v");
         settings(ward, &format!("bootnodes = [\"/ip4/127.0.0.1/tcp/1/p2p/{peer}\"]"))
@@ -271,17 +277,17 @@ const FAULTS: [Fault; 34] = [
     fault!("worker-unknown", "error", "digits-none", "worker list", |ward| {
         settings(ward, "worker = \"digits-none\"")
     }),
-    fault!("worker-missing", "error", "no-such-program", "whole path", |ward| {
+    fault!("worker-missing", "error", "no-such-program", "full path", |ward| {
         settings(ward, "worker_command = \"no-such-program --now\"")
     }),
-    fault!("worker-not-executable", "error", "cannot be run", "chmod +x", |ward| {
+    fault!("worker-not-executable", "error", "is not executable", "chmod +x", |ward| {
         let script = ward.home.file("worker.sh", "#!/bin/sh\n", 0o600);
         settings(ward, &format!("worker_command = \"{script}\""))
     }),
-    fault!("worker-silent", "error", "does not come up", "worker check", |ward| {
+    fault!("worker-silent", "error", "failed to start", "worker check", |ward| {
         settings(ward, "worker_command = \"false\"")
     }),
-    fault!("anchor", "note", "nowhere", "", |ward| settings(ward, "anchor = \"none\"")),
+    fault!("anchor", "note", "disabled", "", |ward| settings(ward, "anchor = \"none\"")),
 ];
 
 #[test]

@@ -29,7 +29,7 @@ fn explanations_say_what_the_certified_result_says() {
         "{}",
         text(3)
     );
-    assert!(text(3).contains("uid 2 (1) gave more: the rest was cut off"), "{}", text(3));
+    assert!(text(3).contains("uid 2 (1) gave more: the excess was clipped"), "{}", text(3));
     assert!(
         text(4).contains("validators with 80.0 % of the active stake gave it 0.333"),
         "{}",
@@ -42,7 +42,7 @@ fn explanations_say_what_the_certified_result_says() {
         "{}",
         text(3)
     );
-    assert!(text(2).contains("cut on uid 3 from 1 to 0.667"), "{}", text(2));
+    assert!(text(2).contains("clipped for uid 3 from 1 to 0.667"), "{}", text(2));
     assert!(
         text(2).contains(&format!("kept {}", share(detail.rows[2].validator_trust))),
         "{}",
@@ -99,7 +99,7 @@ fn explanations_tell_absence_minority_and_silence() {
         explanation.rows[0].text.contains("60.0 % of the validators' stake"),
         "{explanation:?}"
     );
-    assert!(explanation.rows[2].text.contains("No validator that counts gave it weight"));
+    assert!(explanation.rows[2].text.contains("No active validator gave it weight"));
     let genesis: Explanation = silent.client().get("/v1/epochs/0/explain").unwrap();
     assert!(genesis.rows.is_empty() && genesis.summary[0].contains("genesis"));
 }
@@ -148,7 +148,7 @@ fn explanations_take_hidden_rows_from_the_cut_that_shows_them() {
     let third = explain(3);
     let last = third.summary.last().unwrap();
     assert!(last.contains("uid 0 and uid 1 set none in this epoch"), "{last}");
-    assert!(third.rows[2].text.contains("No weights of its stand"), "{third:?}");
+    assert!(third.rows[2].text.contains("It has no weights in effect"), "{third:?}");
     assert!(third.rows[0].text.contains("Its weights are those of epoch 2"), "{third:?}");
 }
 
@@ -166,5 +166,5 @@ fn explanations_tell_what_went_to_delegators() {
     assert!(!delegated.is_zero());
     let text = &explanation.rows[0].text;
     assert!(text.contains(&format!("{delegated} units of it (")), "{text}");
-    assert!(text.contains("went to those who delegated to it"), "{text}");
+    assert!(text.contains("went to its delegators"), "{text}");
 }

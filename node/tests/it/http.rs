@@ -202,7 +202,7 @@ fn every_refusal_has_one_form() {
     refusal(get(&world, "/"), 404, "not_found");
     refusal(get(&world, "/v1/nothing"), 404, "not_found");
     let message = refusal(get(&world, "/v1/epochs/7"), 404, "not_found");
-    assert!(message.contains("the last one is 0"), "{message}");
+    assert!(message.contains("its latest epoch is 0"), "{message}");
     refusal(get(&world, "/v1/epochs/x"), 400, "bad_request");
     refusal(get(&world, "/v1/epochs/%ff"), 400, "bad_request");
     refusal(get(&world, "/v1/epochs/0/explain?format=xml"), 400, "bad_request");
@@ -276,7 +276,7 @@ fn readiness_tells_each_reason_with_its_cure() {
     let healthy = ready(200);
     assert_eq!(healthy.warnings.len(), 2, "{healthy:?}");
     assert!(healthy.warnings[0].contains("uid 0 alone holds 50 %"), "{healthy:?}");
-    assert!(healthy.warnings[1].contains("lists of"), "{healthy:?}");
+    assert!(healthy.warnings[1].contains("units of stake sent lists"), "{healthy:?}");
 
     world.view.update(|view| {
         view.behind = Some(Epoch::new(9));
@@ -319,7 +319,10 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     );
     let failed = state(&poor);
     assert_eq!((&failed.state[..], failed.epoch), ("decided", Some(1)));
-    assert_eq!(failed.outcome.unwrap(), "not done: it takes 5000, but the balance is 132.5");
+    assert_eq!(
+        failed.outcome.unwrap(),
+        "not done: insufficient balance: 5000 needed, but the balance is 132.5"
+    );
     // Nonce 1 was used up by the one that failed, so the last one was behind no gap.
     assert_eq!(state(&behind_a_gap).outcome.as_deref(), Some("done"));
     let gap = submit(&world, &transfer(&world, 5, 1)).unwrap().id;

@@ -33,7 +33,7 @@ fn the_development_accounts_are_substrates() {
     let ganglion = Ganglion::new();
     let import = ["keys", "import", "--name", "alice", "--uri", "//Alice", "--no-password"];
     let sentence = "a path without a phrase derives from the public development phrase";
-    let hint = "Add --dev if that is what you want: everybody can sign with such a key.";
+    let hint = "Add --dev if you intend this: anyone can sign with such a key.";
     ganglion.refused(&import, 2, sentence, hint);
     let shown = ganglion.json(&[&import[..], &["--dev"]].concat());
     assert_eq!(shown["keys"][0]["address"], ALICE);
@@ -77,13 +77,13 @@ fn key_files_are_private_and_open_ones_refused() {
 
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o644);
     let tail = ["keys", "seed-tail", "v", "--password-file", &password];
-    let sentence = "home/keys/hotkeys/v.json is open to others (mode 0644)";
+    let sentence = "home/keys/hotkeys/v.json is accessible to other users (mode 0644)";
     let hint = "Run: chmod 600 home/keys/hotkeys/v.json";
     ganglion.refused(&tail, 3, sentence, hint);
 
     ganglion.file("home/keys/hotkeys/v.json", &text, 0o600);
     ganglion.file("password", "secret", 0o640);
-    let sentence = "password is open to others (mode 0640)";
+    let sentence = "password is accessible to other users (mode 0640)";
     ganglion.refused(&tail, 3, sentence, "Run: chmod 600 password");
 }
 
@@ -104,14 +104,14 @@ fn a_key_opens_with_its_password_from_flag_or_environment_only() {
     ganglion.refused(
         &["keys", "seed-tail", "v", "--password-file", &wrong],
         2,
-        "the password does not open home/keys/hotkeys/v.json",
-        "Check the password; a file that was edited does not open either.",
+        "wrong password for home/keys/hotkeys/v.json",
+        "Check the password; if it is correct, restore the key file from a backup.",
     );
     ganglion.refused(
         &["keys", "seed-tail", "v"],
         2,
-        "a password is needed for home/keys/hotkeys/v.json, and there is no terminal to ask on",
-        "Name a file with the password: --password-file FILE or GANGLION_PASSWORD_FILE.",
+        "a password is required for home/keys/hotkeys/v.json, but there is no terminal to prompt on",
+        "Specify a password file with --password-file FILE or GANGLION_PASSWORD_FILE.",
     );
 }
 
@@ -122,7 +122,7 @@ fn no_key_is_lost_by_accident() {
     ganglion.ok(&new);
     let address = || ganglion.json(&["keys", "show", "v"])["keys"][0]["address"].clone();
     let before = address();
-    let sentence = "home/keys/hotkeys/v.json exists and is not overwritten";
+    let sentence = "home/keys/hotkeys/v.json already exists and was not overwritten";
     let hint = "Choose another name, or replace it with --force.";
     ganglion.refused(&new, 2, sentence, hint);
     assert_eq!(address(), before);
@@ -133,9 +133,9 @@ fn no_key_is_lost_by_accident() {
 #[test]
 fn keys_without_a_password_are_made_on_purpose_only() {
     let ganglion = Ganglion::new();
-    let sentence = "a password is needed, and there is no terminal to ask on";
-    let hint = "Name a file with the password in its first line (--password-file FILE), or store \
-                the key unencrypted on purpose (--no-password).";
+    let sentence = "a password is required, but there is no terminal to prompt on";
+    let hint = "Give a file with the password on its first line (--password-file FILE), or store \
+                the key unencrypted (--no-password).";
     ganglion.refused(&["keys", "new", "--name", "v"], 2, sentence, hint);
     let empty = ganglion.file("empty", "\n", 0o600);
     let new = ["keys", "new", "--name", "v", "--password-file", &empty];
@@ -151,7 +151,7 @@ fn secrets_stay_off_the_command_line_and_out_of_errors() {
     let ended = ganglion.run(&import);
     assert_eq!(ended.code, 2);
     assert!(
-        ended.err.starts_with("error[secret-on-command-line]: --uri holds a secret"),
+        ended.err.starts_with("error[secret-on-command-line]: --uri contains a secret"),
         "{}",
         ended.err
     );
@@ -169,8 +169,8 @@ fn soft_steps_are_refused() {
     ganglion.refused(
         &["keys", "import", "--name", "x", "--uri", "//Alice/0", "--dev", "--no-password"],
         2,
-        "'/0' is a soft derivation step, which ed25519 keys do not have",
-        "Write the hard step '//0'.",
+        "'/0' is a soft derivation step, which ed25519 keys do not support",
+        "Use the hard derivation step '//0'.",
     );
 }
 
@@ -181,12 +181,12 @@ fn unknown_names_and_bad_names_are_told_apart() {
         &["keys", "show", "nobody"],
         2,
         "there is no key named 'nobody' in home/keys",
-        "See the keys there are with `ganglion keys list`.",
+        "List the available keys with `ganglion keys list`.",
     );
     ganglion.refused(
         &["keys", "new", "--name", "../up", "--no-password"],
         2,
-        "'../up' is no key name",
+        "invalid key or node name '../up'",
         "Use 1 to 64 of the characters a-z A-Z 0-9 . _ - and begin with a letter or digit.",
     );
 }

@@ -164,7 +164,7 @@ const BAD: [Bad; 26] = [
     (
         "kappa = 32767",
         "kapa = 32767",
-        "hyperparameters.kapa: is no field of this file",
+        "hyperparameters.kapa: is not a known field",
         "Did you mean kappa?",
     ),
     (
@@ -184,7 +184,7 @@ const BAD: [Bad; 26] = [
         "epoch_length = \"10s\"",
         "epoch_length = \"1s\"",
         "epoch_length = \"1s\": must be 2 s to 24 h",
-        "Use 10s for a testnet, 20m for a real one.",
+        "Use 10s for a testnet, 20m in production.",
     ),
     (
         "genesis_time = 2026-12-01T00:00:00Z",
@@ -197,13 +197,13 @@ const BAD: [Bad; 26] = [
         "name = \"demo\"",
         "name = \"d\u{e9}mo\"",
         "name = \"d\u{e9}mo\": must be 1 to 64 printable ASCII characters",
-        "Shorten it.",
+        "Use only ASCII letters, digits, punctuation and spaces.",
     ),
     (
         "weights = 600",
         "weights = 400",
-        "phases.weights = 400: must lie after commit_deadline + margin, to leave time for scoring",
-        "Raise it, e.g. to 600.",
+        "phases.weights = 400: must be greater than commit_deadline + margin, to leave time for scoring",
+        "Raise it, or lower commit_deadline or margin.",
     ),
     (
         "weights = 600",
@@ -221,7 +221,7 @@ const BAD: [Bad; 26] = [
         "type = \"digits\"",
         "type = digits",
         "string values must be quoted, expected literal string",
-        "Mend the TOML syntax there.",
+        "Fix the TOML syntax on that line.",
     ),
     (
         "yuma3_enabled = true",
@@ -238,8 +238,8 @@ const BAD: [Bad; 26] = [
     (
         "max_validators = 64",
         "max_validators = 3",
-        "validator: must hold 1 to hyperparameters.max_validators validators",
-        "Add a [[validator]] table or raise the limit.",
+        "validator: must list 1 to hyperparameters.max_validators validators",
+        "Raise max_validators or remove validators.",
     ),
     (
         "bonds_moving_avg = 900000",
@@ -251,7 +251,7 @@ const BAD: [Bad; 26] = [
         "alpha_low = 45875",
         "alpha_low = 60000",
         "hyperparameters.alpha_low = 60000: must not be above alpha_high",
-        "Use 45875 and 58982.",
+        "Lower alpha_low or raise alpha_high; the defaults are 45875 and 58982.",
     ),
     (
         "emission = 100",
@@ -271,12 +271,12 @@ const BAD: [Bad; 26] = [
         "stake = 26",
         "stake = 0",
         "validator[1].stake = 0: must be above 0 for a validator",
-        "Give it stake.",
+        "Set a stake above 0.",
     ),
     (
         "stake = 26",
         "stake = 4611686018.5",
-        "supply: of stakes and balances must stay below 4611686018 units in all",
+        "supply: stakes and balances must total less than 4611686018 units",
         "Lower the genesis stakes and balances.",
     ),
     (
@@ -285,21 +285,26 @@ const BAD: [Bad; 26] = [
         "validator[1].stake: is missing",
         "Add a line `stake = ...`: units, 1 unit = 10^9 rao.",
     ),
-    ("[phases]", "[phase]", "phase: is no field of this file", "Did you mean phases?"),
+    ("[phases]", "[phase]", "phase: is not a known field", "Did you mean phases?"),
     (
         "score_power = 2",
         "score_power = 2\nbatch = 5",
-        "task.batch: is no field of this file",
-        "Remove it. Known here: type, scorer, batch_size, alpha, score_power, \
+        "task.batch: is not a known field",
+        "Remove it. Valid fields: type, scorer, batch_size, alpha, score_power, \
          equal_answers_expected, max_input_bytes, max_output_bytes, params.",
     ),
-    ("kappa = 32767", "kappa = 32767\nkappa = 1", "duplicate key", "Mend the TOML syntax there."),
+    (
+        "kappa = 32767",
+        "kappa = 32767\nkappa = 1",
+        "duplicate key",
+        "Fix the TOML syntax on that line.",
+    ),
     (
         "balance = 9007199.254740993",
         "balance = \"a lot\"",
         "account[0].balance = \"a lot\": must be an amount of units: not a decimal amount of units, \
          such as 12 or 12.5",
-        "Write units, 1 unit = 10^9 rao: 0 and more.",
+        "Write units, 1 unit = 10^9 rao: 0 or more.",
     ),
 ];
 
@@ -371,7 +376,7 @@ fn keys_that_are_wrong_or_used_twice_are_refused() {
     let miner_stake = text.replace(hotkeys[4], &format!("{}\nstake = 1", hotkeys[4]));
     let file = ganglion.file("bad.toml", &miner_stake, 0o644);
     let ended = ganglion.run(&["subnet", "show", &file]);
-    assert!(ended.err.contains("miner[0].stake: is no field of this file"), "{}", ended.err);
+    assert!(ended.err.contains("miner[0].stake: is not a known field"), "{}", ended.err);
 }
 
 #[test]
@@ -379,12 +384,12 @@ fn a_manifest_without_participants_is_written_to_be_edited() {
     let ganglion = Ganglion::new();
     let ended = ganglion.run(&["subnet", "new", "--name", "empty"]);
     assert_eq!((ended.code, &ended.out[..]), (0, ""));
-    assert!(ended.err.starts_with("empty.toml is written and has no participants yet."));
+    assert!(ended.err.starts_with("Wrote empty.toml; it has no participants yet."));
     ganglion.refused(
         &["subnet", "show", "empty.toml"],
         2,
-        "empty.toml:1: validator: must hold 1 to hyperparameters.max_validators validators",
-        "Add a [[validator]] table or raise the limit.",
+        "empty.toml:1: validator: must list 1 to hyperparameters.max_validators validators",
+        "Add a [[validator]] table.",
     );
 }
 

@@ -558,11 +558,11 @@ fn the_commands_prove_and_verify_and_say_what_they_did_not_check() {
     let told: Value = serde_json::from_str(&refused.err).unwrap();
     assert_eq!(told["errors"][0]["code"].as_str(), Some("proof-refused"), "{told}");
     let message = told["errors"][0]["message"].as_str().unwrap();
-    assert!(message.starts_with("the proof is refused (checkpoint): "), "{told}");
+    assert!(message.starts_with("proof verification failed (checkpoint): "), "{told}");
     ganglion.refused(
         &["verify", &file, "--checkpoint", "12"],
         2,
-        "\"12\" is no checkpoint",
+        "invalid checkpoint \"12\"",
         "Give the epoch, a colon and the 64 hex characters of its cut id.",
     );
     let later =

@@ -12,10 +12,10 @@ use crate::run::Ganglion;
 fn refused(home: &Ganglion, args: &[&str], api: &str, oldest: u64) {
     let ended = home.run(&[args, &["--api", api]].concat());
     assert_eq!(ended.code, 2, "{args:?}: {ended:?}");
-    let sentence = format!("the oldest epoch that can be is {oldest}");
+    let sentence = format!("the oldest epoch that can be replayed is {oldest}");
     assert!(ended.err.contains(&sentence), "{args:?}: {ended:?}");
     assert!(
-        ended.err.contains("help: Ask an archive node, which has the items"),
+        ended.err.contains("help: Query an archive node, which stores the items"),
         "{args:?}: {ended:?}"
     );
 }
@@ -32,7 +32,10 @@ fn old_epochs_are_refused(home: &Ganglion, api: &str) {
     for args in [&["epoch", "show", "50", "--explain"][..], &["weights", "--epoch", "50"]] {
         let ended = home.run(&[args, &at].concat());
         assert!(ended.code == 2 && ended.err.contains("no longer kept by this node"), "{ended:?}");
-        assert!(ended.err.contains("help: Ask an archive node, which has the items"), "{ended:?}");
+        assert!(
+            ended.err.contains("help: Query an archive node, which stores the items"),
+            "{ended:?}"
+        );
     }
     // A proof needs no items.
     let proof = home.ok(&[&["epoch", "prove", "50", "h5"], &at[..]].concat());
@@ -66,7 +69,7 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     let mut pruned = Node::run(&home, "h0", &short.api, &[]);
     let follower = Node::run(&home, "h2", &newcomer.api, &[]);
     follower.until("the reason", |node| {
-        node.reasons().contains("no connected peer has the items of epoch 1 any more, the oldest that one has are of epoch 129")
+        node.reasons().contains("no connected peer has the items of epoch 1 any more; the oldest available is epoch 129")
     });
     follower.until_logged("Connect to an archive node");
     assert_eq!(follower.epoch(), Some(0));

@@ -40,15 +40,15 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
     let stake = ok(&ganglion, &world, &["stake", "15", "--hotkey", "h0", "--coldkey", "c0"]);
     // A tenth of the committee's stake enters in an epoch.
     assert!(stake.contains("done in epoch 1."), "{stake}");
-    assert!(stake.contains("At stake there: 110 units."), "{stake}");
-    assert!(stake.contains("5 more enters stake until epoch 2 (in about "), "{stake}");
+    assert!(stake.contains("Staked on this hotkey: 110 units."), "{stake}");
+    assert!(stake.contains("5 more enters stake by the end of epoch 2 (in about "), "{stake}");
     let wallet = ok(&ganglion, &world, &["wallet", "c0"]);
-    assert!(wallet.contains("enters stake") && wallet.contains("until the end of epoch 2"));
+    assert!(wallet.contains("enters stake") && wallet.contains("by the end of epoch 2"));
     world.close();
     assert_eq!(world.seat(0).unwrap().stake, units("115"));
 
     let unstake = ok(&ganglion, &world, &["unstake", "3", "--hotkey", "h0", "--coldkey", "c0"]);
-    assert!(unstake.contains("3 units are balance again after epoch 5"), "{unstake}");
+    assert!(unstake.contains("3 units return to the balance after epoch 5"), "{unstake}");
     let wallet = json(&ganglion, &world, &["wallet", "c0"]);
     assert_eq!(wallet["schema"], "ganglion/wallet/1");
     assert_eq!(wallet["unbonding"][0]["release_epoch"], 5);
@@ -66,14 +66,14 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
         &ganglion,
         &world,
         &["unstake", "113", "--hotkey", &hot, "--coldkey", "c0"],
-        "it would fail: it takes 113, but the stake that may leave is 112",
-        "`ganglion wallet` shows what may leave",
+        "the operation would fail: insufficient stake: 113 needed, but only 112 can be withdrawn",
+        "`ganglion wallet` shows how much can be withdrawn",
     );
     refused(
         &ganglion,
         &world,
         &["unstake", "112", "--hotkey", &hot, "--coldkey", "c0"],
-        "the last validator with permit and stake",
+        "the last validator with a permit and stake",
         "wait until another validator has a permit",
     );
     refused(
@@ -81,7 +81,7 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
         &world,
         &["stake", "1", "--hotkey", &hotkey(9).to_string(), "--coldkey", "c0"],
         "holds no uid",
-        "one joins with `ganglion register`",
+        "register one with `ganglion register`",
     );
 }
 
@@ -100,7 +100,7 @@ fn what_takes_more_than_the_balance_says_when_enough_is_released() {
         &world,
         &args,
         "but the balance is",
-        "It passes from epoch 4 on (in about 10s)",
+        "The check passes from epoch 4 on (in about 10s)",
     );
     world.close();
     world.close();
@@ -113,7 +113,7 @@ fn a_coldkey_delegates_earns_and_takes_back() {
     let hot = hotkey(0).to_string();
     let text = ok(&ganglion, &world, &["delegate", "6", "--hotkey", &hot, "--coldkey", "c1"]);
     assert!(text.contains("delegate 6 units to") && text.contains("The balance is 94 units."));
-    assert!(text.contains("At stake there: 6 units."), "{text}");
+    assert!(text.contains("Staked on this hotkey: 6 units."), "{text}");
     assert_eq!(world.seat(0).unwrap().stake, units("106"));
     // A silent epoch pays by stake: the delegator gets its part but for the take.
     world.close();
@@ -129,7 +129,10 @@ fn a_coldkey_delegates_earns_and_takes_back() {
 
     let back = ok(&ganglion, &world, &["undelegate", "2", "--hotkey", &hot, "--coldkey", "c1"]);
     assert!(back.contains("take 2 delegated units back"), "{back}");
-    assert!(back.contains("At stake there: 4 units. 2 units are balance again"), "{back}");
+    assert!(
+        back.contains("Staked on this hotkey: 4 units. 2 units return to the balance"),
+        "{back}"
+    );
 
     let delegate =
         |amount, hotkey, coldkey| ["delegate", amount, "--hotkey", hotkey, "--coldkey", coldkey];
@@ -142,7 +145,7 @@ fn a_coldkey_delegates_earns_and_takes_back() {
         refused(&ganglion, &world, &args, sentence, hint);
     }
     let much = ["undelegate", "5", "--hotkey", &hot, "--coldkey", "c1"];
-    refused(&ganglion, &world, &much, "the stake that may leave is 4", "`ganglion wallet`");
+    refused(&ganglion, &world, &much, "only 4 can be withdrawn", "`ganglion wallet`");
 }
 
 #[test]
@@ -150,7 +153,7 @@ fn a_delegation_of_almost_nothing_is_refused() {
     let (world, ganglion) = (quick(&[100], 1), home(&[1]));
     let hot = hotkey(0).to_string();
     let dust = ["delegate", "0.0001", "--hotkey", &hot, "--coldkey", "c1"];
-    refused(&ganglion, &world, &dust, "a delegation is at least 0.001", "Delegate more.");
+    refused(&ganglion, &world, &dust, "a delegation must be at least 0.001", "Delegate more.");
 }
 
 #[test]
@@ -158,7 +161,7 @@ fn a_take_falls_freely_and_rises_seldom() {
     let (world, ganglion) = (quick(&[100], 1), home(&[0]));
     let take = |share| ["take", share, "--hotkey", "h0", "--coldkey", "c0"];
     let text = ok(&ganglion, &world, &take("9%"));
-    assert!(text.contains("Its owner keeps 9 % from the next epoch on."), "{text}");
+    assert!(text.contains("The validator's owner keeps 9 % from the next epoch on."), "{text}");
     assert_eq!(world.seat(0).unwrap().take, 5_898);
     let raised = json(&ganglion, &world, &take("10%"));
     assert_eq!((&raised["operation"], &raised["outcome"]), (&"set_take".into(), &"done".into()));
@@ -167,9 +170,15 @@ fn a_take_falls_freely_and_rises_seldom() {
         &world,
         &take("11%"),
         "it may be raised again from epoch 602 on",
-        "It passes from epoch 602 on (in about 1h40m)",
+        "The check passes from epoch 602 on (in about 1h40m)",
     );
-    refused(&ganglion, &world, &take("18.1%"), "it would be refused", "Ask for 18 % or less");
+    refused(
+        &ganglion,
+        &world,
+        &take("18.1%"),
+        "the operation would be refused",
+        "Set a take of 18 % or less",
+    );
     ok(&ganglion, &world, &take("0%"));
     let bad = ask(&ganglion, &world, &take("0.1"));
     assert_eq!((bad.code, bad.err.contains("must be a share in percent")), (2, true), "{bad:?}");
@@ -180,7 +189,7 @@ fn a_uid_gets_a_new_hotkey_that_consents_here() {
     let (world, ganglion) = (quick(&[100], 1), home(&[0, 1, 20, 21]));
     let rotate = |from, to| ["rotate", "--from", from, "--to", to, "--coldkey", "c0"];
     let text = ok(&ganglion, &world, &rotate("h0", "h20"));
-    assert!(text.contains("Uid 0 is that of"), "{text}");
+    assert!(text.contains("Uid 0 now belongs to"), "{text}");
     assert!(text.contains("`ganglion serve --hotkey h20 --role validator`"), "{text}");
     assert!(world.seat(0).is_none());
     assert_eq!(world.seat(20).unwrap().stake, units("100"));
@@ -189,9 +198,15 @@ fn a_uid_gets_a_new_hotkey_that_consents_here() {
         &world,
         &rotate("h20", "h0"),
         "may register again from epoch",
-        "It passes from epoch 6 on (in about 30s)",
+        "The check passes from epoch 6 on (in about 30s)",
     );
-    refused(&ganglion, &world, &rotate("h20", "h1"), "holds uid 1", "Take another hotkey");
+    refused(
+        &ganglion,
+        &world,
+        &rotate("h20", "h1"),
+        "is already registered as uid 1",
+        "Use a different hotkey",
+    );
     refused(&ganglion, &world, &rotate("h1", "h21"), "another coldkey", "--coldkey");
     refused(&ganglion, &world, &rotate("h0", "h21"), "holds no uid", "`ganglion register`");
 }
@@ -228,10 +243,16 @@ fn a_uid_is_bought_out_of_a_balance_up_to_a_price() {
         &world,
         &register("h22", "0.1"),
         "a registration costs",
-        "It passes from epoch",
+        "The check passes from epoch",
     );
     refused(&ganglion, &world, &register("h22", "0.0001"), "a registration costs", "--max-price");
-    refused(&ganglion, &world, &register("h21", "9"), "holds uid 3", "Take another hotkey");
+    refused(
+        &ganglion,
+        &world,
+        &register("h21", "9"),
+        "is already registered as uid 3",
+        "Use a different hotkey",
+    );
     let to = coldkey(0).to_string();
     ok(&ganglion, &world, &["transfer", "98.3", "--to", &to, "--coldkey", "c1"]);
     let poor = register("h22", "9");
@@ -262,10 +283,10 @@ fn a_hotkey_leaves_and_its_stake_follows_later() {
     let (world, ganglion) = (quick(&[100, 40], 1), home(&[0, 1]));
     let text = ok(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
     assert!(text.contains("give the uid back: done in epoch 1."), "{text}");
-    assert!(text.contains("40 units are balance again after epoch 3"), "{text}");
+    assert!(text.contains("40 units return to the balance after epoch 3"), "{text}");
     assert!(world.seat(1).is_none());
     let last = ["deregister", "--hotkey", "h0"];
-    refused(&ganglion, &world, &last, "the last validator with permit", "Leave some stake");
+    refused(&ganglion, &world, &last, "the last validator with a permit", "Leave some stake");
     let again = ask(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
     assert_eq!((again.code, again.err.contains("holds no uid")), (1, true), "{again:?}");
 }
@@ -282,7 +303,7 @@ fn a_hotkey_changes_its_chain_and_its_role() {
     assert!(text.contains("serve as a validator: done in epoch 2."), "{text}");
     assert_eq!(world.seat(1).unwrap().role, Role::Validator);
     let miner = ["serve", "--hotkey", "h0", "--role", "miner"];
-    refused(&ganglion, &world, &miner, "the last validator with permit", "Leave some stake");
+    refused(&ganglion, &world, &miner, "the last validator with a permit", "Leave some stake");
 }
 
 /// Owner is coldkey 9; validators hold 50, 30 and 20 units.
@@ -310,11 +331,11 @@ fn the_owner_alone_changes_what_is_the_market_s() {
     assert!(dry.err.contains("The owner alone decides this."), "{dry:?}");
     assert!(dry.out.contains("propose kappa = 40000, min_burn = 0.25 from epoch 3 on"), "{dry:?}");
     let text = ok(&ganglion, &world, &args);
-    assert!(text.contains("Revision 1 is decided and holds from epoch 3 on."), "{text}");
+    assert!(text.contains("Revision 1 is decided and takes effect in epoch 3."), "{text}");
     let shown = ok(&ganglion, &world, &["subnet", "revisions"]);
     assert!(shown.contains("kappa 32767 -> 40000, min_burn 0.0005 -> 0.25"), "{shown}");
     assert!(shown.contains("decided    in epoch 1"), "{shown}");
-    assert!(shown.contains("holds      from epoch 3 on (in about "), "{shown}");
+    assert!(shown.contains("effective  from epoch 3 on (in about "), "{shown}");
     assert_eq!(parameter(&world, "kappa"), 32_767);
     world.close();
     assert_eq!(parameter(&world, "kappa"), 40_000, "it holds for the whole of epoch 3");
@@ -324,7 +345,7 @@ fn the_owner_alone_changes_what_is_the_market_s() {
     let all = json(&ganglion, &world, &["subnet", "parameters"]);
     assert_eq!(all["schema"], "ganglion/parameters/1");
     assert_eq!(all["parameters"].as_array().unwrap().len(), Parameter::ALL.len());
-    assert!(ok(&ganglion, &world, &["subnet", "revisions"]).contains("No revision waits."));
+    assert!(ok(&ganglion, &world, &["subnet", "revisions"]).contains("No revisions are pending."));
 }
 
 #[test]
@@ -335,13 +356,15 @@ fn the_committee_decides_its_own_rules_by_stake() {
     assert_eq!(proposed.code, 0, "{proposed:?}");
     assert!(
         proposed.err.contains(
-            "max_validators is the committee's: this needs approvals with 66.666666667 of the \
+            "max_validators is decided by the committee: this revision needs approvals with 66.666666667 of the \
              committee's 100 units; yours has 30."
         ),
         "{proposed:?}"
     );
     assert!(proposed.err.contains(&format!("{} with 50 units", coldkey(0))), "{proposed:?}");
-    assert!(proposed.out.contains("Revision 1 waits: 30 of the 66.666666667 units"));
+    assert!(
+        proposed.out.contains("Revision 1 is pending: approved by 30 of the 66.666666667 units")
+    );
     assert!(proposed.out.contains("`ganglion subnet approve 1 --coldkey NAME`"), "{proposed:?}");
     let listed = json(&ganglion, &world, &["subnet", "revisions"]);
     assert_eq!(listed["schema"], "ganglion/revisions/1");
@@ -350,16 +373,34 @@ fn the_committee_decides_its_own_rules_by_stake() {
     assert_eq!(listed["revisions"][0]["decided_at"], Value::Null);
 
     let approve = |coldkey| ["subnet", "approve", "1", "--coldkey", coldkey];
-    refused(&ganglion, &world, &approve("c1"), "revision 1 is approved", "subnet revisions");
-    refused(&ganglion, &world, &approve("c3"), "no say in revisions", "committee member");
+    refused(
+        &ganglion,
+        &world,
+        &approve("c1"),
+        "revision 1 is already approved",
+        "subnet revisions",
+    );
+    refused(
+        &ganglion,
+        &world,
+        &approve("c3"),
+        "not an eligible voter on revisions",
+        "committee member",
+    );
     let text = ok(&ganglion, &world, &approve("c0"));
-    assert!(text.contains("Revision 1 is decided and holds from epoch 5 on."), "{text}");
+    assert!(text.contains("Revision 1 is decided and takes effect in epoch 5."), "{text}");
     world.close();
     assert_eq!(parameter(&world, "max_validators"), 64);
     world.close();
     assert_eq!(parameter(&world, "max_validators"), 32);
     let missing = ["subnet", "approve", "7", "--coldkey", "c0"];
-    refused(&ganglion, &world, &missing, "no revision 7 waits", "`ganglion subnet revisions`");
+    refused(
+        &ganglion,
+        &world,
+        &missing,
+        "revision 7 is not pending",
+        "`ganglion subnet revisions`",
+    );
 }
 
 #[test]
@@ -375,11 +416,17 @@ fn a_revision_that_breaks_a_rule_is_told_which() {
     );
     refused(&ganglion, &world, &revise("kappa=70000", "c9"), "cannot be 70000", "parameters");
     refused(&ganglion, &world, &revise("max_allowed_uids=3", "c9"), "below the 4 uids", "subnet");
-    refused(&ganglion, &world, &revise("kappa=1", "c3"), "no say in revisions", "committee member");
+    refused(
+        &ganglion,
+        &world,
+        &revise("kappa=1", "c3"),
+        "not an eligible voter on revisions",
+        "committee member",
+    );
     for (change, said, hint) in [
-        ("kapa=1", "there is no parameter \"kapa\"", "`ganglion subnet parameters`"),
-        ("kappa", "\"kappa\" is no change of a parameter", "Write NAME=VALUE"),
-        ("epoch_length=30", "\"30\" is no value of epoch_length", "2s to 24h"),
+        ("kapa=1", "unknown parameter \"kapa\"", "`ganglion subnet parameters`"),
+        ("kappa", "invalid parameter change \"kappa\"", "Write NAME=VALUE"),
+        ("epoch_length=30", "invalid value \"30\" for epoch_length", "2s to 24h"),
     ] {
         let wrong = ask(&ganglion, &world, &revise(change, "c9"));
         assert_eq!(wrong.code, 2, "{wrong:?}");
@@ -394,12 +441,14 @@ fn force_sends_what_fails_and_tells_what_became_of_it() {
     let args = ["transfer", "500", "--to", &to, "--coldkey", "c1", "--force"];
     let forced = ask(&ganglion, &world, &args);
     assert_eq!(forced.code, 1, "{forced:?}");
-    assert!(forced.err.contains("Sent all the same, as --force says."), "{forced:?}");
+    assert!(forced.err.contains("Sending anyway because of --force."), "{forced:?}");
     assert!(
-        forced.err.contains("error[not-done]: not done: it takes 500, but the balance is"),
+        forced.err.contains(
+            "error[not-done]: not done: insufficient balance: 500 needed, but the balance is"
+        ),
         "{forced:?}"
     );
-    assert!(forced.err.contains("help: Repeat the same command with --dry-run"), "{forced:?}");
+    assert!(forced.err.contains("help: Repeat the command with --dry-run"), "{forced:?}");
     assert_eq!(world.view.now().state.account(&coldkey(1)).nonce, 1, "its number is used up");
     let both = ask(&ganglion, &world, &[&args[..], &["--dry-run"]].concat());
     assert_eq!(both.code, 2, "{both:?}");
@@ -413,12 +462,12 @@ fn several_wait_for_one_cut_by_their_numbers() {
         |nonce| ["transfer", "1", "--to", &to, "--coldkey", "c1", "--no-wait", "--nonce", nonce];
     let second = ask(&ganglion, &world, &send("1"));
     assert_eq!((second.code, second.out.trim().len()), (0, 64), "{second:?}");
-    assert!(second.err.contains("Note: it waits for the operation with nonce 0"), "{second:?}");
+    assert!(second.err.contains("Note: waiting for the operation with nonce 0"), "{second:?}");
     let first = json(&ganglion, &world, &send("0"));
     assert_eq!((&first["epoch"], &first["outcome"]), (&Value::Null, &Value::Null));
     world.close();
     assert_eq!(world.view.now().state.account(&coldkey(2)).balance, units("102"));
-    refused(&ganglion, &world, &send("0"), "its nonce is 0", "Leave --nonce out");
+    refused(&ganglion, &world, &send("0"), "nonce 0 is out of range", "Omit --nonce");
 }
 
 #[test]
@@ -437,7 +486,7 @@ fn operations_sent_in_a_row_without_waiting_take_the_next_nonces() {
     let sixteen = (0..17).map(|_| ask(&ganglion, &world, &send));
     let last = sixteen.last().unwrap();
     assert_ne!(last.code, 0, "{last:?}");
-    assert!(last.err.contains("as many operations as may wait at a time"), "{last:?}");
+    assert!(last.err.contains("reached its limit of pending operations"), "{last:?}");
 }
 
 #[test]
@@ -464,7 +513,10 @@ fn a_coldkey_without_account_is_told_how_to_get_one() {
     let (world, ganglion) = (World::new(&[100], 1), home(&[40]));
     let wallet = ask(&ganglion, &world, &["wallet", "c40"]);
     assert_eq!(wallet.code, 2, "{wallet:?}");
-    assert!(wallet.err.contains("has no account") && wallet.err.contains("send it a transfer"));
+    assert!(
+        wallet.err.contains("has no account")
+            && wallet.err.contains("Transfer units to this coldkey")
+    );
     let stake = ask(&ganglion, &world, &["stake", "1", "--hotkey", "h40", "--coldkey", "c40"]);
     assert_eq!((stake.code, stake.err.contains("--coldkey")), (2, true), "{stake:?}");
 }
@@ -480,8 +532,8 @@ fn a_coldkey_gives_all_away_or_leaves_what_an_account_needs() {
         &world,
         &give("2.9999"),
         "less than 0.001 would be left",
-        "Send the whole balance",
+        "Send the entire balance",
     );
     let text = ok(&ganglion, &world, &give("3"));
-    assert!(text.contains("the account is gone"), "{text}");
+    assert!(text.contains("the account is removed"), "{text}");
 }

@@ -26,7 +26,7 @@ fn the_owner_changes_single_keys_and_they_apply_after_the_revision_delay() {
     let ganglion = home(&[3]);
     let args = revise("c3", &["--param", "model=org/large\u{1b}", "--unset-param", "limits.a"]);
     let text = ok(&ganglion, &world, &args);
-    assert!(text.contains("Revision 1 is decided and holds from epoch 4 on."), "{text}");
+    assert!(text.contains("Revision 1 is decided and takes effect in epoch 4."), "{text}");
     let shown = ok(&ganglion, &world, &["subnet", "revisions"]);
     assert!(shown.contains("- model = \"small\"") && !shown.contains("kept"), "{shown}");
     assert!(shown.contains("+ model = \"org/large\\u001B\""), "{shown}");
@@ -57,9 +57,9 @@ fn the_committee_approves_a_file_of_the_largest_size() {
     let over = ask(&ganglion, &world, &revise("c1", &["--params", &file, "--param", "a=1"]));
     assert!(over.code == 2 && over.err.contains("must be at most 16 KiB"), "{}", over.err);
     let text = ok(&ganglion, &world, &revise("c1", &["--params", &file]));
-    assert!(text.contains("(16384 bytes)") && text.contains("Revision 1 waits"), "{text}");
+    assert!(text.contains("(16384 bytes)") && text.contains("Revision 1 is pending"), "{text}");
     let text = ok(&ganglion, &world, &["subnet", "approve", "1", "--coldkey", "c0"]);
-    assert!(text.contains("holds from epoch 5 on."), "{text}");
+    assert!(text.contains("takes effect in epoch 5."), "{text}");
     world.close();
     world.close();
     let all = json(&ganglion, &world, &["subnet", "parameters"]);

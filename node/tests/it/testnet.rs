@@ -11,11 +11,11 @@ fn what_makes_no_sense_is_refused_before_anything_is_made() {
         (vec!["up", "--json"], 2, "Add --epochs N"),
         (vec!["up", "--validators", "0"], 2, "0 is not in 1..=32"),
         (vec!["up", &file], 2, "t.toml:2: testnet.validators = 0: must be"),
-        (vec!["status"], 1, "no testnet runs in"),
+        (vec!["status"], 1, "no testnet is running in"),
         (vec!["stop", "validator-1"], 1, "ganglion testnet up"),
-        (vec!["down"], 1, "no testnet runs in"),
+        (vec!["down"], 1, "no testnet is running in"),
         (vec!["logs"], 2, "there is no testnet in"),
-        (vec!["add-miner", "--command", "'x"], 2, "is no command"),
+        (vec!["add-miner", "--command", "'x"], 2, "invalid miner command"),
     ] {
         let mut all = vec!["testnet"];
         all.extend(args);
@@ -34,9 +34,9 @@ fn a_node_misbehaves_only_where_a_testnet_made_it() {
     let run = ["run", "--data-dir", &dir, "--behaviour", "copier"];
     let ended = ganglion.run(&run);
     assert_eq!(ended.code, 2, "{ended:?}");
-    let sentence = "--behaviour copier is for nodes of a testnet, and none made";
+    let sentence = "--behaviour copier is only for testnet nodes, and";
     assert!(ended.err.contains(sentence), "{ended:?}");
-    assert!(ended.err.contains("help: Leave it out"), "{ended:?}");
+    assert!(ended.err.contains("help: Remove the option"), "{ended:?}");
     std::fs::create_dir(ganglion.path("node")).unwrap();
     ganglion.file("node/testnet-node", "", 0o644);
     let ended = ganglion.run(&run);
@@ -54,7 +54,7 @@ fn a_run_that_cannot_show_what_is_asserted_does_not_begin() {
     let file = ganglion.file("t.toml", text, 0o644);
     let ended = ganglion.run(&["testnet", "up", &file, "--epochs", "4", "--dir", &dir]);
     assert_eq!(ended.code, 2, "{ended:?}");
-    assert!(ended.err.contains("t.toml:1: \"a\" is about epoch 5"), "{ended:?}");
+    assert!(ended.err.contains("t.toml:1: assertion \"a\" needs epoch 5"), "{ended:?}");
     assert!(!ganglion.path("net").exists());
 }
 
@@ -68,7 +68,7 @@ fn a_directory_with_other_files_is_left_alone() {
         all.extend(["--dir", &dir]);
         let ended = ganglion.run(&all);
         assert_eq!(ended.code, 2, "{ended:?}");
-        assert!(ended.err.contains("has files in it and no testnet"), "{ended:?}");
+        assert!(ended.err.contains("is not empty and is not a testnet directory"), "{ended:?}");
         assert!(std::path::Path::new(&file).exists());
     }
 }

@@ -373,7 +373,7 @@ async fn broken_protocol_ends_the_worker_with_the_reason() {
             r#"echo '{"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"what?"}}'"#,
             "what?",
         ),
-        (r#"echo '{"jsonrpc":"2.0","id":2}'"#, "holds nothing"),
+        (r#"echo '{"jsonrpc":"2.0","id":2}'"#, "neither a result nor an error"),
         ("head -c 1100000 /dev/zero | tr '\\0' x; echo", "more than 1048576 bytes"),
         ("exec 1>&-; read -r never", "closed its stdout"),
         ("kill -9 $$", "killed"),

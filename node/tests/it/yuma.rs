@@ -300,7 +300,7 @@ fn files_that_cannot_be_read_are_named() {
     assert!(text(&output.stderr).contains("missing.jsonl"), "{}", text(&output.stderr));
 
     let whole = zip(&changed(|_| ()));
-    assert_refused(&whole[..whole.len() / 2], &["standard input:1: cannot read on"]);
+    assert_refused(&whole[..whole.len() / 2], &["standard input:1: read failed"]);
     let output = yuma(&["run"], b"");
     assert_eq!(output.status.code(), Some(2));
 }

@@ -75,12 +75,12 @@ fn gauge(node: &Node, name: &str) -> Option<f64> {
 
 /// The other node certifies on, this one tells why it does not, and still answers.
 fn waits(node: &Node, other: &Node, why: &str) {
-    node.until("it says that it waits", |node| node.reasons().contains("disk takes no writes"));
+    node.until("it says that it waits", |node| node.reasons().contains("disk is not writable"));
     let (status, page) = node.page("/readyz").unwrap();
     assert_eq!(status, 503, "{page}");
     assert!(node.reasons().contains(why), "{page}");
     assert_eq!(gauge(node, "ganglion_store_suspended"), Some(1.0));
-    node.until_logged("the disk takes no writes");
+    node.until_logged("the disk rejects writes");
     let last = other.epoch().unwrap();
     other.until_epoch(last + 2);
     let here = node.epoch().unwrap();

@@ -170,11 +170,11 @@ fn liars(manifest: &Manifest, reader: &Reader) -> Vec<Script> {
 }
 
 const REFUSALS: [&str; 7] = [
-    "error=the certificate of epoch 4: ",
-    "error=chunk 0 is not the one that its header lists",
+    "error=invalid certificate for epoch 4: ",
+    "error=chunk 0 does not match the snapshot header",
     "error=no answer: refused with code 4: not answered in time",
-    "error=its rows are not the state that the cut certifies",
-    "error=its header names another cut than the certified one of that epoch",
+    "error=the snapshot rows do not match the state that the cut certifies",
+    "error=the snapshot header does not name the certified cut of that epoch",
     // The network itself looks at the lengths of lists.
     "error=no answer: the response is malformed",
     "error=field bytes must be at most 1 MiB",
@@ -231,7 +231,7 @@ fn every_lie_of_a_snapshot_peer_is_refused_and_the_honest_one_is_joined_from() {
     let status = joiner.get("/v1/status").unwrap();
     assert_eq!((&status["phase"], &status["epoch"]), (&"joining".into(), &0.into()), "{status}");
     assert_eq!(status["joining"]["epoch"], LAST, "{status}");
-    assert!(joiner.reasons().contains("joining by a snapshot"), "{}", joiner.reasons());
+    assert!(joiner.reasons().contains("joining from a snapshot"), "{}", joiner.reasons());
     let score = |node: &Node, of: Hotkey| {
         let peers = node.get("/v1/peers").unwrap();
         let of = of.to_string();
@@ -282,7 +282,7 @@ fn a_join_goes_on_where_it_was_stopped_and_takes_chunks_from_several_peers() {
     drop(one);
     let joiner = Node::run(&home, "h9", &api, &[&["--checkpoint", "genesis"], &more[..]].concat());
     joiner.until_epoch(LAST);
-    joiner.until_logged("going on with what was fetched before");
+    joiner.until_logged("resuming the snapshot download");
     let mut asked: Vec<u32> = others.iter().flat_map(Scripted::asked_for_chunks).collect();
     asked.sort_unstable();
     assert_eq!(asked, [1, 2], "each missing chunk once");

@@ -125,7 +125,7 @@ impl Living {
             }
             Started::Silent => return Ok(Err(format!("silent after the cure: {told}"))),
         }
-        let lost = told.contains("come from peers");
+        let lost = told.contains("are fetched from peers");
         Ok(Ok(if lost { End::FromPeers } else { End::Refused }))
     }
 

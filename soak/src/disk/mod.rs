@@ -31,7 +31,7 @@ use crate::report::Report;
 /// What nodes get to notice, to end, to go on, and to sign again.
 const LIMIT: Duration = Duration::from_secs(120);
 /// What `/readyz` and the log say of a disk without room.
-const WAITS: &str = "the disk takes no writes";
+const WAITS: &str = "the disk is not writable";
 /// Epochs that the others have to certify meanwhile; the victim may have signed the first before.
 const EPOCHS: u64 = 3;
 

@@ -332,8 +332,8 @@ fn texts_of(item: &Item, many: bool) -> Result<Vec<String>, String> {
         return Ok(vec![number.to_string()]);
     }
     let rule = match many {
-        true => "must be text in quotes or a list of texts",
-        false => "must be text in quotes or a whole number",
+        true => "must be a quoted string or a list of quoted strings",
+        false => "must be a quoted string, an integer or a boolean",
     };
     match item.as_array().filter(|_| many) {
         Some(list) => list
@@ -499,8 +499,8 @@ mod tests {
         assert_eq!(
             case.problems(),
             [
-                "node.toml:1: bootnode: is no field of this file",
-                "node.toml:3: listen: must be text in quotes or a list of texts",
+                "node.toml:1: bootnode: is not a known field",
+                "node.toml:3: listen: must be a quoted string or a list of quoted strings",
                 "environment GANGLION_BOOTNODES: bootnodes = \"/ip4/1.2.3.4/tcp/1\": must look \
                  like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...",
                 "environment GANGLION_BOOTNODES: bootnodes = \"x\": must look like \

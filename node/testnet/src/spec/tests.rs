@@ -70,7 +70,7 @@ fn every_problem_of_a_file_is_named_with_its_line() {
     let node = |rest: &str| format!("[[node]]\nname = \"a\"\nrole = {rest}\n");
     for (text, sentence) in [
         ("[testnet]\nminers = 65\n".to_owned(), "t.toml:2: testnet.miners = 65: must be"),
-        ("[testnet]\nepoch = \"5s\"\n".into(), "t.toml:2: testnet.epoch: is no field"),
+        ("[testnet]\nepoch = \"5s\"\n".into(), "t.toml:2: testnet.epoch: is not a known field"),
         (node("\"king\""), "t.toml:3: node[0].role = \"king\": must be bootnode"),
         (node("\"miner\""), "t.toml:1: node[0]: a miner needs a model"),
         (
@@ -116,7 +116,7 @@ fn every_problem_of_a_file_is_named_with_its_line() {
             format!("[testnet]\nvalidators = 3\n{}", node("\"validator\"")),
             "t.toml:2: testnet.validators = 3: cannot be combined with",
         ),
-        ("[manifest.task]\nalhpa = 5\n".into(), "manifest.task.alhpa: is no field"),
+        ("[manifest.task]\nalhpa = 5\n".into(), "manifest.task.alhpa: is not a known field"),
     ] {
         let error = Spec::parse("t.toml", &text, &Flags::default()).unwrap_err();
         let sentences: Vec<String> =

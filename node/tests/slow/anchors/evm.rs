@@ -65,7 +65,7 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     };
     let height = good[0]["height"].as_u64().unwrap();
     vec![
-        ("the magic", byte(0), "not the bytes of an anchor"),
+        ("the magic", byte(0), "the bytes are not an anchor"),
         ("the version", byte(4), "version"),
         ("reserved bytes", byte(6), "version"),
         ("the first epoch", byte(15), "range"),
@@ -77,14 +77,14 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
         ("the range root", byte(160), "range root"),
         ("a payload cut short", with("payload", text("payload")[..300].into()), "150 bytes"),
         ("a longer payload", with("payload", (text("payload") + "00").into()), "185 bytes"),
-        ("no hexadecimal", with("payload", "xyz".into()), "cannot be read"),
+        ("no hexadecimal", with("payload", "xyz".into()), "cannot decode"),
         ("the height", with("height", (height + 1).into()), "is in block"),
         ("the block", flipped("block"), "is in block"),
         ("the place in it", with("index", 7.into()), "is in block"),
-        ("the transaction", flipped("transaction"), "in no block"),
-        ("a hash cut short", with("transaction", "0x12".into()), "cannot be read"),
+        ("the transaction", flipped("transaction"), "not in a block"),
+        ("a hash cut short", with("transaction", "0x12".into()), "cannot decode"),
         ("a path of something else", with("path", "080110021a20".into()), "protobuf"),
-        ("an empty list", json!([]), "holds no anchor"),
+        ("an empty list", json!([]), "contains no anchors"),
         ("another epoch's anchor", Value::Null, "does not name the proven cut"),
     ]
 }

@@ -102,17 +102,17 @@ fn tampered(good: &Value) -> Vec<(&'static str, Value, &'static str)> {
     vec![
         ("the subnet", byte(24), "another subnet"),
         // All that waited for money went as one range.
-        ("the last cut", byte(60), "no anchor with this content"),
+        ("the last cut", byte(60), "does not contain this anchor"),
         ("the range root", byte(160), "does not name the proven cut"),
-        ("the result root", byte(90), "no anchor with this content"),
-        ("the next committee", byte(122), "no anchor with this content"),
+        ("the result root", byte(90), "does not contain this anchor"),
+        ("the next committee", byte(122), "does not contain this anchor"),
         ("the height", with("height", (height - 1).into()), "and not"),
         ("a height to come", with("height", (height + 9_999).into()), "no block"),
         ("the block", flipped("block"), "and not"),
-        ("the place in it", with("index", 0.into()), "not signed"),
+        ("the place in it", with("index", 0.into()), "is unsigned"),
         ("a place beyond it", with("index", (index + 1).into()), "no extrinsic"),
-        ("the transaction", flipped("transaction"), "another hash"),
-        ("an empty list", json!([]), "holds no anchor"),
+        ("the transaction", flipped("transaction"), "a different hash"),
+        ("an empty list", json!([]), "contains no anchors"),
     ]
 }
 
@@ -161,16 +161,19 @@ fn an_epoch_is_anchored_by_the_hotkey_itself_and_a_stranger_can_verify_it() {
     assert_eq!(report["anchor"]["publisher"], publisher);
     let checked = report["checked"].to_string();
     assert!(checked.contains("its account signed it"), "{report}");
-    assert!(checked.contains("the runtime says that the call succeeded"), "{report}");
+    assert!(checked.contains("the runtime reports that the call succeeded"), "{report}");
     for (what, file, reason) in tampered(&found) {
         let ended = verify(&file, GENESIS);
         assert!(ended.err.contains(reason) && ended.code == 1, "{what}: {ended:?}");
     }
     let ended = verify(&found, &GENESIS.replace("45", "46"));
-    assert!(ended.err.contains("the settings name") && ended.code == 1, "{ended:?}");
+    assert!(ended.err.contains("the settings specify") && ended.code == 1, "{ended:?}");
 
     // The registry of another chain is read with the same means; this runtime keeps none.
     let asked = ["registry", "show", "--rpc", &chain.url, "--genesis", GENESIS, "--netuid", "1"];
     let ended = home.run(&asked);
-    assert!(ended.err.contains("too old for its registry") && ended.code == 2, "{ended:?}");
+    assert!(
+        ended.err.contains("too old to read the registry from") && ended.code == 2,
+        "{ended:?}"
+    );
 }
