@@ -331,6 +331,9 @@ fn texts_of(item: &Item, many: bool) -> Result<Vec<String>, String> {
     if let Some(number) = item.as_integer() {
         return Ok(vec![number.to_string()]);
     }
+    if let Some(boolean) = item.as_bool().filter(|_| !many) {
+        return Ok(vec![boolean.to_string()]);
+    }
     let rule = match many {
         true => "must be a quoted string or a list of quoted strings",
         false => "must be a quoted string, an integer or a boolean",
@@ -570,6 +573,13 @@ mod tests {
         let mut flag = Case::new("worker_command = \"python3 m.py\"\n");
         flag.args.worker = Some("knn".into());
         assert_eq!(flag.resolve().unwrap().worker, Worker::Builtin("knn".into()));
+    }
+
+    #[test]
+    fn a_boolean_setting_needs_no_quotes() {
+        for text in ["archive = true\n", "archive = \"true\"\n"] {
+            assert!(Case::new(text).resolve().unwrap().archive, "{text}");
+        }
     }
 
     #[cfg(feature = "evm")]
