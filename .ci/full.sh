@@ -85,7 +85,7 @@ step_sim() {
 
 # A checker must find each injected bug: docs/TESTING.md.
 step_planted() {
-    run cargo test "${SIM_TEST[@]}" --test it planted::
+    run cargo test "${SIM_TEST[@]}" --test it injected::
     run cargo run "${SIM[@]}" -- --planted all --known --seeds 0..200
 }
 

@@ -157,7 +157,7 @@ fn what_is_no_registry_is_refused_by_name() {
         let mut lists = lists(&ROWS);
         let list = lists.iter_mut().find(|(name, _)| *name == short).unwrap();
         list.1 = Value::unnamed_composite([]);
-        says(refused(&answer(&metadata, lists), 11), "mismatch", &format!("0 of {short}"));
+        says(refused(&answer(&metadata, lists), 11), "mismatch", &format!("0 entries in {short}"));
     }
     let twice = [(10, 1, true, 1), (10, 1, true, 1)];
     says(refused(&answer(&metadata, lists(&twice)), 11), "mismatch", "hotkey must be unique");

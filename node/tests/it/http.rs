@@ -459,7 +459,7 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
         assert!(error.to_string().contains(said), "{error}");
         (error.code(), error.hint())
     };
-    let nonce = refused(&transfer(&world, 99, 1), 422, "nonce is 99");
+    let nonce = refused(&transfer(&world, 99, 1), 422, "nonce 99 is out of range");
     assert_eq!(nonce, (Code::RULE_NONCE, Code::RULE_NONCE.hint().to_owned()));
     let elsewhere = World::with(
         &[50, 30],

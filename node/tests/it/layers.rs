@@ -195,7 +195,6 @@ const LAYERS: &[Layer] = &[
             "futures",
             "getrandom",
             "hex",
-            "libp2p",
             "metrics",
             "metrics-exporter-prometheus",
             "prost",

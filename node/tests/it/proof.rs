@@ -569,7 +569,11 @@ fn the_commands_prove_and_verify_and_say_what_they_did_not_check() {
         ganglion.ok(&["epoch", "prove", &epoch, &key, "--from-checkpoint", "7", "--api", &api]);
     let later = ganglion.file("later.json", &later, 0o644);
     let start = format!("7:{}", checkpoint(&world, 7).cut.to_hex());
-    assert!(ganglion.ok(&["verify", &later, "--checkpoint", &start]).contains("1 cuts follow"));
+    assert!(
+        ganglion
+            .ok(&["verify", &later, "--checkpoint", &start])
+            .contains("1 cuts form an unbroken chain")
+    );
     for (path, status) in [
         (format!("/v1/epochs/{LAST}/proof/{}", hotkey(50)), 404),
         (format!("/v1/epochs/99/proof/{key}"), 404),

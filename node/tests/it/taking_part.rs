@@ -80,7 +80,7 @@ fn stake_moves_in_turn_and_each_step_is_told_with_its_time() {
         &ganglion,
         &world,
         &["stake", "1", "--hotkey", &hotkey(9).to_string(), "--coldkey", "c0"],
-        "holds no uid",
+        "is not registered",
         "register one with `ganglion register`",
     );
 }
@@ -208,7 +208,7 @@ fn a_uid_gets_a_new_hotkey_that_consents_here() {
         "Use a different hotkey",
     );
     refused(&ganglion, &world, &rotate("h1", "h21"), "another coldkey", "--coldkey");
-    refused(&ganglion, &world, &rotate("h0", "h21"), "holds no uid", "`ganglion register`");
+    refused(&ganglion, &world, &rotate("h0", "h21"), "is not registered", "`ganglion register`");
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn a_hotkey_leaves_and_its_stake_follows_later() {
     let last = ["deregister", "--hotkey", "h0"];
     refused(&ganglion, &world, &last, "the last validator with a permit", "Leave some stake");
     let again = ask(&ganglion, &world, &["deregister", "--hotkey", "h1"]);
-    assert_eq!((again.code, again.err.contains("holds no uid")), (1, true), "{again:?}");
+    assert_eq!((again.code, again.err.contains("is not registered")), (1, true), "{again:?}");
 }
 
 #[test]
@@ -415,7 +415,13 @@ fn a_revision_that_breaks_a_rule_is_told_which() {
         "`ganglion subnet parameters`",
     );
     refused(&ganglion, &world, &revise("kappa=70000", "c9"), "cannot be 70000", "parameters");
-    refused(&ganglion, &world, &revise("max_allowed_uids=3", "c9"), "below the 4 uids", "subnet");
+    refused(
+        &ganglion,
+        &world,
+        &revise("max_allowed_uids=3", "c9"),
+        "below the 4 registered uids",
+        "subnet",
+    );
     refused(
         &ganglion,
         &world,

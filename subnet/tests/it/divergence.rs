@@ -48,18 +48,8 @@ fn a_planted_difference_stops_its_node_alone_and_names_stage_and_row() {
     // bonds change dividends, and so what the first account was paid.
     type Plant = fn(State) -> State;
     let cases: [(u64, Plant, bool, &str); 3] = [
-        (
-            31,
-            with_other_bonds,
-            false,
-            "was changed here; the first row that differs: bonds, uid 0: ",
-        ),
-        (
-            32,
-            with_other_balance,
-            false,
-            "was changed here; the first row that differs: accounts, 5",
-        ),
+        (31, with_other_bonds, false, "was modified; the first row that differs: bonds, uid 0: "),
+        (32, with_other_balance, false, "was modified; the first row that differs: accounts, 5"),
         (37, with_other_bonds, true, "the first row that differs: accounts, 5"),
     ];
     for (seed, plant, forgetful, row) in cases {

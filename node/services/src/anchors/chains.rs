@@ -61,9 +61,12 @@ const fn on_substrate(
     Err(StartError::NotBuilt("substrate"))
 }
 
-/// The backend of an EVM chain.
+/// Opens the backend of an EVM chain.
+///
+/// # Errors
+/// If the key file or the settings cannot be used.
 #[cfg(feature = "evm")]
-pub(crate) fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartError> {
+pub fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartError> {
     use ganglion_chain::evm::{Evm, EvmFinality, EvmKey, EvmSettings};
     let key = match &config.key_file {
         None => None,

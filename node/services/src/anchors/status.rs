@@ -28,6 +28,8 @@ const LOW: u128 = 100;
 
 /// Anchoring status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
+// The released OpenAPI document has this name.
+#[schema(as = Board)]
 pub struct AnchorStatus {
     /// The chain, such as `embedded:5…` or `evm:1:0x…`.
     pub chain: String,

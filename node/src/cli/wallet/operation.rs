@@ -139,7 +139,7 @@ impl<'a> Sender<'a> {
         let hotkey = Hotkey::new(public).to_string();
         let graph: Metagraph = self.client.get("/v1/metagraph")?;
         let row = graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
-            Failure::check(Code::RULE_NOT_REGISTERED, format!("{hotkey} holds no uid"))
+            Failure::check(Code::RULE_NOT_REGISTERED, format!("{hotkey} is not registered"))
         })?;
         let (nonce, coldkey) = (row.nonce, row.coldkey.clone());
         Ok((Signer { kind: KeyKind::Hotkey, path, public, nonce, coldkey }, row))
