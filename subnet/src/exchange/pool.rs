@@ -112,14 +112,14 @@ impl Pool {
     /// Operations of one hotkey, but for registrations: it changes what it does, or leaves, and may think better of it.
     pub const MEMBERSHIP_OPS: usize = 4;
 
-    /// Former name of [`MEMBERSHIP_OPS`].
+    /// Former name of [`Self::MEMBERSHIP_OPS`].
     #[deprecated(note = "renamed to `MEMBERSHIP_OPS`")]
     pub const TENANCY: usize = Self::MEMBERSHIP_OPS;
     /// Words of one member about another chain's registry: an observation and a snapshot, and those of a block later.
     pub const REGISTRY: usize = 4;
 
     /// Whether one more item of this signer has room. Cheap: asked before the signature is checked. What
-    /// is ranked may still find none: [`Pool::free_capacity`].
+    /// is ranked may still find none: [`Pool::evict_for`].
     ///
     /// # Errors
     /// [`Rejection::Duplicate`], [`Rejection::SignerRate`] or [`Rejection::Full`].
