@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from . import _json
+from ._cancel import Cancellation
 from ._text import describe, log, log_traceback, printable
 from .errors import CallError
 
@@ -39,12 +40,17 @@ class Replies:
         error = {"code": code, "message": printable(message)}
         self._send(_json.encode({"jsonrpc": "2.0", "id": call_id, "error": error}) + b"\n")
 
+    def chunk(self, call_id: Any, output: bytes) -> None:
+        """Sends a part of a call's output that is already encoded."""
+        params = b'{"id":%b,"output":%b}' % (_json.encode(call_id), output)
+        self._send(b'{"jsonrpc":"2.0","method":"chunk","params":%b}\n' % params)
+
     def _send(self, line: bytes) -> None:
         with self._lock:
             self._write(line)
 
 
-@dataclass
+@dataclass(eq=False)
 class Call:
     """A call that waits for its reply."""
 
@@ -53,6 +59,7 @@ class Call:
     params: dict[str, Any]
     replies: Replies
     received: float = field(default_factory=time.monotonic)
+    cancellation: Cancellation = field(default_factory=Cancellation)
 
     def succeed(self, result: bytes) -> None:
         """Replies with an encoded result."""

@@ -22,6 +22,7 @@ class Mark:
     kind: str
     batch: int | None = None
     batch_wait: float = 0.0
+    cancellable: bool | None = None
 
 
 Marked = dict[str, tuple[Callable[..., Any], Mark]]
@@ -64,20 +65,33 @@ def collect(values: Iterable[Any], *, explicit: bool) -> Marked:
 @overload
 def miner(function: F, /) -> F: ...
 @overload
-def miner(*, batch: int | None = None, batch_wait: float = 0.01) -> Callable[[F], F]: ...
 def miner(
-    function: F | None = None, /, *, batch: int | None = None, batch_wait: float = 0.01
+    *, batch: int | None = None, batch_wait: float = 0.01, cancellable: bool | None = None
+) -> Callable[[F], F]: ...
+def miner(
+    function: F | None = None,
+    /,
+    *,
+    batch: int | None = None,
+    batch_wait: float = 0.01,
+    cancellable: bool | None = None,
 ) -> F | Callable[[F], F]:
     """Marks `(input) -> output` as the function that answers tasks.
 
     With `batch`, the function takes a list of up to that many inputs and returns a list of as
     many outputs. The first call of a batch waits up to `batch_wait` seconds for others.
+
+    A generator streams the chunks that it yields. `cancellable` tells the node that a cancelled
+    call really stops. It defaults to true for generators and async functions, which the SDK
+    stops; a plain function that sets it must poll `Context.cancelled`.
     """
     if batch is not None and not (type(batch) is int and 1 <= batch <= CONCURRENCY_MAX):
         raise ValueError(f"batch must be an integer from 1 to {CONCURRENCY_MAX}, not {batch!r}")
     if not 0 <= batch_wait <= 60:
         raise ValueError(f"batch_wait must be 0 to 60 seconds, not {batch_wait!r}")
-    mark = Mark("miner", batch, batch_wait)
+    if cancellable and batch is not None:
+        raise ValueError("a batched miner cannot be cancellable: its calls share one invocation")
+    mark = Mark("miner", batch, batch_wait, cancellable)
     return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 

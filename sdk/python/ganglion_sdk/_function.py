@@ -5,11 +5,12 @@ import functools
 import inspect
 import json
 import threading
-from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, get_type_hints
 
 from . import _json, _pydantic
+from ._cancel import Cancellation
 from ._hints import Converter, converter
 from ._text import describe
 from .context import Context
@@ -40,6 +41,11 @@ class Function:
         self._globals = getattr(target, "__globals__", scope)
         self._scope = scope
         self.name = f"@{kind} {getattr(target, '__name__', type(target).__name__)}()"
+        forms = (function, target, type(target).__call__)
+        self.is_async = any(map(inspect.iscoroutinefunction, forms))
+        self.is_generator = any(
+            inspect.isgeneratorfunction(form) or inspect.isasyncgenfunction(form) for form in forms
+        )
         self.hints: list[Any] = []
         """The hints of the arguments, without the context."""
         self._context: tuple[str, int | None] | None = None
@@ -91,7 +97,11 @@ class Function:
             raise DefinitionError(f"invalid {name} of {self.name}: {error}") from None
 
     def __call__(self, context: Context, *arguments: Any) -> Any:
-        """Returns the function's result; for a generator, the list of its chunks as Chunks."""
+        """Returns the function's result; for a generator, the list of its chunks."""
+        return self.run(Chunks(context), context, *arguments)
+
+    def run(self, chunks: "Chunks", context: Context, *arguments: Any) -> Any:
+        """Returns the function's result; for a generator, `chunks` with what it yielded."""
         positional, keywords = list(arguments[: len(self.hints)]), {}
         if self._context is not None:
             name, position = self._context
@@ -101,36 +111,53 @@ class Function:
                 positional.insert(position, context)
         result = self._function(*positional, **keywords)
         if inspect.isawaitable(result):
-            result = _wait(result)
+            result = _wait(_await(result, chunks.cancellation))
         if inspect.isasyncgen(result):
-            return _wait(_drain_async(result, context))
-        return _drain(result, context) if inspect.isgenerator(result) else result
+            return _wait(_drain_async(result, chunks))
+        return _drain(result, chunks) if inspect.isgenerator(result) else result
 
 
 class Chunks(list[Any]):
-    """The values that a generator yielded."""
+    """Collects the values that a generator yields, and passes each to `send` at once."""
 
-    def add(self, chunk: Any, context: Context) -> None:
-        """Appends a chunk, or raises NoAnswer if the deadline has passed."""
-        if not context.time_left():
+    def __init__(
+        self,
+        context: Context,
+        cancellation: Cancellation | None = None,
+        send: Callable[[Any], None] | None = None,
+    ) -> None:
+        self._context, self._send = context, send
+        self.cancellation = cancellation or Cancellation()
+
+    def add(self, chunk: Any) -> None:
+        """Appends a chunk. Raises an exception if the generator must stop."""
+        self.cancellation.check()
+        if not self._context.time_left():
             raise NoAnswer("the deadline passed before the generator finished")
+        if self._send is not None:
+            self._send(chunk)
         self.append(chunk)
 
 
-def _drain(generator: Generator[Any, Any, Any], context: Context) -> Chunks:
-    chunks = Chunks()
+def _drain(generator: Generator[Any, Any, Any], chunks: Chunks) -> Chunks:
     with contextlib.closing(generator):
         for chunk in generator:
-            chunks.add(chunk, context)
+            chunks.add(chunk)
     return chunks
 
 
-async def _drain_async(generator: AsyncGenerator[Any, Any], context: Context) -> Chunks:
-    chunks = Chunks()
+async def _drain_async(generator: AsyncGenerator[Any, Any], chunks: Chunks) -> Chunks:
+    # In this order, a cancellation cannot interrupt the cleanup that closing the generator runs.
     async with contextlib.aclosing(generator):
-        async for chunk in generator:
-            chunks.add(chunk, context)
+        with chunks.cancellation.interrupting_task():
+            async for chunk in generator:
+                chunks.add(chunk)
     return chunks
+
+
+async def _await(awaitable: Awaitable[Any], cancellation: Cancellation) -> Any:
+    with cancellation.interrupting_task():
+        return await awaitable
 
 
 def encoder(hint: Any, name: str) -> Callable[[Any], bytes]:
@@ -169,13 +196,10 @@ def _event_loop() -> "asyncio.AbstractEventLoop":
     return loop
 
 
-def _wait(awaitable: Awaitable[Any]) -> Any:
-    """Runs `awaitable` on the shared event loop and blocks until it finishes."""
+def _wait(coroutine: Coroutine[Any, Any, Any]) -> Any:
+    """Runs `coroutine` on the shared event loop and blocks until it finishes."""
     import asyncio
-
-    async def run() -> Any:
-        return await awaitable
 
     with _loop_lock:
         loop = _event_loop()
-    return asyncio.run_coroutine_threadsafe(run(), loop).result()
+    return asyncio.run_coroutine_threadsafe(coroutine, loop).result()

@@ -1,21 +1,24 @@
 """The `forward` method: runs the miner's function on single calls or on batches."""
 
+import json
 import math
 import time
 from collections import abc
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, get_args, get_origin
 
-from . import _json
+from . import _chat, _json
 from ._call import Call, reraise_interrupt
 from ._decorators import Mark
 from ._function import Chunks, Function, encoder
 from ._hints import Mismatch, converter
 from .context import Caller, Context
-from .errors import DefinitionError, InvalidInput, NoAnswer
+from .errors import CallError, Cancelled, DefinitionError, InvalidInput, NoAnswer
 
 _STREAMS = (abc.Iterator, abc.Generator, abc.Iterable)
 _ASYNC_STREAMS = (abc.AsyncIterator, abc.AsyncGenerator, abc.AsyncIterable)
+_GENERATORS = (abc.Iterator, abc.Generator, abc.AsyncIterator, abc.AsyncGenerator)
 
 
 @dataclass
@@ -23,6 +26,7 @@ class _Params:
     input: Any
     caller: Caller | None = None
     deadline_ms: float = math.inf
+    stream: bool = False
 
 
 @dataclass
@@ -31,6 +35,8 @@ class _Task:
     input: Any
     caller: Caller | None
     deadline: float
+    stream: bool
+    streamed_bytes: int = 0
 
 
 def _item_hint(hint: Any, containers: tuple[type, ...]) -> Any:
@@ -46,6 +52,11 @@ class Miner:
         self.batch = mark.batch or 1
         self.batch_wait = mark.batch_wait
         takes, gives = function.hints[0], function.result_hint
+        # The hint identifies a plain function that returns another function's generator.
+        generates = function.is_generator or (get_origin(gives) or gives) in _GENERATORS
+        self.streams = generates and not self._batched
+        stops = (generates or function.is_async) and not self._batched
+        self.cancellable = stops if mark.cancellable is None else mark.cancellable
         self._chunk_hint = _item_hint(gives, _STREAMS + _ASYNC_STREAMS)
         if self._batched:
             if takes is not Any and (get_origin(takes) or takes) not in (list, abc.Sequence):
@@ -71,14 +82,17 @@ class Miner:
         try:
             params = self._read_params(call.params)
             deadline = call.received + params.deadline_ms / 1000
-            return _Task(call, self._read_input(params.input), params.caller, deadline)
+            input = self._read_input(params.input)
+            return _Task(call, input, params.caller, deadline, params.stream)
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
 
     def _run(self, tasks: list[_Task], context: Context) -> None:
         live = []
         for task in tasks:
-            if time.monotonic() < task.deadline:
+            if task.call.cancellation.event.is_set():
+                task.call.fail(Cancelled())
+            elif time.monotonic() < task.deadline:
                 live.append(task)
             else:
                 task.call.fail(NoAnswer("the deadline passed before the model was free"))
@@ -93,7 +107,7 @@ class Miner:
                 return
         else:
             for task, output in zip(live, outputs, strict=True):
-                self._reply(task.call, output)
+                self._reply(task.call, output, context)
             return
         # One input must not fail the others in its batch. The retry runs outside the except
         # block, whose traceback would keep the failed attempt's (GPU) memory alive.
@@ -104,7 +118,7 @@ class Miner:
     def _outputs(self, tasks: list[_Task], context: Context) -> list[Any]:
         context = replace(context, deadline=min(task.deadline for task in tasks))
         if not self._batched:
-            return [self._function(replace(context, caller=tasks[0].caller), tasks[0].input)]
+            return [self._output(tasks[0], context)]
         outputs = self._function(context, [task.input for task in tasks])
         if isinstance(outputs, str | bytes | dict) or not isinstance(outputs, abc.Iterable):
             raise TypeError(f"{self._function.name} is batched, so it must return a list")
@@ -115,15 +129,35 @@ class Miner:
             )
         return outputs
 
-    def _reply(self, call: Call, output: Any) -> None:
+    def _output(self, task: _Task, context: Context) -> Any:
+        cancellation = task.call.cancellation
+        context = replace(context, caller=task.caller, cancel_event=cancellation.event)
+        send = partial(self._send_chunk, task, context) if task.stream else None
+        return self._function.run(Chunks(context, cancellation, send), context, task.input)
+
+    def _send_chunk(self, task: _Task, context: Context, chunk: Any) -> None:
+        encoded = self._encode_chunk(chunk)
+        task.streamed_bytes += len(encoded)
+        if task.streamed_bytes > context.max_output_bytes:
+            raise CallError(f"output too large: the chunks exceed {context.max_output_bytes} bytes")
+        task.call.replies.chunk(task.call.id, encoded)
+
+    def _reply(self, call: Call, output: Any, context: Context) -> None:
         try:
-            encoded = self._join(output) if isinstance(output, Chunks) else self._encode(output)
+            call.cancellation.check()  # The function may have returned early, with a part.
+            if isinstance(output, Chunks):
+                encoded = self._join(output, context)
+            else:
+                encoded = self._encode(output)
         except BaseException as error:
             call.fail(error)
         else:
             call.succeed(b'{"output":%b}' % encoded)
 
-    def _join(self, chunks: Chunks) -> bytes:
+    def _join(self, chunks: Chunks, context: Context) -> bytes:
+        if context.task == _chat.TASK:
+            values = json.loads(b"[%b]" % b",".join(map(self._encode_chunk, chunks)))
+            return _json.encode(_chat.join(values))
         kind = type(chunks[0]) if chunks and self._chunk_hint is Any else self._chunk_hint
         if kind in (str, bytes) and all(isinstance(chunk, kind) for chunk in chunks):
             return _json.encode(kind().join(chunks))

@@ -16,7 +16,7 @@ from ._call import Call, Replies
 from ._decorators import CONCURRENCY_MAX, collect
 from ._text import describe, log
 from ._worker import Options, Worker
-from .errors import DefinitionError, InvalidRequest
+from .errors import Cancelled, DefinitionError, InvalidRequest
 
 PARSE_ERROR = -32700
 _LINE_BYTES_MAX = 1 << 30
@@ -85,6 +85,15 @@ class _Queue:
             self._calls.append(call)
             self._changed.notify_all()
 
+    def remove(self, call: Call) -> bool:
+        """Removes a call. Returns False if a thread has already taken it."""
+        with self._changed:
+            if call not in self._calls:
+                return False
+            self._calls.remove(call)
+            self._changed.notify_all()
+            return True
+
     def close(self) -> None:
         with self._changed:
             self._closed = True
@@ -116,6 +125,8 @@ class _Server:
         self._replies = Replies(self._write)
         miner = worker.miner
         self._queue = _Queue(miner.batch, miner.batch_wait) if miner else _Queue(1, 0)
+        # Queued and running `forward` calls by id. Each use is one atomic dict operation.
+        self._forwards: dict[int | str, Call] = {}
         self._connected = True
         self._got_input = False
 
@@ -146,6 +157,8 @@ class _Server:
         calls = self._queue.take()
         if calls and self._connected:
             self._worker.handle(calls)
+        for call in calls:
+            self._forwards.pop(call.id, None)
         return bool(calls)
 
     def _write(self, line: bytes) -> None:
@@ -156,6 +169,8 @@ class _Server:
         except OSError:
             self._connected = False
             self._queue.close()
+            for call in self._forwards.copy().values():
+                call.cancellation.cancel()
             with contextlib.suppress(OSError):
                 self._sink.close()
 
@@ -178,6 +193,8 @@ class _Server:
         fields = message if isinstance(message, dict) else {}
         call_id, method, params = fields.get("id"), fields.get("method"), fields.get("params")
         if call_id is None and isinstance(method, str):
+            if method == "cancel" and isinstance(params, dict):
+                self._cancel(params.get("id"))
             return  # Unknown notifications are ignored.
         call_id = call_id if isinstance(call_id, int | str) else None
         if call_id is None or not isinstance(method, str) or not isinstance(params, dict | None):
@@ -187,4 +204,16 @@ class _Server:
         if self._worker.is_instant(call):
             self._worker.handle([call])
         else:
+            if method == "forward":
+                self._forwards[call_id] = call
             self._queue.put(call)
+
+    def _cancel(self, call_id: object) -> None:
+        call = self._forwards.pop(call_id, None) if isinstance(call_id, int | str) else None
+        if call is None:
+            return  # The reply and the cancellation may have crossed.
+        if self._queue.remove(call):
+            call.fail(Cancelled())
+        else:
+            # Its thread replies once the function has stopped, so the node sees the true load.
+            call.cancellation.cancel()

@@ -132,8 +132,14 @@ class Worker:
         )
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             self.context = self._load("setup", context)
-        offered = {"configure": "configure" in self._functions, "task_ranges": self._maker}
-        batch = self.miner.batch if self.miner and hello.role == "miner" else 1
+        miner = self.miner if hello.role == "miner" else None
+        offered = {
+            "configure": "configure" in self._functions,
+            "task_ranges": self._maker,
+            "stream": miner and miner.streams,
+            "cancel": miner and miner.cancellable,
+        }
+        batch = miner.batch if miner else 1
         return {
             "name": printable(self.options.name, 64),
             "version": printable(self.options.version, 32),

@@ -1,6 +1,7 @@
 """The values that the SDK passes to decorated functions."""
 
 import math
+import threading
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -52,6 +53,15 @@ class Context:
     """In `score`: the uid of the miner that gave the answer."""
     latency_ms: int | None = None
     """In `score`: the latency that the node reports for the answer."""
+    cancel_event: threading.Event = field(
+        default_factory=threading.Event, repr=False, compare=False
+    )
+    """In a miner that is not batched: set when the node cancels the call."""
+
+    @property
+    def cancelled(self) -> bool:
+        """Whether the node has cancelled the call. The function's result is then discarded."""
+        return self.cancel_event.is_set()
 
     def time_left(self) -> float:
         """Returns the seconds until the deadline; infinity if there is none."""

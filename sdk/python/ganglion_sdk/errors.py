@@ -29,6 +29,15 @@ class Refused(CallError):
     code = -32001
 
 
+class Cancelled(CallError):
+    """The node cancelled the call."""
+
+    code = -32800
+
+    def __init__(self) -> None:
+        super().__init__("the call was cancelled")
+
+
 class UnknownMethod(CallError):
     """The worker does not offer the method."""
 

@@ -7,6 +7,8 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
+from collections import defaultdict
 from pathlib import Path
 
 SDK = Path(__file__).resolve().parents[1]
@@ -19,6 +21,13 @@ DEEP_JSON = "[" * 200_000 + "]" * 200_000
 def environment(**extra):
     inherited = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
     return {**inherited, "PYTHONPATH": str(SDK), **extra}
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + HANG_GUARD_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline, "the condition never became true"
+        time.sleep(0.01)
 
 
 class WorkerProcess:
@@ -35,6 +44,7 @@ class WorkerProcess:
         )
         self._lines = queue.Queue()
         self._replies = {}
+        self.chunks = defaultdict(list)
         self._last_id = 0
         threading.Thread(target=self._read, daemon=True).start()
 
@@ -56,16 +66,32 @@ class WorkerProcess:
         self.write(line if raw is None else line.replace('"RAW"', raw))
         return self._last_id
 
+    def cancel(self, call_id):
+        self.write(json.dumps({"jsonrpc": "2.0", "method": "cancel", "params": {"id": call_id}}))
+
+    def _receive(self):
+        line = self._lines.get(timeout=HANG_GUARD_SECONDS)
+        assert line is not None, f"the worker exited:\n{self.log()}"
+        message = json.loads(line)
+        assert message["jsonrpc"] == "2.0"
+        if message.get("method") == "chunk":
+            assert "id" not in message
+            assert message["params"]["id"] not in self._replies
+            self.chunks[message["params"]["id"]].append(message["params"]["output"])
+            return
+        assert ("result" in message) != ("error" in message)
+        assert message["id"] not in self._replies
+        self._replies[message["id"]] = message
+
     def reply(self, call_id):
         while call_id not in self._replies:
-            line = self._lines.get(timeout=HANG_GUARD_SECONDS)
-            assert line is not None, f"the worker exited:\n{self.log()}"
-            reply = json.loads(line)
-            assert reply["jsonrpc"] == "2.0"
-            assert ("result" in reply) != ("error" in reply)
-            assert reply["id"] not in self._replies
-            self._replies[reply["id"]] = reply
+            self._receive()
         return self._replies.pop(call_id)
+
+    def first_chunk(self, call_id):
+        while not self.chunks[call_id]:
+            self._receive()
+        return self.chunks[call_id][0]
 
     def call(self, method, **params):
         return self.reply(self.send(method, **params))
@@ -98,6 +124,9 @@ class WorkerProcess:
 
     def log(self):
         return os.pread(self._stderr.fileno(), 1 << 20, 0).decode(errors="replace")
+
+    def wait_for_log(self, text):
+        wait_until(lambda: text in self.log())
 
     def finish(self):
         """Closes the worker's input and returns its exit code."""
