@@ -19,6 +19,7 @@ from .errors import (
 
 if TYPE_CHECKING:
     from .client import Answer, Client, Failure, TaskResult
+    from .gateway import verify_gateway_receipt
     from .receipt import Receipt, verify_receipt
     from .testnet import Testnet
 
@@ -50,6 +51,7 @@ __all__ = [
     "score",
     "serve",
     "setup",
+    "verify_gateway_receipt",
     "verify_receipt",
 ]
 
@@ -59,6 +61,7 @@ _LAZY = {
     "Client": "client",
     "Failure": "client",
     "TaskResult": "client",
+    "verify_gateway_receipt": "gateway",
     "Receipt": "receipt",
     "verify_receipt": "receipt",
     "Testnet": "testnet",

@@ -117,6 +117,8 @@ class Client:
     ) -> TaskResult:
         """Sends a task to the best `miners` miners and waits up to `timeout` seconds.
 
+        The node allows a timeout of at most 600 seconds.
+
         Raises ApiError if no miner answers, and ReceiptError if a receipt is invalid.
         """
         input_json = _json.encode(input)

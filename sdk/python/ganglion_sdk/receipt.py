@@ -9,7 +9,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ._text import describe
 from .errors import ReceiptError
+
+MALFORMED = (AttributeError, LookupError, OverflowError, RecursionError, TypeError, ValueError)
 
 _VERSION = 1
 _RECEIPT_KIND = 23
@@ -26,6 +29,8 @@ class Receipt:
     output: Any
     time_ms: int
     """When the miner signed, by its own clock, in milliseconds since 1970."""
+    subnet: str
+    """The id of the subnet that the receipt was signed for."""
 
 
 def verify_receipt(
@@ -43,12 +48,18 @@ def verify_receipt(
         )
     try:
         request = input_json.encode() if isinstance(input_json, str) else input_json
-        return _verify(answer, request, task, bytes.fromhex(subnet))
-    except (AttributeError, KeyError, OverflowError, TypeError, ValueError) as error:
-        raise ReceiptError(f"malformed answer: {type(error).__name__}: {error}") from None
+        output = answer["output_json"]
+        time_ms = verify_signed(answer, bytes.fromhex(subnet), task, request, output.encode())
+        # The output is taken from the signed text, never from the node's parsed copy.
+        return Receipt(answer["hotkey"], json.loads(output), time_ms, subnet)
+    except MALFORMED as error:
+        raise ReceiptError(f"malformed answer: {describe(error)}") from None
 
 
-def _verify(answer: Mapping[str, Any], input_json: bytes, task: str, subnet: bytes) -> Receipt:
+def verify_signed(
+    answer: Mapping[str, Any], subnet: bytes, task: str, input: bytes, output: bytes
+) -> int:
+    """Verifies the `receipt`, `hotkey`, `caller` and `nonce` of `answer`. Returns its time."""
     from blake3 import blake3
     from nacl.exceptions import BadSignatureError
     from nacl.signing import VerifyKey
@@ -64,11 +75,11 @@ def _verify(answer: Mapping[str, Any], input_json: bytes, task: str, subnet: byt
 
     request = blake3(b"ganglion/task-request\0")
     nonce = int(answer["nonce"]).to_bytes(8, "big")
-    for part in (_public_key(answer["caller"]), nonce, task.encode(), input_json):
+    for part in (_public_key(answer["caller"]), nonce, task.encode(), input):
         request.update(len(part).to_bytes(8, "big")).update(part)
     if body[2] != request.digest():
         raise ReceiptError("invalid receipt: it was signed for another request")
-    if body[3] != blake3(answer["output_json"].encode()).digest():
+    if body[3] != blake3(output).digest():
         raise ReceiptError("invalid receipt: it was signed for another output")
 
     head = _VERSION.to_bytes(4, "big") + subnet + _RECEIPT_KIND.to_bytes(4, "big")
@@ -77,8 +88,7 @@ def _verify(answer: Mapping[str, Any], input_json: bytes, task: str, subnet: byt
         VerifyKey(body[1]).verify(b"ganglion/1 " + digest, item[5])
     except BadSignatureError:
         raise ReceiptError("invalid receipt: the signature does not match") from None
-    # The output is taken from the signed text, never from the node's parsed copy.
-    return Receipt(answer["hotkey"], json.loads(answer["output_json"]), int(body.get(4, 0)))
+    return int(body.get(4, 0))
 
 
 def _public_key(address: str) -> bytes:
