@@ -86,12 +86,6 @@ def lint_dashboard(path, known):
         if panel["id"] in ids:
             yield f"{at} has an id that another has"
         ids.add(panel["id"])
-        if panel["type"] not in PANELS:
-            yield f"{at} is of type {panel['type']}"
-        if panel["fieldConfig"]["defaults"].get("unit") not in UNITS:
-            yield f"{at} has no unit, or one that is not listed here"
-        if panel["datasource"] != DATASOURCE:
-            yield f"{at} has another data source than the one that is provisioned"
         grid = panel["gridPos"]
         if grid["x"] + grid["w"] > 24 or min(grid["w"], grid["h"]) < 1:
             yield f"{at} is wider than the page"
@@ -99,6 +93,16 @@ def lint_dashboard(path, known):
         if cells & places:
             yield f"{at} lies over another"
         places |= cells
+        if panel["type"] == "row":
+            if panel["panels"]:
+                yield f"{at} is collapsed, which hides its panels from these checks"
+            continue
+        if panel["type"] not in PANELS:
+            yield f"{at} is of type {panel['type']}"
+        if panel["fieldConfig"]["defaults"].get("unit") not in UNITS:
+            yield f"{at} has no unit, or one that is not listed here"
+        if panel["datasource"] != DATASOURCE:
+            yield f"{at} has another data source than the one that is provisioned"
         if not panel["targets"]:
             yield f"{at} shows nothing"
         for target in panel["targets"]:

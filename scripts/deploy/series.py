@@ -22,6 +22,8 @@ import yaml
 ROOT = pathlib.Path(__file__).parents[2]
 # A metric, its braces, and nothing else: the rules are written so (lint.py sees to it).
 SELECTOR = re.compile(r"\b(?:ganglion_[a-z0-9_]+|up)\{[^}]*\}")
+# Empty until a gateway has served a call, which the digits testnet never does.
+NEEDS_CALLS = "ganglion_gateway_first_token_seconds"
 
 
 def ask(url, path, **query):
@@ -39,7 +41,7 @@ def dashboards():
     for path in sorted((ROOT / "deploy/grafana/dashboards").glob("*.json")):
         board = json.loads(path.read_text())
         for panel in board["panels"]:
-            for target in panel["targets"]:
+            for target in panel.get("targets", []):
                 expr = target["expr"].replace("$instance", ".+").replace("$__rate_interval", "1m")
                 yield f"{path.name}, {panel['title']} {target['refId']}", expr
 
@@ -67,7 +69,7 @@ def look(url):
         data, error = ask(url, "/api/v1/query", query=expr)
         if error:
             wrong.append(f"{at}: {error}")
-        elif not finite(data):
+        elif not finite(data) and NEEDS_CALLS not in expr:
             wrong.append(f"{at}: empty: {expr}")
     for alert, selector in selectors():
         series += 1

@@ -627,6 +627,66 @@ groups:
             mean a slow model, and `malformed` means invalid replies. `ganglion worker check` tests
             both.
           runbook_url: docs/ALERTS.md#ganglionworkerfailing
+  - name: ganglion-gateway
+    rules:
+      - alert: GanglionGatewayFailing
+        expr: >-
+          (sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="failed"}[10m])) >= 5)
+          > 0.1 * sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed"}[10m]))
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            More than 10% of calls through the gateway {{ $labels.instance }} fail
+          runbook: >-
+            Over 10% of calls fail. `ganglion_gateway_miner_failures_total` gives the reasons. For
+            `unreachable`, check `ganglion peers`. Otherwise check `ganglion metagraph` and contact
+            the miners' operators.
+          runbook_url: docs/ALERTS.md#gangliongatewayfailing
+      - alert: GanglionGatewayBusy
+        expr: >-
+          (sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="busy"}[10m])) >= 5)
+          > 0.1 * sum by (job, instance) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed|busy"}[10m]))
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The gateway {{ $labels.instance }} has no capacity for more than 10% of calls
+          runbook: >-
+            Over 10% of calls find no free capacity. Limit the heaviest users (`ganglion api-key
+            list`), raise `gateway_queue_time` for short bursts, or add miners.
+          runbook_url: docs/ALERTS.md#gangliongatewaybusy
+      - alert: GanglionMinerCallsFailing
+        expr: >-
+          (sum by (job, instance) (increase(ganglion_miner_calls_total{job="ganglion",result="failed"}[10m])) >= 5)
+          > 0.2 * sum by (job, instance) (increase(ganglion_miner_calls_total{job="ganglion",result=~"ok|failed"}[10m]))
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            More than 20% of calls to the miner {{ $labels.instance }} fail
+          runbook: >-
+            Over 20% of this miner's calls fail, which risks its score. Check the model server's log
+            and memory, and lower `worker_concurrency` if it is overloaded.
+          runbook_url: docs/ALERTS.md#ganglionminercallsfailing
+      - alert: GanglionProbesSkipped
+        expr: >-
+          (sum by (job, instance, source) (increase(ganglion_probes_total{job="ganglion",result="skipped"}[1h])) >= 3)
+          > 0.5 * sum by (job, instance, source) (increase(ganglion_probes_total{job="ganglion"}[1h]))
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} skips most of its {{ $labels.source }} probes
+          runbook: >-
+            Most probes give no result, so miners can cheat users unnoticed. Check the reference
+            model. For source `audit`, also check that `audit_gateways` are reachable and share the
+            validator's `audit_token_file`.
+          runbook_url: docs/ALERTS.md#ganglionprobesskipped
   - name: ganglion-network
     rules:
       - alert: GanglionGossipUndelivered
