@@ -4,6 +4,8 @@
 #
 # Build with BuildKit (set DOCKER_BUILDKIT=1 before Docker 23). To skip compilation, set BINARY to a stage or image
 # that contains /out/ganglion and /out/data, as scripts/deploy/images.sh does.
+#
+# An https:// worker_url needs CA certificates in /etc/ssl/certs. The default RUNTIME image includes them.
 ARG RUST=docker.io/library/rust:1.95-slim-bookworm
 ARG RUNTIME=gcr.io/distroless/cc-debian12:nonroot
 ARG BINARY=build

@@ -2,7 +2,8 @@
 # Every checker that is known to work, over everything in deploy/. Nothing is started; scripts/operators.sh does that.
 #
 # Usage: scripts/check-deploy.sh [FOLDER FOR TOOLS]    needs promtool (Debian: prometheus), kubectl, docker-compose,
-#                                                      systemd-analyze, yamllint, shellcheck, python3-venv
+#                                                      systemd-analyze, yamllint, shellcheck, python3-venv;
+#                                                      caddy is optional
 # Exit code 1 if anything is broken, after all of it was looked at.
 set -uo pipefail
 
@@ -41,6 +42,14 @@ compose() {
         "$@" --project-directory deploy -f deploy/compose.yaml config -q
 }
 
+compose_llm() {
+    "$@" --env-file deploy/llm/example.env -f deploy/llm/compose.yaml config -q
+}
+
+caddyfile() {
+    PUBLIC_HOST=llm.example.org caddy adapt --adapter caddyfile --config deploy/llm/Caddyfile
+}
+
 # What testnet keys writes, in shape: kustomize reads it while rendering.
 stand_in() {
     local net=$1 name
@@ -68,22 +77,28 @@ schema() {
     core_only "$1" && "$tools/bin/kubernetes-validate" -k 1.32 --strict "$work/$1-core.yaml"
 }
 
-# The unit as it is installed: its program has to be there, so that a file of that name is put in its place.
+# Usage: unit_verify UNIT [DROP-IN]. A unit's program must exist, so `true` takes its place.
 unit_verify() {
-    mkdir -p "$work/units"
-    sed "s#/usr/local/bin/ganglion#$(command -v true)#" deploy/systemd/ganglion@.service \
-        >"$work/units/ganglion@v1.service"
-    local said
-    said=$(systemd-analyze verify --man=no "$work/units/ganglion@v1.service" 2>&1) || { echo "$said"; return 1; }
+    local unit=$1 dir file output
+    dir=$(mktemp -d -p "$work")
+    for file in deploy/systemd/*.service; do
+        sed "s#^ExecStart=/usr/local/bin/[a-z-]*#ExecStart=$(command -v true)#" "$file" >"$dir/${file##*/}"
+    done
+    if (($# > 1)); then
+        install -D -m 0644 -t "$dir/$unit.d" "deploy/systemd/$2" || return 1
+    fi
+    output=$(systemd-analyze verify --man=no "$dir/$unit" 2>&1) || { echo "$output"; return 1; }
     # A misspelt setting is only a warning to systemd.
-    if grep -F ganglion <<<"$said"; then return 1; fi
+    if grep -E 'ganglion|llama-server' <<<"$output"; then return 1; fi
 }
 
+# Usage: unit_security UNIT THRESHOLD, in tenths of systemd's exposure score.
 unit_security() {
+    local name=${1/@/-v1}
     mkdir -p "$work/units"
-    sed 's#%i#v1#g' deploy/systemd/ganglion@.service >"$work/units/ganglion-v1.service"
-    systemd-analyze security --offline=true --threshold=15 "$work/units/ganglion-v1.service" >"$work/score" ||
-        { grep -v '✓' "$work/score"; return 1; }
+    sed 's#%i#v1#g' "deploy/systemd/$1" >"$work/units/$name"
+    systemd-analyze security --offline=true --threshold="$2" "$work/units/$name" >"$work/score-$name" ||
+        { grep -v '✓' "$work/score-$name"; return 1; }
 }
 
 no_keys_in_git() {
@@ -108,9 +123,17 @@ for file in deploy/prometheus/tests/*.yml; do
 done
 check 'the tests of alerts can fail' "$tools/bin/python3" scripts/deploy/mutate_rules.py
 check 'dashboards, rules and documents fit each other' "$tools/bin/python3" scripts/deploy/lint.py
+check 'LLM deployment: isolation, limits and setting names' "$tools/bin/python3" scripts/deploy/lint_llm.py
 check 'compose 1.29' compose docker-compose
+check 'compose 1.29: LLM deployment' compose_llm docker-compose
 if docker compose version >/dev/null 2>&1; then
     check 'docker compose' compose docker compose
+    check 'docker compose: LLM deployment' compose_llm docker compose
+fi
+if command -v caddy >/dev/null; then
+    check 'Caddyfile' caddyfile
+else
+    echo 'skipped Caddyfile: caddy is not installed'
 fi
 check 'Dockerfile' "$tools/bin/hadolint" --no-color deploy/Dockerfile
 cp -r deploy/kustomize "$work/kustomize"
@@ -120,14 +143,19 @@ for overlay in testnet single; do
     check "kustomize overlay $overlay" render "$overlay"
     check "schema of the overlay $overlay" schema "$overlay"
 done
-check 'unit: verify' unit_verify
-check 'unit: exposure at most 1.5' unit_security
+check 'unit: verify' unit_verify ganglion@v1.service
+check 'unit: exposure at most 1.5' unit_security ganglion@.service 15
+for role in miner gateway; do
+    check "unit with $role.conf: verify" unit_verify "ganglion@$role.service" "$role.conf"
+done
+check 'llama-server unit: verify' unit_verify llama-server.service
+check 'llama-server unit: exposure at most 2.0' unit_security llama-server.service 20
 mapfile -t yaml < <(git ls-files --cached --others --exclude-standard 'deploy/*.yml' 'deploy/*.yaml')
 check "yamllint of ${#yaml[@]} files" yamllint -s -d '{extends: default, rules: {line-length: {max: 150},
     document-start: disable, comments-indentation: disable, braces: {max-spaces-inside: 1}}}' "${yaml[@]}"
 check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/*.sh .ci/run
 check 'no key is committed' no_keys_in_git
 
-grep -h 'Overall' "$work/score" 2>/dev/null
+grep -h 'Overall' "$work"/score-* 2>/dev/null
 printf 'deploy: %d of %d checks held\n' $((checks - ${#broken[@]})) "$checks"
 ((${#broken[@]} == 0))
