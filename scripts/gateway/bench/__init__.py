@@ -1,0 +1,1 @@
+"""The gateway benchmark. Start it with the script `run`."""
