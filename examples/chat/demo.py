@@ -1,0 +1,117 @@
+"""Runs an LLM subnet on this machine and prints how to use it, until Ctrl-C.
+
+The subnet pays for SmolLM2-360M-Instruct. One miner serves it; another serves the cheaper 135M
+model and is found out. The first run downloads 1 GB of models.
+"""
+
+import argparse
+import json
+import shlex
+import shutil
+import sys
+from pathlib import Path
+
+import localnet
+import prerequisites
+from localnet import Localnet, toml_value
+from prerequisites import ExampleError, progress
+
+ENVIRONMENT = """environment:
+  LLAMA_SERVER     llama.cpp's server (default: llama-server on PATH)
+  GANGLION_BINARY  the node (default: target/release/ganglion, then PATH, else built with cargo)"""
+QUESTION = "Why is the sky blue?"
+# A gateway uses the miners that have at least this share of the best incentive.
+ROUTED_SHARE = 0.8
+
+
+def render(file: Path, llama_server: Path, models: dict[str, Path]) -> str:
+    """Returns the testnet file with this machine's paths."""
+    text = file.read_text().replace('"llama-server"', toml_value(llama_server))
+    for path in models.values():
+        text = text.replace(f'"models/{path.name}"', toml_value(path))
+    return text
+
+
+def usage(net: Localnet, ganglion: Path, model: str) -> str:
+    url = f"{net.gateway}/v1"
+    messages = [{"role": "user", "content": QUESTION}]
+    body = json.dumps({"model": model, "messages": messages, "max_tokens": 64})
+    arguments = f'model="{model}", messages={json.dumps(messages)}, max_tokens=64'
+    command = "ganglion" if shutil.which("ganglion") == str(ganglion) else str(ganglion)
+    return f"""
+OpenAI base URL: {url}
+Model:           {model}
+Logs:            {net.dir}
+
+curl {url}/chat/completions -H 'Content-Type: application/json' -d {shlex.quote(body)}
+
+In Python, after `pip install openai`:
+
+from openai import OpenAI
+client = OpenAI(base_url="{url}", api_key="unused")
+print(client.chat.completions.create({arguments}).choices[0].message.content)
+
+In a terminal:
+
+{shlex.quote(command)} chat --api {net.gateway}
+
+Both miners get requests until the first rewards. An epoch takes {net.epoch_seconds:.0f} s.
+Press Ctrl-C to stop.
+"""
+
+
+def follow(net: Localnet, quiz: bool) -> None:
+    """Prints one line per epoch, and a notice when the cheat loses its traffic."""
+    epoch, is_watching = 0, not quiz
+    while True:
+        epoch, incentives = net.next_epoch(epoch)
+        print(localnet.epoch_line(epoch, incentives), flush=True)
+        if is_watching and incentives["cheat"] < ROUTED_SHARE * incentives["honest"]:
+            problem = localnet.last_problem(net.outcomes(epoch)["cheat"]) or ""
+            if "pinned model" in problem:
+                is_watching = False
+                print(f"The cheat was found out: {problem}")
+                print("Requests now go to the honest miner.", flush=True)
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(
+        prog="examples/chat/run",
+        description=__doc__,
+        epilog=ENVIRONMENT,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument(
+        "--quiz", action="store_true", help="let both models compete on questions (chat-quiz)"
+    )
+    parser.add_argument(
+        "--models",
+        type=Path,
+        default=prerequisites.DEFAULT_MODELS,
+        metavar="DIR",
+        help="directory of the converted models (default: %(default)s)",
+    )
+    parser.add_argument("--dir", type=Path, help="keep the nodes' data and logs in this directory")
+    return parser.parse_args()
+
+
+def main() -> None:
+    args = parse_arguments()
+    localnet.interrupt_on_signals()
+    try:
+        llama_server, ganglion = prerequisites.llama_server(), prerequisites.ganglion()
+        models = prerequisites.models(args.models, "360m", "135m")
+        file = prerequisites.HERE / ("quiz.toml" if args.quiz else "testnet.toml")
+        progress(f"Starting the model servers and nodes of {file}")
+        with localnet.running(ganglion, render(file, llama_server, models), args.dir) as net:
+            answer = net.wait_for(lambda: net.chat("Hello", max_tokens=1), "answer a request")
+            print(usage(net, ganglion, answer["model"]), flush=True)
+            follow(net, args.quiz)
+    except (ExampleError, OSError) as error:
+        sys.exit(f"error: {error}")
+    except KeyboardInterrupt:
+        progress("Stopped.")
+
+
+if __name__ == "__main__":
+    main()
