@@ -11,7 +11,8 @@
 #
 # Register the miner when it has synced. The gateway needs no registration.
 #
-#   docker compose exec miner ganglion register --hotkey /run/secrets/miner --coldkey ADDRESS
+#   docker compose exec miner ganglion register --hotkey /run/secrets/miner --coldkey ADDRESS \
+#       --api-token-file /var/lib/ganglion/node/api.token
 #
 # The gateway rejects requests without an API key. `create` prints the key once:
 #
