@@ -512,7 +512,10 @@ groups:
             save the graph and restart the node.
           runbook_url: docs/ALERTS.md#ganglionmemoryhigh
       - alert: GanglionFilesHigh
-        expr: ganglion_process_open_fds{job="ganglion"} > 900
+        # Older releases do not report their limit; for them the threshold is 900.
+        expr: >-
+          ganglion_process_open_fds{job="ganglion"}
+          > 0.9 * (ganglion_process_max_fds{job="ganglion"} or 0 * ganglion_process_open_fds{job="ganglion"} + 1000)
         for: 5m
         labels:
           severity: warning
@@ -520,8 +523,8 @@ groups:
           summary: >-
             {{ $labels.instance }} has {{ $value }} open file descriptors
           runbook: >-
-            Over 900 file descriptors are open. The usual limit is 1024; the supplied unit allows
-            16384. Raise the limit or lower `max_connections`.
+            Over 90% of the open-file limit is in use. The usual limit is 1024; the supplied unit
+            allows 16384. Raise the limit or lower `max_connections`.
           runbook_url: docs/ALERTS.md#ganglionfileshigh
       - alert: GanglionClockSkew
         expr: abs(ganglion_clock_offset_seconds{job="ganglion"}) > 2

@@ -151,6 +151,32 @@ tests:
       - expr: ALERTS{alertname="GanglionFilesHigh", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionFilesHigh fires near a raised limit
+    interval: 1m
+    input_series:
+      - series: 'ganglion_process_open_fds{job="ganglion",instance="v1"}'
+        values: '15000x60'
+      - series: 'ganglion_process_max_fds{job="ganglion",instance="v1"}'
+        values: '16384x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionFilesHigh", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionFilesHigh", alertstate="firing", job="ganglion", instance="v1",
+              severity="warning"}
+            value: 1
+  - name: GanglionFilesHigh does not fire on a busy gateway with a raised limit
+    interval: 1m
+    input_series:
+      - series: 'ganglion_process_open_fds{job="ganglion",instance="v1"}'
+        values: '5000x60'
+      - series: 'ganglion_process_max_fds{job="ganglion",instance="v1"}'
+        values: '16384x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionFilesHigh", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
   - name: GanglionClockSkew fires
     interval: 1m
     input_series:
