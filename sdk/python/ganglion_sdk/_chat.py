@@ -46,9 +46,14 @@ class Choice:
         self.content += text(delta.get("content"))
         self.reasoning += text(delta.get("reasoning_content"))
         self.refusal += text(delta.get("refusal"))
-        for position, part in enumerate(delta.get("tool_calls") or []):
-            call = self.calls[index(part.get("index", position)) if streamed else position]
+        for part in delta.get("tool_calls") or []:
             function = part.get("function") or {}
+            number = len(self.calls)
+            if streamed and part.get("index") is not None:
+                number = index(part["index"])
+            elif streamed and not function.get("name"):  # Only a name starts the next call.
+                number = max(number - 1, 0)
+            call = self.calls[number]
             call.id += text(part.get("id"))
             call.name += text(function.get("name"))
             call.arguments += text(function.get("arguments"))
@@ -68,11 +73,14 @@ def join(chunks: list[Any]) -> Any:
         fields = {"content": chunk} if isinstance(chunk, str) else chunk
         if not isinstance(fields, dict):
             raise TypeError("a chat miner must yield strings, deltas or chat.completion.chunks")
+        if fields.get("error") is not None:
+            raise ValueError("the model reported an error in its stream")
         usage = fields.get("usage") or usage
         bare = {"delta": fields, "finish_reason": fields.get("finish_reason")}
         for part in fields.get("choices", [bare]) or []:
             choice = choices[index(part.get("index", 0))]
-            choice.add(part.get("delta") or {}, streamed=True)
+            delta = part.get("delta") or {"content": part.get("text")}
+            choice.add({"reasoning_content": delta.get("reasoning"), **delta}, streamed=True)
             choice.logprobs += (part.get("logprobs") or {}).get("content") or []
             choice.finish_reason = part.get("finish_reason") or choice.finish_reason
     completion = {

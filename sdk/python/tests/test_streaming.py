@@ -157,6 +157,11 @@ def test_the_chunks_of_a_chat_miner_are_merged(start):
     worker = start(ECHO, task="chat")
     assert (worker.output([]), worker.output(["a", "b"])) == ("", "ab")
     assert "must yield strings" in worker.forward([1])["error"]["message"]
+    assert "reported an error" in worker.forward(["a", {"error": {}}])["error"]["message"]
+    parts = [{"name": "f"}, {"arguments": "{}"}, {"name": "g"}]
+    (choice,) = worker.output([{"tool_calls": [{"function": part}]} for part in parts])["choices"]
+    functions = [call["function"] for call in choice["message"]["tool_calls"]]
+    assert functions == [{"name": "f", "arguments": "{}"}, {"name": "g", "arguments": ""}]
 
     call = {"id": "c1", "type": "function", "function": {"name": "f", "arguments": "{"}}
     rest = {"index": 0, "function": {"arguments": "}"}}
