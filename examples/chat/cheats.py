@@ -88,7 +88,7 @@ def run(plan: Plan, args: argparse.Namespace) -> list[Result]:
         progress(f"{name}: {epochs} epochs of {net.epoch_seconds:.0f} s; logs in {net.dir}")
         while epoch < epochs:
             epoch, incentives = net.next_epoch(epoch)
-            progress(f"  {localnet.epoch_line(epoch, incentives)}")
+            progress(f"  {net.epoch_line(epoch, incentives)}")
         rows = net.outcomes(epoch)
         miners = {miner: summarize(share, rows[miner]) for miner, share in incentives.items()}
         seconds = round(time.monotonic() - began)

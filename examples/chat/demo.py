@@ -65,7 +65,7 @@ def follow(net: Localnet, quiz: bool) -> None:
     epoch, is_watching = 0, not quiz
     while True:
         epoch, incentives = net.next_epoch(epoch)
-        print(localnet.epoch_line(epoch, incentives), flush=True)
+        print(net.epoch_line(epoch, incentives), flush=True)
         if is_watching and incentives["cheat"] < ROUTED_SHARE * incentives["honest"]:
             problem = localnet.last_problem(net.outcomes(epoch)["cheat"]) or ""
             if "pinned model" in problem:

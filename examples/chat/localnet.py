@@ -106,12 +106,21 @@ class Localnet:
 
         return self.wait_for(read, f"certify epoch {after + 1}", 60 + 4 * self.epoch_seconds)
 
+    def _rounds(self) -> list[Any]:
+        url = f"{self._validator}/v1/rounds?limit=32"
+        return list(self.wait_for(lambda: request(url), "report its rounds", 30)["rounds"])
+
+    def epoch_line(self, epoch: int, incentives: dict[str, float]) -> str:
+        """Describes an epoch's incentives, and anything that hindered the validator."""
+        shares = ", ".join(f"{name} {share:.1%}" for name, share in incentives.items())
+        reports = [report for report in self._rounds() if report["epoch"] == epoch]
+        problems = [problem["message"] for report in reports for problem in report["problems"]]
+        return printable("; ".join([f"epoch {epoch}: incentive {shares}", *problems]))
+
     def outcomes(self, last_epoch: int) -> dict[str, list[dict[str, Any]]]:
         """Returns each miner's rows of the validator's recent rounds, oldest first."""
-        url = f"{self._validator}/v1/rounds?limit=32"
-        rounds = self.wait_for(lambda: request(url), "report its rounds", 30)["rounds"]
         rows: dict[str, list[dict[str, Any]]] = {name: [] for name in self.miners.values()}
-        for report in reversed(rounds):
+        for report in reversed(self._rounds()):
             if report["epoch"] <= last_epoch and (scored := report["validator"]):
                 for row in scored["miners"]:
                     rows[self.miners[row["hotkey"]]].append({**row, "tasks": scored["tasks"]})
@@ -131,11 +140,6 @@ class Localnet:
 
 def last_problem(rows: list[dict[str, Any]]) -> str | None:
     return next((printable(row["problem"]) for row in reversed(rows) if row["problem"]), None)
-
-
-def epoch_line(epoch: int, incentives: dict[str, float]) -> str:
-    shares = ", ".join(f"{name} {share:.1%}" for name, share in incentives.items())
-    return f"epoch {epoch}: incentive {shares}"
 
 
 def _environment() -> dict[str, str]:
