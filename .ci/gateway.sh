@@ -1,0 +1,96 @@
+# shellcheck shell=bash disable=SC2154  # variables of common.sh
+# Steps for the OpenAI gateway and for subnets of language models.
+
+readonly GATEWAY_PYTHON="$OUT/python-gateway"
+readonly CHAT_PYTHON="$OUT/python-chat"
+readonly MODELS="$OUT/models"
+readonly LLAMA_CPP='llama.cpp=9222=cpu*'
+
+# from_conda PROGRAM PACKAGE: installs a package from conda-forge, once, and adds it to PATH.
+from_conda() {
+    local dir="$OUT/conda-$1"
+    if [[ ! -e $dir/installed ]]; then
+        command -v micromamba >/dev/null ||
+            fail "cannot install $2: install micromamba, or put $1 on PATH"
+        rm -rf "$dir"
+        run micromamba create --yes --quiet --prefix "$dir" --channel conda-forge "$2"
+        touch "$dir/installed"
+    fi
+    PATH="$dir/bin:$PATH"
+}
+
+has_node() {
+    local major
+    major=$(node --print 'parseInt(process.versions.node)' 2>/dev/null) &&
+        ((major >= 20)) && command -v npm >/dev/null
+}
+
+need_node() {
+    has_node && return
+    if command -v micromamba >/dev/null; then
+        from_conda node nodejs=20
+    else
+        apt_install nodejs npm
+    fi
+    has_node || fail "Node 20 or later is required: install it or micromamba"
+}
+
+# Puts llama-server on PATH, and the converted models of these names in $MODELS.
+need_models() {
+    command -v llama-server >/dev/null || from_conda llama-server "$LLAMA_CPP"
+    venv "$CHAT_PYTHON"
+    run "$CHAT_PYTHON/bin/pip" install --quiet -r examples/chat/requirements.txt
+    limited 1200 "$CHAT_PYTHON/bin/python" examples/chat/models.py --dir "$MODELS" "$@"
+}
+
+# gateway_tests SECONDS ARGUMENT...: runs pytest in scripts/gateway, and keeps its testnets' logs
+# if it fails.
+gateway_tests() {
+    local seconds=$1 dir="$OUT/$current"
+    shift
+    need_binary
+    venv "$GATEWAY_PYTHON"
+    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r scripts/gateway/requirements.txt
+    # OpenAI's schema is not in the repository, so a local run only warns if it is missing.
+    limited "$seconds" env GANGLION="$binary" ${CI:+GANGLION_TEST_SCHEMA=required} \
+        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" scripts/gateway/tests "$@" ||
+        fail "the tests failed; their testnets are in $dir"
+    rm -rf "$dir"
+}
+
+# OpenAI's clients, LangChain, faults, routing and access control, with scripted model servers.
+step_gateway() {
+    local PATH=$PATH client="$OUT/node-client"
+    need_node
+    mkdir -p "$client"
+    cp scripts/gateway/node/*.{json,mjs} "$client"
+    run npm install --prefix "$client" --no-package-lock --ignore-scripts --no-audit --no-fund
+    run env --chdir "$client" node_modules/.bin/eslint --max-warnings 0 .
+    GANGLION_NODE_CLIENT=$client gateway_tests 1200
+}
+
+step_gateway_slow() {
+    gateway_tests 900 -m slow
+}
+
+# The gateway and the fidelity scorers with llama-server and the smallest models.
+step_llm() {
+    local PATH=$PATH
+    need_models 135m minilm
+    GANGLION_MODELS=$MODELS gateway_tests 1200 -m llm
+}
+
+step_gateway_bench() {
+    need nginx nginx-light
+    need wrk wrk
+    need_binary
+    limited 3600 env GANGLION_BINARY="$binary" scripts/gateway/bench/run --cache "$OUT/gateway-bench"
+}
+
+# Incentive of cheating miners beside an honest one, with real models.
+step_cheats() {
+    local PATH=$PATH
+    need_binary
+    need_models 135m 360m
+    limited 7200 env GANGLION_BINARY="$binary" python3 examples/chat/cheats.py --models "$MODELS"
+}
