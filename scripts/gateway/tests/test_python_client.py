@@ -233,13 +233,6 @@ def test_response_structured_output(client, stream):
     assert response.output_parsed == Place(city="Zürich", height=42)
 
 
-@streamed_or_not
-def test_response_logprobs(client, stream):
-    options = {"include": ["message.output_text.logprobs"], "top_logprobs": 1}
-    entries = respond(client, stream, input="Hi", **options).output[0].content[0].logprobs
-    assert [(entry.token, entry.logprob) for entry in entries] == [(t, LOGPROB) for t in TOKENS]
-
-
 @pytest.mark.parametrize("encoding", [openai.omit, "float", "base64"], ids=["default", "f", "b64"])
 def test_embeddings(embeddings, encoding):
     texts = ["one", "two words", "café 🦀"]

@@ -85,6 +85,7 @@ def test_malformed_body(gateway, embeddings_net, name):
         (RESPONSES, "previous_response_id", "resp_1"),
         (RESPONSES, "conversation", "conv_1"),
         (RESPONSES, "background", True),
+        (RESPONSES, "include", ["message.output_text.logprobs"]),
         (RESPONSES, "tools", [{"type": "web_search"}]),
     ],
     ids=str,

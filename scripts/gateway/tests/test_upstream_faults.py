@@ -146,6 +146,12 @@ def test_the_python_client_raises_when_a_stream_fails(gateway, server):
         list(client.responses.create(model=MODEL, input=prompt, stream=True))
 
 
+@streamed_or_not
+def test_fewer_choices_than_requested_is_an_error(gateway, server, stream):
+    script = server.script(lambda call: (call.start(), call.text("one"), call.finish()))
+    assert gateway.ask(CHAT, script.prompt, n=2, stream=stream).error
+
+
 @pytest.mark.parametrize("status", [400, 422])
 def test_a_refusal_by_the_model_server_is_a_400(gateway, server, status):
     script = server.script(lambda call: call.error(status, "no\r\nx-forged: 1\x1b[2J"))
@@ -186,10 +192,11 @@ def test_reasoning_and_refusals_are_passed_on(gateway, server, stream):
         call.finish("content_filter")
 
     prompt = server.script(run).prompt
-    for route in (CHAT, RESPONSES):
+    # The Responses route presents a refusal as text.
+    for route, text in [(CHAT, "some text"), (RESPONSES, "some textsome regret")]:
         reply = gateway.ask(route, prompt, stream=stream)
-        assert (reply.text, reply.error) == ("some text", None)
-        assert all(text in reply.body for text in ("thoughts", "regret", "content_filter")), reply
+        assert (reply.text, reply.error) == (text, None)
+        assert all(word in reply.body for word in ("thoughts", "regret", "content_filter")), reply
 
 
 FORGERY = (
