@@ -16,7 +16,7 @@ use crate::gate::Gate;
 use crate::panic_guard::PanicGuard;
 use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
-use crate::{gossip, nat, request};
+use crate::{calls, gossip, nat, request};
 
 /// Connections over `max_peers`: newcomers that only learn records, and second connections of peers
 /// that dialed each other at once.
@@ -35,6 +35,7 @@ pub(crate) struct Behaviour {
     pub(crate) gate: Gate,
     pub(crate) gossip: gossip::Behaviour,
     pub(crate) rpc: request::Behaviour,
+    pub(crate) calls: calls::Behaviour,
     pub(crate) kad: kad::Behaviour<MemoryStore>,
     identify: identify::Behaviour,
     ping: ping::Behaviour,
@@ -97,6 +98,7 @@ pub(crate) fn build(
         gate: Gate::new(checked.loopback),
         gossip: counts.gossip(gossip::behaviour(topics)?),
         rpc: request::behaviour(subnet),
+        calls: calls::Behaviour::new(topics::stream_protocol(topics::calls_protocol(subnet))),
         kad: kad_behaviour(peer, subnet, checked.config.discover),
         identify: identify::Behaviour::new(identity),
         // Also what finds a dead connection: see `Service::on_ping`.

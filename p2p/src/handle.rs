@@ -11,6 +11,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use ganglion_types::{Hotkey, Item, limits, proto};
 
 use crate::bucket::Bucket;
+use crate::calls::{Channels, Opened};
 use crate::counts::Counted;
 use crate::nat::Reach;
 use crate::request;
@@ -321,6 +322,7 @@ pub(crate) enum Command {
     Publish { topic: Topic, bytes: Vec<u8> },
     Request { peer: Hotkey, request: proto::Request, reply: request::Reply },
     Penalize { peer: Hotkey, fault: Fault },
+    OpenChannel { peer: Hotkey, reply: Opened },
 }
 
 /// Verdicts and responses have a channel of their own, as wide as there can be tokens: none is lost
@@ -350,6 +352,7 @@ pub(crate) struct Shared {
     /// Messages and bytes of each topic. Never held across an await or another lock.
     pub(crate) rates: Mutex<Vec<(Bucket, Bucket)>>,
     pub(crate) counted: Counted,
+    pub(crate) channels: Arc<Channels>,
 }
 
 pub(crate) fn rates(now: Instant) -> Mutex<Vec<(Bucket, Bucket)>> {

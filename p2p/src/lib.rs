@@ -16,7 +16,7 @@
 //!
 //! # Names
 //! Topics are `/ganglion/1/<subnet>/{tasks, outputs, weights, ops, agreement, peers}`, protocols
-//! `/ganglion/1/<subnet>/{rpc, kad, id}`; see [`topics`]. Gossip runs over `/meshsub/1.x`. The relay, `AutoNAT` and
+//! `/ganglion/1/<subnet>/{rpc, calls, kad, id}`; see [`topics`]. Gossip runs over `/meshsub/1.x`. The relay, `AutoNAT` and
 //! hole punch protocols have libp2p's names: their requests wait until `identify` confirms the subnet.
 //!
 //! # Validation
@@ -56,6 +56,7 @@
 mod answers;
 mod behaviour;
 mod bucket;
+mod calls;
 mod circuit;
 mod config;
 mod connections;
@@ -85,6 +86,7 @@ mod transport;
 mod uploads;
 mod wire;
 
+pub use calls::{Call, CallError, IncomingCall};
 pub use config::{Config, Nat, Relay, StartError};
 pub use handle::{
     Direction, Event, Fault, Handle, MessageToken, PeerInfo, PublishError, RequestError, RequestId,
@@ -102,6 +104,9 @@ pub mod limits {
     pub use crate::answers::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
     pub use crate::behaviour::{
         PENDING_INCOMING_MAX, PENDING_OUTGOING_MAX, PROVIDERS_MAX, SPARE_CONNECTIONS,
+    };
+    pub use crate::calls::{
+        CALL_HEAD_BYTES, CALL_WINDOW, CHANNEL_CALLS_MAX, CHANNELS_PEER_MAX, INCOMING_CALLS_MAX,
     };
     pub use crate::config::{BOOTNODES_MAX, MAX_PEERS, MAX_PEERS_MOST};
     pub use crate::gate::{

@@ -134,7 +134,8 @@ impl Service {
                 in_use: connected.last_transfer.is_some_and(recent)
                     || self.outbound.is_asked(id)
                     || self.inbound.is_asking(id)
-                    || self.uploads.is_serving(id),
+                    || self.uploads.is_serving(id)
+                    || self.has_calls(id),
                 preferred: self.preferred.contains(id),
                 undialable: peer.record.is_none() || peer.is_behind_relay(),
                 last_transfer: connected.last_transfer,

@@ -168,6 +168,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
             next_request: AtomicU64::new(1),
             rates: rates(now),
             counted: service.counted.clone(),
+            channels: Arc::clone(&service.swarm.behaviour().calls.channels),
         }),
     };
     let inputs = Inputs {
@@ -380,7 +381,7 @@ impl Service {
         self.swarm.behaviour_mut().gate.preferred = preferred;
     }
 
-    /// The peer with the lowest score, and of equals the newest; a preferred one only if all are.
+    /// The peer with the lowest score, and of equals the newest; a preferred one, or one in a call, only if all are.
     fn send_one_away(&mut self, now: Instant) {
         let gossip = &self.swarm.behaviour().gossip;
         let victim = self
@@ -388,7 +389,7 @@ impl Service {
             .ordinary()
             .filter(|(_, _, connected)| now.duration_since(connected.since) > NEWCOMER)
             .min_by(|(a, _, one), (b, _, other)| {
-                let preferred = |id| self.preferred.contains(id);
+                let preferred = |id| (self.preferred.contains(id), self.has_calls(id));
                 let score = |id| gossip.peer_score(id).unwrap_or(0.0);
                 let by_score = score(a).total_cmp(&score(b));
                 preferred(a).cmp(&preferred(b)).then(by_score).then(other.since.cmp(&one.since))
@@ -502,7 +503,9 @@ impl Service {
             BehaviourEvent::Relay(event) => self.on_relay(&event),
             BehaviourEvent::Circuits(event) => self.on_circuits(&event),
             BehaviourEvent::Dcutr(event) => self.on_punched(&event),
-            BehaviourEvent::Limits(never) | BehaviourEvent::Gate(never) => match never {},
+            BehaviourEvent::Limits(never)
+            | BehaviourEvent::Gate(never)
+            | BehaviourEvent::Calls(never) => match never {},
         }
     }
 

@@ -78,6 +78,12 @@ pub fn rpc_protocol(subnet: &SubnetId) -> String {
     name(subnet, "rpc")
 }
 
+/// Protocol of call channels: `/ganglion/1/<subnet>/calls`.
+#[must_use]
+pub fn calls_protocol(subnet: &SubnetId) -> String {
+    name(subnet, "calls")
+}
+
 /// What a node of this subnet calls itself when it identifies: `/ganglion/1/<subnet>/id`.
 #[must_use]
 pub fn identity_protocol(subnet: &SubnetId) -> String {

@@ -37,12 +37,25 @@ impl Service {
             Command::Request { peer, request, reply } => {
                 self.send_request(peer, request, reply, now);
             }
+            Command::OpenChannel { peer, reply } => {
+                if let Some(id) = identity::peer_of(&peer) {
+                    let held = self.peers.get(&id);
+                    let addresses =
+                        held.map(|held| held.addresses(self.loopback)).unwrap_or_default();
+                    self.swarm.behaviour_mut().calls.open(id, addresses, reply);
+                }
+            }
             Command::Penalize { peer, fault } => {
                 if let Some(peer) = identity::peer_of(&peer) {
                     self.charge(peer, fault);
                 }
             }
         }
+    }
+
+    pub(crate) fn has_calls(&self, id: &PeerId) -> bool {
+        let channels = &self.swarm.behaviour().calls.channels;
+        identity::hotkey_of(id).is_some_and(|peer| channels.has_calls(&peer))
     }
 
     pub(crate) fn on_answer(&mut self, answer: Answer) {

@@ -87,6 +87,9 @@ pub struct MinerOutcome {
     pub answered: u32,
     /// Its mean score, 0 to 1; null until the round is scored, and in a void round.
     pub score: Option<f64>,
-    /// Why answers are missing.
+    /// The factor from probes by which its score was multiplied, 0 to 1; null if the scorer has none.
+    #[serde(default)]
+    pub service: Option<f64>,
+    /// Why answers are missing, were rejected, or count less.
     pub problem: Option<String>,
 }

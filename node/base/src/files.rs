@@ -96,6 +96,14 @@ pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
     String::from_utf8(bytes).map_err(|_| FileError::NotText { path: path.into() })
 }
 
+/// Reads a key or token: the first line of a small file, without the white space around it.
+///
+/// # Errors
+/// As [`read_text`].
+pub fn read_secret(path: &Path) -> Result<String, FileError> {
+    Ok(read_text(path, 16 * 1024)?.lines().next().unwrap_or_default().trim().to_owned())
+}
+
 /// Reads a file of at most `limit` bytes.
 ///
 /// # Errors

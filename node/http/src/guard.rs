@@ -4,25 +4,28 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::extract::{MatchedPath, Request, State};
+use axum::body::{Body, HttpBody as _};
+use axum::extract::{ConnectInfo, MatchedPath, Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
+use ganglion_gateway::{Client, Gateway};
 use tokio::sync::Semaphore;
 
 use super::BODY_BYTES_MAX;
 use super::error::{ApiError, word_of};
+use super::listen::Connection;
 
 /// Requests answered at a time. They read a snapshot or a few rows: this is far more than a CPU
 /// can do, and it bounds the threads that read the disk.
 const REQUESTS_MAX: usize = 64;
-/// Task calls at a time: each waits for miners, at most a minute.
-const TASK_CALLS_MAX: usize = 16;
+/// Task calls at a time. One with a large body counts once for each [`TASK_CALL_BYTES`].
+const TASK_CALLS_MAX: usize = 1_024;
+const TASK_CALL_BYTES: u64 = 64 << 10;
 /// Time for an answer.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 /// Time for the answer to a task call: the longest that may be asked for, and a margin.
-const TASK_ANSWER_MAX: Duration = Duration::from_secs(65);
+const TASK_ANSWER_MAX: Duration = Duration::from_secs(605);
 /// Time for what may execute many epochs again. One at a time does so; after this it is still under way.
 const AUDIT_ANSWER_MAX: Duration = Duration::from_secs(60);
 /// Bytes of an error text of the framework that is passed on.
@@ -35,12 +38,13 @@ pub(super) struct Guard {
     tasks: Semaphore,
     /// Bytes of the body of a task call.
     task_body_bytes: usize,
+    gateway: Option<Gateway>,
 }
 
 impl Guard {
-    pub(super) fn new(hosts: Hosts, task_body_bytes: usize) -> Self {
+    pub(super) fn new(hosts: Hosts, task_body_bytes: usize, gateway: Option<Gateway>) -> Self {
         let (requests, tasks) = (Semaphore::new(REQUESTS_MAX), Semaphore::new(TASK_CALLS_MAX));
-        Self { hosts, requests, tasks, task_body_bytes }
+        Self { hosts, requests, tasks, task_body_bytes, gateway }
     }
 }
 
@@ -50,6 +54,10 @@ pub(super) async fn check(
     request: Request,
     next: Next,
 ) -> Response {
+    if let Some(gateway) = guard.gateway.as_ref().filter(|_| Gateway::handles(request.uri().path()))
+    {
+        return to_gateway(gateway, &guard.hosts, request).await;
+    }
     let route = request.extensions().get::<MatchedPath>();
     let route = route.map_or("none", MatchedPath::as_str).to_owned();
     let answering = ganglion_services::metrics::Answering::begin();
@@ -59,6 +67,21 @@ pub(super) async fn check(
     let refused = (status.is_client_error() || status.is_server_error()) && route != "/readyz";
     answering.end(route, status.as_u16(), refused.then(|| word_of(status)));
     response
+}
+
+fn connection(request: &Request) -> Option<Connection> {
+    request.extensions().get::<ConnectInfo<Connection>>().map(|info| info.0.clone())
+}
+
+/// Hands a request to the gateway, which has its own limits and its own shape of errors.
+pub(super) async fn to_gateway(gateway: &Gateway, hosts: &Hosts, request: Request) -> Response {
+    let connection = connection(&request);
+    let client = Client {
+        is_local: connection.as_ref().is_some_and(|connection| connection.is_local),
+        host_is_allowed: hosts.check(request.uri(), request.headers()).is_ok(),
+        keep_open: &|| Box::new(connection.as_ref().map(|connection| connection.slot.begin_call())),
+    };
+    gateway.respond(request, client).await
 }
 
 async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
@@ -82,9 +105,14 @@ async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
         (false, true) => (&guard.requests, AUDIT_ANSWER_MAX),
         (false, false) => (&guard.requests, ANSWER_MAX),
     };
-    let Ok(_place) = places.try_acquire() else {
+    let bytes = if is_task { request.body().size_hint().exact().unwrap_or(0) } else { 0 };
+    let Ok(_place) =
+        places.try_acquire_many(u32::try_from(1 + bytes / TASK_CALL_BYTES).unwrap_or(u32::MAX))
+    else {
         return ApiError::busy("too many concurrent requests; try again").into_response();
     };
+    let _call =
+        connection(&request).filter(|_| is_task).map(|connection| connection.slot.begin_call());
     match tokio::time::timeout(limit, next.run(request)).await {
         Ok(response) => as_json(response).await,
         Err(_) => {
@@ -200,7 +228,7 @@ impl Hosts {
         }
         Err(ApiError::new(
             StatusCode::MISDIRECTED_REQUEST,
-            "host name not allowed: use the node's IP address or localhost",
+            "host name not allowed: use the node's IP address or localhost, or add the name to the setting api_hosts",
         ))
     }
 
@@ -230,7 +258,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_probe_is_answered_while_every_place_is_taken() {
-        let guard = Arc::new(Guard::new(Hosts::new(&[]), BODY_BYTES_MAX));
+        let guard = Arc::new(Guard::new(Hosts::new(&[]), BODY_BYTES_MAX, None));
         let all = u32::try_from(REQUESTS_MAX).unwrap();
         let _held = guard.requests.try_acquire_many(all).expect("all are free");
         let routes = ["/healthz", "/readyz", "/v1/status"];

@@ -4,7 +4,7 @@
 //! server's dependencies. `v1` has one file per resource; `docs/API.md` is the reference.
 //!
 //! ```text
-//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (host, body, 64 + 16 permits, time) ─► route
+//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (host, body, permits, time)          ─► route
 //!                                                                  view ── store ── driver ┘
 //! ```
 //! By default the server listens on loopback only. The host check and the required content type of
@@ -17,6 +17,7 @@ mod guard;
 mod health;
 mod listen;
 mod rendering;
+mod slots;
 mod token;
 mod v1;
 
@@ -34,12 +35,14 @@ use axum::routing::get;
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
+use ganglion_gateway::Gateway;
 pub use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
 pub use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::Reader;
 pub use health::stranded_text;
+pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 
@@ -47,9 +50,9 @@ use self::rendering::Rendering;
 
 /// Bytes of a request's body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
-/// Connections at a time.
+/// Connections at a time, besides those of calls to miners.
 const CONNECTIONS_MAX: usize = 256;
-/// Silence after which a connection is closed. Longer than a task call may take.
+/// Silence after which a connection is closed.
 const SILENCE_MAX: Duration = Duration::from_secs(75);
 /// Time from one scrape to the next: one takes some 8 ms of a core, and anybody may ask.
 const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
@@ -191,8 +194,39 @@ pub async fn serve_with(
     extra: Router,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) -> io::Result<()> {
-    let router = router_with(context, extra);
-    let listener = listen::Bounded::new(listener, CONNECTIONS_MAX, SILENCE_MAX);
+    run(listener, router_with(context, extra, None), shutdown).await
+}
+
+/// Like [`serve_with`], with the OpenAI routes of `gateway`, which have limits of their own. A
+/// `public` listener serves those routes only.
+///
+/// # Errors
+/// If a socket cannot be served at all.
+pub async fn serve_with_gateway(
+    (listener, public): (TcpListener, Option<TcpListener>),
+    context: Context,
+    (extra, gateway): (Router, Gateway),
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    let shutdown = futures::FutureExt::shared(shutdown);
+    let state = Arc::new((gateway.clone(), guard::Hosts::new(&context.hosts)));
+    let private = run(listener, router_with(context, extra, Some(gateway)), shutdown.clone());
+    let Some(public) = public else { return private.await };
+    let only = async |State(state): State<Arc<(Gateway, guard::Hosts)>>, request| {
+        guard::to_gateway(&state.0, &state.1, request).await
+    };
+    tokio::try_join!(private, run(public, Router::new().fallback(only).with_state(state), shutdown))
+        .map(drop)
+}
+
+async fn run(
+    listener: TcpListener,
+    router: Router,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    let router = router.into_make_service_with_connect_info::<listen::Connection>();
+    let listener =
+        listen::Bounded::new(listener, (CONNECTIONS_MAX, listen::callers_max()), SILENCE_MAX);
     let (stopping, stopped) = tokio::sync::oneshot::channel();
     let signal = async move {
         shutdown.await;
@@ -230,12 +264,13 @@ pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
 
 /// The server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
-    router_with(context, Router::new())
+    router_with(context, Router::new(), None)
 }
 
-fn router_with(context: Context, extra: Router) -> Router {
+fn router_with(context: Context, extra: Router, gateway: Option<Gateway>) -> Router {
     let task_body_bytes = v1::tasks::body_bytes(&context.view.state());
-    let guard = Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes));
+    let guard =
+        Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes, gateway));
     let app = Arc::new(App {
         context,
         submitted: v1::ops::Submitted::default(),

@@ -1,44 +1,80 @@
-//! A listener that limits the number of open connections and their idle time.
+//! A listener that limits the number of open connections, their idle time, and how long a client may
+//! leave a response unread.
 //!
-//! ```text
-//! accept ─► ConnectionSlots (evicts the least recently answered) ─► Quiet (idle timeout)
-//! ```
 //! Clients that send slowly or never read cannot occupy a slot for long. A new client that sends
 //! its request promptly is answered before enough others connect to evict it.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use axum::serve::Listener;
-use futures::task::AtomicWaker;
+use axum::extract::connect_info::Connected;
+use axum::serve::{IncomingStream, Listener};
+use rustix::process::{Resource, getrlimit, setrlimit};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep};
 
-/// Connections beyond the seats that may be on their way out.
-const LEAVING_MAX: usize = 16;
+use crate::slots::{Slot, Slots};
 
-/// Takes connections, and ends the one that was answered longest ago once there are too many.
+/// Evicted connections that may still be open.
+const LEAVING_MAX: usize = 16;
+/// Connections that are in a call, or idle, if the limit on open files allows.
+const CALLERS_MAX: u64 = 4_096;
+/// The limit on open files that a node asks for.
+const FILES_WANTED: u64 = 16_384;
+/// Time in which a client must read something of a response that is waiting for it.
+const UNREAD_MAX: Duration = Duration::from_secs(30);
+
+/// Opens a listening socket whose backlog holds a burst of clients, and raises the process's limit on
+/// open files as far as they need and the system allows. Call within a tokio runtime.
+///
+/// # Errors
+/// If the address cannot be listened on.
+pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+    let mut files = getrlimit(Resource::Nofile);
+    let wanted = files.maximum.map_or(FILES_WANTED, |most| most.min(FILES_WANTED));
+    if files.current.is_some_and(|current| current < wanted) {
+        files.current = Some(wanted);
+        // If this fails, fewer connections are accepted.
+        let _ = setrlimit(Resource::Nofile, files);
+    }
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(4_096)
+}
+
+/// The size of a listener's idle pool. Two listeners must leave files for peers and the store.
+pub(super) fn callers_max() -> usize {
+    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    usize::try_from(CALLERS_MAX.min(files / 3)).unwrap_or(usize::MAX)
+}
+
+/// Accepts connections, and evicts others once there are too many.
 #[derive(Debug)]
 pub(super) struct Bounded {
     listener: TcpListener,
-    slots: Arc<ConnectionSlots>,
-    /// Bounds what is open even if those who shall leave are slow to go.
+    is_local: bool,
+    slots: Arc<Slots>,
+    /// Bounds what is open even if evicted connections are slow to go.
     permits: Arc<Semaphore>,
     silence_max: Duration,
 }
 
 impl Bounded {
-    pub(super) fn new(listener: TcpListener, connections: usize, silence_max: Duration) -> Self {
-        let permits = Arc::new(Semaphore::new(connections + LEAVING_MAX));
-        Self { listener, slots: Arc::new(ConnectionSlots::new(connections)), permits, silence_max }
+    pub(super) fn new(
+        listener: TcpListener,
+        (requests, callers): (usize, usize),
+        silence_max: Duration,
+    ) -> Self {
+        let permits = Arc::new(Semaphore::new(requests + callers + LEAVING_MAX));
+        let is_local = listener.local_addr().is_ok_and(|address| address.ip().is_loopback());
+        Self { listener, is_local, slots: Slots::new(requests, callers), permits, silence_max }
     }
 }
 
@@ -48,14 +84,14 @@ impl Listener for Bounded {
 
     async fn accept(&mut self) -> (Quiet, SocketAddr) {
         let permit = Arc::clone(&self.permits).acquire_owned().await;
-        let permit = permit.expect("the semaphore is never closed");
+        let _permit = permit.expect("the semaphore is never closed");
         // `Listener::accept` of the socket itself retries what is transient.
         let (stream, address) = Listener::accept(&mut self.listener).await;
-        // Small answers, one at a time: waiting for more to send only costs.
+        // Answers and tokens are small, and must not wait for more.
         let _ = stream.set_nodelay(true);
-        let (silence_max, timer) = (self.silence_max, Box::pin(sleep(self.silence_max)));
-        let slot = ConnectionSlots::take(&self.slots);
-        (Quiet { stream, timer, silence_max, slot, _permit: permit }, address)
+        let (silence_max, idle) = (self.silence_max, Box::pin(sleep(self.silence_max)));
+        let connection = Connection { slot: self.slots.take(), is_local: self.is_local };
+        (Quiet { stream, idle, silence_max, unread: None, connection, _permit }, address)
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -63,99 +99,29 @@ impl Listener for Bounded {
     }
 }
 
-/// Who is connected.
-#[derive(Debug)]
-struct ConnectionSlots {
-    most: usize,
-    taken: Mutex<Taken>,
+/// What a handler knows about its connection.
+#[derive(Clone, Debug)]
+pub(super) struct Connection {
+    pub(super) slot: Arc<Slot>,
+    /// Whether its listener is on loopback.
+    pub(super) is_local: bool,
 }
 
-#[derive(Debug, Default)]
-struct Taken {
-    /// Counts moments: each time that a connection begins or is written to.
-    now: u64,
-    /// By the last such moment.
-    by_moment: BTreeMap<u64, Arc<Leave>>,
-}
-
-/// How a connection is told to end.
-#[derive(Debug, Default)]
-struct Leave {
-    told: AtomicBool,
-    waker: AtomicWaker,
-}
-
-impl ConnectionSlots {
-    fn new(most: usize) -> Self {
-        Self { most, taken: Mutex::default() }
-    }
-
-    /// A seat for a new connection.
-    fn take(slots: &Arc<Self>) -> ConnectionSlot {
-        let leave = Arc::new(Leave::default());
-        let moment = slots.change(|taken| {
-            if taken.by_moment.len() >= slots.most
-                && let Some((_, stalest)) = taken.by_moment.pop_first()
-            {
-                stalest.told.store(true, Ordering::Release);
-                stalest.waker.wake();
-            }
-            taken.sit(Arc::clone(&leave))
-        });
-        ConnectionSlot { slots: Arc::clone(slots), leave, moment }
-    }
-
-    fn change<T>(&self, change: impl FnOnce(&mut Taken) -> T) -> T {
-        // Nothing that is done with it can panic halfway.
-        change(&mut self.taken.lock().unwrap_or_else(PoisonError::into_inner))
+impl Connected<IncomingStream<'_, Bounded>> for Connection {
+    fn connect_info(stream: IncomingStream<'_, Bounded>) -> Self {
+        stream.io().connection.clone()
     }
 }
 
-impl Taken {
-    fn sit(&mut self, leave: Arc<Leave>) -> u64 {
-        self.now += 1;
-        self.by_moment.insert(self.now, leave);
-        self.now
-    }
-}
-
-/// A connection's place among the others.
-#[derive(Debug)]
-struct ConnectionSlot {
-    slots: Arc<ConnectionSlots>,
-    leave: Arc<Leave>,
-    moment: u64,
-}
-
-impl ConnectionSlot {
-    /// The connection was answered just now.
-    fn answered(&mut self) {
-        self.moment = self.slots.change(|taken| match taken.by_moment.remove(&self.moment) {
-            Some(leave) => taken.sit(leave),
-            None => self.moment,
-        });
-    }
-
-    /// Whether it has to end; if not, `context` hears of it.
-    fn must_leave(&self, context: &Context<'_>) -> bool {
-        self.leave.waker.register(context.waker());
-        self.leave.told.load(Ordering::Acquire)
-    }
-}
-
-impl Drop for ConnectionSlot {
-    fn drop(&mut self) {
-        self.slots.change(|taken| taken.by_moment.remove(&self.moment));
-    }
-}
-
-/// A connection that ends when nothing was read or written for a while, or when its seat is needed.
+/// A connection that ends when it is idle or unread for too long, or evicted.
 #[derive(Debug)]
 pub(super) struct Quiet {
     stream: TcpStream,
-    timer: Pin<Box<Sleep>>,
+    idle: Pin<Box<Sleep>>,
     silence_max: Duration,
-    slot: ConnectionSlot,
+    /// Runs while a write is blocked.
+    unread: Option<Pin<Box<Sleep>>>,
+    connection: Connection,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -166,18 +132,21 @@ impl Quiet {
         polled: Poll<io::Result<T>>,
         context: &mut Context<'_>,
     ) -> Poll<io::Result<T>> {
-        if polled.is_ready() {
-            let until = Instant::now() + self.silence_max;
-            self.timer.as_mut().reset(until);
+        if polled.is_ready() || self.connection.slot.is_in_call() {
+            self.idle.as_mut().reset(Instant::now() + self.silence_max);
             return polled;
         }
-        if self.slot.must_leave(context) {
+        if self.connection.slot.is_evicted(context) {
             return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
-        match self.timer.as_mut().poll(context) {
-            Poll::Ready(()) => Poll::Ready(Err(io::ErrorKind::TimedOut.into())),
-            Poll::Pending => Poll::Pending,
-        }
+        ready!(self.idle.as_mut().poll(context));
+        Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
+    }
+}
+
+impl Drop for Quiet {
+    fn drop(&mut self) {
+        self.connection.slot.close();
     }
 }
 
@@ -188,21 +157,46 @@ impl AsyncRead for Quiet {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
+        if polled.is_ready() && !buffer.filled().is_empty() {
+            self.connection.slot.has_read();
+        }
         self.watch(polled, context)
     }
 }
 
 impl AsyncWrite for Quiet {
     fn poll_write(
-        mut self: Pin<&mut Self>,
+        self: Pin<&mut Self>,
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
-        if matches!(polled, Poll::Ready(Ok(1..))) {
-            self.slot.answered();
+        self.poll_write_vectored(context, &[io::IoSlice::new(bytes)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffers: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        let polled = Pin::new(&mut self.stream).poll_write_vectored(context, buffers);
+        if polled.is_ready() {
+            self.unread = None;
+            self.connection.slot.has_written();
+        } else if self
+            .unread
+            .get_or_insert_with(|| Box::pin(sleep(UNREAD_MAX)))
+            .as_mut()
+            .poll(context)
+            .is_ready()
+        {
+            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         self.watch(polled, context)
+    }
+
+    /// With this, hyper queues a few chunks for a slow client instead of copying 400 KiB of them.
+    fn is_write_vectored(&self) -> bool {
+        true
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -235,7 +229,7 @@ mod tests {
 
     async fn serve(connections: usize) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let mut bounded = Bounded::new(listener, connections, LONG);
+        let mut bounded = Bounded::new(listener, (connections, connections), LONG);
         let address = bounded.local_addr().unwrap();
         tokio::spawn(async move {
             loop {
@@ -261,14 +255,10 @@ mod tests {
         for _ in 0..4 {
             silent.push(TcpStream::connect(address).await.unwrap());
         }
-        let mut asking = Vec::new();
-        for first in &mut silent {
-            let mut new = TcpStream::connect(address).await.unwrap();
-            ask(&mut new).await.unwrap();
-            asking.push(new);
-            let ended = timeout(LONG / 2, is_ended(first)).await;
-            assert_eq!(ended, Ok(true), "it was there first and had no answer");
-        }
+        ask(&mut TcpStream::connect(address).await.unwrap()).await.unwrap();
+        let ended = timeout(LONG / 2, is_ended(&mut silent[0])).await;
+        assert_eq!(ended, Ok(true), "it was there first and sent nothing");
+        ask(&mut silent[1]).await.unwrap();
     }
 
     #[tokio::test]

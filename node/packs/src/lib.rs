@@ -14,13 +14,20 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_worker::Role;
 use ganglion_worker::serve::{Worker, serve};
 
+pub mod calibrate;
+mod chat;
 pub mod digits;
+mod embeddings;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod pack;
+mod served;
 
 pub use digits::Accuracy;
-pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task, pack};
+pub use pack::{
+    DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task, default_task_with, pack, pack_of,
+};
+pub use served::{MODEL_SERVER, ServerOptions, model_name, probes_per_epoch};
 
 /// A worker that comes with the node.
 #[derive(Clone, Copy, Debug)]
@@ -33,10 +40,11 @@ pub struct Builtin {
     pub task: &'static str,
     /// One line for people.
     pub about: &'static str,
-    make: fn() -> Box<dyn Worker>,
+    /// `None` for the workers that may use a model server.
+    make: Option<fn() -> Box<dyn Worker>>,
 }
 
-/// All of them; miners from the weakest to the strongest.
+/// The workers of the digits task; miners from the weakest to the strongest.
 pub const BUILTINS: [Builtin; 7] = [
     miner("digits-majority", "baseline: always the most common digit", || {
         Box::new(Miner::new("digits-majority", || Ok(Box::new(Majority::train()))))
@@ -61,12 +69,17 @@ pub const BUILTINS: [Builtin; 7] = [
         role: Role::Validator,
         task: TASK,
         about: "draws shifted, noisy digits and scores the right label",
-        make: || Box::new(Scorer),
+        make: Some(|| Box::new(Scorer)),
     },
 ];
 
 const fn miner(name: &'static str, about: &'static str, make: fn() -> Box<dyn Worker>) -> Builtin {
-    Builtin { name, role: Role::Miner, task: TASK, about, make }
+    Builtin { name, role: Role::Miner, task: TASK, about, make: Some(make) }
+}
+
+/// Every built-in worker.
+pub fn builtins() -> impl Iterator<Item = &'static Builtin> {
+    BUILTINS.iter().chain(&served::WORKERS)
 }
 
 /// No worker of this name comes with the node.
@@ -78,7 +91,7 @@ pub struct UnknownBuiltin {
 }
 
 fn names() -> String {
-    BUILTINS.map(|builtin| builtin.name).join(", ")
+    builtins().map(|builtin| builtin.name).collect::<Vec<_>>().join(", ")
 }
 
 /// The built-in worker of this name.
@@ -86,7 +99,7 @@ fn names() -> String {
 /// # Errors
 /// [`UnknownBuiltin`], whose text lists the names.
 pub fn builtin(name: &str) -> Result<&'static Builtin, UnknownBuiltin> {
-    let found = BUILTINS.iter().find(|builtin| builtin.name == name);
+    let found = builtins().find(|builtin| builtin.name == name);
     found.ok_or_else(|| UnknownBuiltin { name: name.to_owned() })
 }
 
@@ -143,9 +156,23 @@ impl Diagnose for RunError {
 /// # Errors
 /// [`RunError`].
 pub fn run(name: &str) -> Result<(), RunError> {
-    let mut worker = (builtin(name)?.make)();
-    serve(worker.as_mut(), BufReader::new(stdin().lock()), stdout().lock())?;
-    Ok(())
+    run_with(name, None, None)
+}
+
+/// As [`run`], with the model server that the worker uses. `scorer` is what [`MODEL_SERVER`] runs if
+/// its node is a validator.
+///
+/// # Errors
+/// [`RunError`].
+pub fn run_with(
+    name: &str,
+    server: Option<ServerOptions>,
+    scorer: Option<&str>,
+) -> Result<(), RunError> {
+    match builtin(name)?.make {
+        Some(make) => Ok(serve(make().as_mut(), BufReader::new(stdin().lock()), stdout().lock())?),
+        None => Ok(served::run(server, scorer.filter(|_| name == MODEL_SERVER).unwrap_or(name))?),
+    }
 }
 
 #[cfg(test)]

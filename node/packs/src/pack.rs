@@ -1,12 +1,14 @@
 //! The interface of a built-in task type. The node has no task-specific code outside of it.
 
 use futures::future::BoxFuture;
+use ganglion_openai::Request;
 use ganglion_types::{TaskParams, TaskSpec, limits};
-use ganglion_worker::{WorkerError, WorkerHandle};
+use ganglion_worker::{Prepare, WorkerError, WorkerHandle};
 use serde_json::Value;
 
 use crate::Builtin;
 use crate::digits::{Accuracy, Digits};
+use crate::served::Scoring;
 
 /// A task type that ships with the node.
 pub trait Pack: std::fmt::Debug + Sync {
@@ -20,7 +22,24 @@ pub trait Pack: std::fmt::Debug + Sync {
     fn defaults(&self) -> TaskSpec;
 
     /// The miners that a testnet runs in turn when its file lists none.
-    fn default_miners(&self) -> &'static [&'static str];
+    fn default_miners(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    /// Whether its scorer needs a reference model, given as `worker_url`.
+    fn needs_reference(&self) -> bool {
+        false
+    }
+
+    /// How a miner's own input is derived from a round's task, if it is.
+    fn prepare(&self) -> Option<Prepare> {
+        None
+    }
+
+    /// Adapts a user's request to the subnet's `params`; false if a miner must refuse it.
+    fn admit(&self, _request: &mut Request, _params: &Value) -> bool {
+        true
+    }
 
     /// The built-in miner that ignores its input; a working subnet pays others far more.
     fn baseline(&self) -> Option<&'static str> {
@@ -42,24 +61,33 @@ pub trait Pack: std::fmt::Debug + Sync {
         1
     }
 
-    /// Number of sample tasks.
-    fn samples(&self) -> usize;
+    /// Number of sample tasks. A pack without any cannot measure a miner outside a subnet.
+    fn samples(&self) -> usize {
+        0
+    }
 
     /// A sample task; `None` from [`Self::samples`] on.
-    fn sample(&self, number: usize) -> Option<Sample>;
+    fn sample(&self, _number: usize) -> Option<Sample> {
+        None
+    }
 
     /// The part of an answer that is shown and compared with [`Sample::label`]; `None` if the answer
     /// is malformed.
-    fn label(&self, output: &Value) -> Option<Value>;
+    fn label(&self, _output: &Value) -> Option<Value> {
+        None
+    }
 
     /// Measures a miner on `draws` variants of each task that no validator asks. Equal seeds give
     /// equal tasks.
     fn probe<'a>(
         &self,
-        miner: &'a WorkerHandle,
-        draws: u32,
-        seed: [u8; 32],
-    ) -> BoxFuture<'a, Result<Accuracy, WorkerError>>;
+        _miner: &'a WorkerHandle,
+        _draws: u32,
+        _seed: [u8; 32],
+    ) -> BoxFuture<'a, Result<Accuracy, WorkerError>> {
+        let reason = "this task has no samples to measure a miner with".into();
+        Box::pin(std::future::ready(Err(WorkerError::NotReady { reason })))
+    }
 }
 
 /// A built-in miner that learns while it runs.
@@ -85,20 +113,34 @@ pub struct Sample {
 /// The task of a subnet that names none.
 pub static DEFAULT_PACK: &dyn Pack = &Digits;
 
-/// Every pack; the first is the default task.
-pub static PACKS: [&dyn Pack; 1] = [&Digits];
+/// Every pack; the first is the default task, and the first of a task type is that type's default.
+pub static PACKS: [&dyn Pack; 4] =
+    [&Digits, &Scoring::ChatFidelity, &Scoring::ChatQuiz, &Scoring::EmbeddingsFidelity];
 
-/// The pack of a task type, if the node ships one.
+/// The pack that has samples of a task type and can measure its miners, if the node ships one.
 #[must_use]
 pub fn pack(task: &str) -> Option<&'static dyn Pack> {
-    PACKS.iter().copied().find(|pack| pack.task() == task)
+    PACKS.iter().copied().find(|pack| pack.task() == task && pack.samples() > 0)
+}
+
+/// The pack of a task type and a scorer, or that type's default pack if no scorer is named.
+#[must_use]
+pub fn pack_of(task: &str, scorer: Option<&str>) -> Option<&'static dyn Pack> {
+    let is_its = |pack: &&dyn Pack| scorer.is_none_or(|scorer| pack.defaults().scorer == scorer);
+    PACKS.iter().copied().filter(|pack| pack.task() == task).find(is_its)
 }
 
 /// The `[task]` table of a new subnet. A task without a pack gets round format 2, and empty parameters
 /// so that they can be revised later.
 #[must_use]
 pub fn default_task(task_type: &str) -> TaskSpec {
-    if let Some(pack) = pack(task_type) {
+    default_task_with(task_type, None)
+}
+
+/// As [`default_task`], for a subnet that names its scorer.
+#[must_use]
+pub fn default_task_with(task_type: &str, scorer: Option<&str>) -> TaskSpec {
+    if let Some(pack) = pack_of(task_type, scorer).or_else(|| pack(task_type)) {
         return pack.defaults();
     }
     let scorer = format!("{task_type}-scorer");

@@ -7,6 +7,7 @@
 pub mod blobs;
 pub mod bridge;
 mod bundles;
+mod calls;
 pub mod driver;
 pub mod host;
 pub mod jobs;

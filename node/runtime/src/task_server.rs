@@ -1,4 +1,4 @@
-//! A miner's server for external tasks, which are not part of a round.
+//! A miner's server for external tasks that come as requests, from nodes of a release without calls.
 //!
 //! A request must be answered within seconds, but a model may take longer. Such a call is parked and
 //! answered with `PENDING`; the caller polls with the same nonce until the result is ready.
@@ -10,6 +10,8 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use futures::future::BoxFuture;
 use ganglion_base::units::now_ms;
+use ganglion_gateway::wire::Failure;
+use ganglion_openai::Request;
 use ganglion_services::anchors::Anchors;
 use ganglion_services::tasks::{INPUT_BYTES, refused};
 use ganglion_services::view::View;
@@ -24,7 +26,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::blobs::Blobs;
 use crate::bridge::refusal;
-use crate::workers::Workers;
+use crate::workers::{Workers, pack_of};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::task_server";
@@ -170,25 +172,52 @@ impl Calls {
 }
 
 impl Server {
-    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _permit: Permit) -> Response {
-        let Some(worker) = self.workers.running() else {
-            return refusal(refused::NO_WORKER, "this node runs no model");
-        };
-        if call.task != self.task {
-            return refusal(refused::UNKNOWN, "this subnet has another task type");
-        }
+    /// A caller as the worker sees it.
+    pub(crate) fn caller(&self, from: Hotkey) -> WorkerCaller {
         let state = self.view.state();
         let uid = state.uid_of(&from);
         let member = uid.and_then(|uid| state.participant(uid));
-        let caller = WorkerCaller {
+        WorkerCaller {
             hotkey: from.to_string(),
             uid: uid.map(ganglion_types::Uid::get),
             stake: member.map_or(0, |member| member.stake.get()),
             permit: member.is_some_and(|member| member.permit),
-        };
+        }
+    }
+
+    /// Has the worker answer an external task.
+    pub(crate) async fn forward(
+        &self,
+        from: Hotkey,
+        input: Vec<u8>,
+        limit: Duration,
+    ) -> Result<Vec<u8>, Failure> {
+        let worker = self.workers.running().ok_or(Failure::NoWorker)?;
+        if let Some(pack) =
+            pack_of(&self.view.state().manifest().task).filter(|pack| pack.prepare().is_some())
+        {
+            let mut request =
+                Request::parse_input(&self.task, &input).map_err(|_| Failure::Invalid)?;
+            pack.admit(&mut request, &serde_json::Value::Null)
+                .then_some(())
+                .ok_or(Failure::Declined)?;
+        }
+        worker
+            .forward_outside(input, Some(self.caller(from)), limit)
+            .await
+            .map_err(|error| failure(from, &error))
+    }
+
+    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _permit: Permit) -> Response {
+        if self.workers.running().is_none() {
+            return refusal(refused::NO_WORKER, "this node runs no model");
+        }
+        if call.task != self.task {
+            return refusal(refused::UNKNOWN, "this subnet has another task type");
+        }
         let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
         let request = request_digest(&from, call.nonce, &call.task, &call.input);
-        match worker.forward_outside(call.input, Some(caller), limit).await {
+        match self.forward(from, call.input, limit).await {
             Ok(output) if output.len() <= OUTPUT_BYTES => {
                 let receipt = Body::Receipt(Receipt {
                     signer: sign::hotkey_of(&self.key),
@@ -200,10 +229,7 @@ impl Server {
                 Response::Task(proto::TaskAnswer { output, receipt: Some(receipt.to_proto()) })
             }
             Ok(_) => refusal(refused::FAILED, "the answer is too large"),
-            Err(error) => {
-                tracing::info!(target: LOG, caller = %from, error = error.detail(), "an outside task failed");
-                refusal(refused::FAILED, &public_reason(&error))
-            }
+            Err(failure) => refusal(refused::FAILED, &failure.to_string()),
         }
     }
 
@@ -216,30 +242,26 @@ impl Server {
     }
 }
 
-/// What a caller is told. It never holds the worker's own words, which may show paths or secrets.
-fn public_reason(error: &WorkerError) -> String {
-    match error {
-        WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => {
-            "the input does not fit the task".into()
-        }
-        WorkerError::Refused { error, .. } if error.code == DECLINED => {
-            "the miner does not serve this caller".into()
-        }
+/// Logs a worker's error, and returns what the caller is told: never the worker's own words, which may
+/// show paths or secrets.
+pub(crate) fn failure(caller: Hotkey, error: &WorkerError) -> Failure {
+    let failure = match error {
+        WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => Failure::Invalid,
+        WorkerError::Refused { error, .. } if error.code == DECLINED => Failure::Declined,
         WorkerError::Refused { .. }
         | WorkerError::Malformed { .. }
-        | WorkerError::WentDown { .. } => "the miner's model failed on this input".into(),
-        WorkerError::NotReady { .. } | WorkerError::Stopped => {
-            "the miner's model is not ready".into()
+        | WorkerError::WentDown { .. } => Failure::Failed,
+        WorkerError::NotReady { .. } | WorkerError::Stopped => Failure::NotReady,
+        WorkerError::Busy { .. } => return Failure::Busy,
+        WorkerError::Timeout { .. } => Failure::Timeout,
+        WorkerError::Throttled { .. } => Failure::Throttled,
+        WorkerError::TooLarge { what: "the input", .. } | WorkerError::NotJson { .. } => {
+            Failure::Invalid
         }
-        WorkerError::Busy { .. } => "the miner is busy; try again".into(),
-        WorkerError::Timeout { .. } => {
-            "the miner's model did not answer in time; the subnet's rounds go first".into()
-        }
-        WorkerError::Throttled { .. } => {
-            format!("{error}, because an earlier task crashed or blocked the miner's model")
-        }
-        WorkerError::TooLarge { .. } | WorkerError::NotJson { .. } => error.to_string(),
-    }
+        WorkerError::TooLarge { .. } => Failure::TooLarge,
+    };
+    tracing::info!(target: LOG, %caller, error = error.detail(), "an outside task failed");
+    failure
 }
 
 #[cfg(test)]
@@ -262,7 +284,10 @@ mod tests {
             },
         ] {
             assert!(error.detail().contains("hunter2"));
-            assert!(!public_reason(&error).contains("hunter2"), "{error:?}");
+            assert!(
+                !failure(Hotkey::new([0; 32]), &error).to_string().contains("hunter2"),
+                "{error:?}"
+            );
         }
     }
 

@@ -5,13 +5,17 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use ganglion_api::params_json;
-use ganglion_config::settings::Worker;
+use ganglion_config::settings::{Serving, Worker};
+use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
-use ganglion_packs::UnknownBuiltin;
+use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
 use ganglion_types::{Hotkey, Manifest, Role, TaskParams, TaskSpec};
 use ganglion_worker as worker;
 use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
+
+use crate::calls::model_server::ModelServer;
+use crate::calls::service::Service;
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
 pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
@@ -29,7 +33,24 @@ pub fn worker_spec(
     spec.payloads =
         PayloadLimits { input: task.input_limit() as usize, output: task.output_limit() as usize };
     spec.limits.hello = STARTUP_TIMEOUT;
+    spec.prepare = pack_of(task).and_then(Pack::prepare);
     spec
+}
+
+/// The pack that a subnet uses, if it is one.
+pub(crate) fn pack_of(task: &TaskSpec) -> Option<&'static dyn Pack> {
+    models::pack_of(&task.task_type, Some(&task.scorer))
+}
+
+/// The model server that the settings name, if any.
+#[must_use]
+pub fn server_options(settings: &Serving) -> Option<ServerOptions> {
+    Some(ServerOptions {
+        url: settings.worker_url.clone()?,
+        key_file: settings.worker_api_key_file.clone(),
+        model: settings.worker_model.clone(),
+        concurrency: settings.worker_concurrency,
+    })
 }
 
 /// What a running node knows about its worker beyond the manifest.
@@ -44,11 +65,15 @@ pub(crate) struct Setup<'a> {
 
 /// The node's worker. Without one configured, a validator runs the scorer of the manifest; a node that becomes a validator
 /// while it runs begins to when it first has tasks to make.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Workers {
     running: Arc<OnceLock<WorkerHandle>>,
     /// What runs if the node is a validator and nothing is configured.
     scorer: Option<Arc<WorkerSpec>>,
+    /// The server behind the worker, with `worker_url`.
+    model_server: Option<Arc<ModelServer>>,
+    admission: Admission,
+    service: Arc<Service>,
 }
 
 impl Workers {
@@ -98,7 +123,7 @@ impl Workers {
                 };
                 let scorer =
                     command.map(|command| Arc::new(spec(command, worker::Role::Validator)));
-                let workers = Self { running: Arc::default(), scorer };
+                let workers = Self { scorer, ..Self::default() };
                 return Ok(if needed { workers.with_scorer() } else { workers });
             }
         };
@@ -110,7 +135,25 @@ impl Workers {
             _ => worker::Role::Miner,
         };
         let running = OnceLock::from(WorkerHandle::spawn(spec(command, role)));
-        Ok(Self { running: Arc::new(running), scorer: None })
+        Ok(Self { running: Arc::new(running), ..Self::default() })
+    }
+
+    pub(crate) fn with_model_server(self, model_server: Option<Arc<ModelServer>>) -> Self {
+        Self { model_server, ..self }
+    }
+
+    pub(crate) const fn model_server(&self) -> Option<&Arc<ModelServer>> {
+        self.model_server.as_ref()
+    }
+
+    /// The users' calls that a miner is serving.
+    pub(crate) const fn admission(&self) -> &Admission {
+        &self.admission
+    }
+
+    /// A validator's service factors.
+    pub(crate) fn service(&self) -> &Service {
+        &self.service
     }
 
     fn with_scorer(self) -> Self {

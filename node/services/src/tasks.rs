@@ -80,6 +80,21 @@ pub enum TaskError {
     },
 }
 
+/// Why a miner did not answer a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Unanswered {
+    /// Whether it, or this node's budget of requests to it, is at capacity.
+    pub is_busy: bool,
+    /// In the miner's words, which are untrusted.
+    pub reason: String,
+}
+
+/// A miner's failure as the API reports it.
+#[must_use]
+pub fn failure(uid: u16, hotkey: &Hotkey, reason: &str) -> TaskFailure {
+    TaskFailure { uid, hotkey: hotkey.to_string(), reason: printable(reason.as_bytes(), 300) }
+}
+
 impl TaskClient {
     /// Sends one task to the `miners` best miners and gives their answers, best miner first.
     ///
@@ -157,40 +172,26 @@ impl TaskClient {
         let start = Instant::now();
         let left = deadline.saturating_duration_since(start);
         let nonce = getrandom::u64().unwrap_or_else(|_| ganglion_base::units::now_ms());
-        let result = self.exchange(hotkey, (input, nonce), left).await;
-        let latency_ms = start.elapsed().as_secs_f64() * 1_000.0;
-        let hotkey = hotkey.to_string();
-        let uid = uid.get();
-        let result = match result {
-            Ok((output, output_json, receipt)) => Ok(TaskAnswer {
-                output,
-                output_json,
-                caller: self.me.to_string(),
-                nonce: nonce.to_string(),
-                uid,
-                hotkey,
-                signature: hex(receipt.signature().as_bytes()),
-                receipt: hex(&receipt.to_bytes()),
-                latency_ms,
-            }),
-            Err(reason) => {
-                Err(TaskFailure { uid, hotkey, reason: printable(reason.as_bytes(), 300) })
-            }
-        };
-        (rank, result)
+        let answer = self.request(hotkey, (input, nonce), left).await.map_err(|error| error.reason);
+        let checked = answer
+            .and_then(|answer| self.checked((uid.get(), hotkey), (input, nonce), answer, start));
+        (rank, checked.map_err(|reason| failure(uid.get(), &hotkey, &reason)))
     }
 
-    /// One request and its checked answer.
-    async fn exchange(
+    /// Asks one miner by request, which every release supports.
+    ///
+    /// # Errors
+    /// Why it did not answer.
+    pub async fn request(
         &self,
         miner: Hotkey,
         (input, nonce): (&[u8], u64),
         left: Duration,
-    ) -> Result<(serde_json::Value, String, Item), String> {
+    ) -> Result<proto::TaskAnswer, Unanswered> {
         let deadline = Instant::now() + left;
         let deadline_ms = u32::try_from(left.as_millis()).unwrap_or(u32::MAX);
         let mut sent = input;
-        let answer = loop {
+        loop {
             let call = proto::TaskRequest {
                 task: self.task.clone(),
                 input: sent.to_vec(),
@@ -200,21 +201,40 @@ impl TaskClient {
             let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
             let left = deadline.saturating_duration_since(Instant::now());
             // A little longer than the miner has, so that its reason arrives.
-            match self.network.ask(miner, request, left + REASON_TIME).await.map(|one| one.response)
+            let (is_busy, reason) = match self
+                .network
+                .ask(miner, request, left + REASON_TIME)
+                .await
+                .map(|one| one.response)
             {
-                Ok(Some(proto::response::Response::Task(answer))) => break answer,
-                Ok(_) => return Err("unexpected response type".into()),
+                Ok(Some(proto::response::Response::Task(answer))) => return Ok(answer),
+                Ok(_) => (false, "unexpected response type".into()),
                 Err(p2p::RequestError::Refused { code: refused::PENDING, .. })
                     if !left.is_zero() =>
                 {
                     sent = &[];
                     // An honest miner holds each request for seconds.
                     tokio::time::sleep(POLL_PAUSE).await;
+                    continue;
                 }
-                Err(p2p::RequestError::Refused { reason, .. }) => return Err(reason),
-                Err(error) => return Err(error.to_string()),
-            }
-        };
+                Err(p2p::RequestError::Refused { code, reason }) => (code == refused::BUSY, reason),
+                Err(error) => (error == p2p::RequestError::Busy, error.to_string()),
+            };
+            return Err(Unanswered { is_busy, reason });
+        }
+    }
+
+    /// Verifies the receipt of an answer to a task that was sent at `start`.
+    ///
+    /// # Errors
+    /// What is wrong with the answer.
+    pub fn checked(
+        &self,
+        (uid, miner): (u16, Hotkey),
+        (input, nonce): (&[u8], u64),
+        answer: proto::TaskAnswer,
+        start: Instant,
+    ) -> Result<TaskAnswer, String> {
         let receipt = answer.receipt.ok_or("no receipt")?;
         let receipt = Item::from_proto(receipt).map_err(|error| error.to_string())?;
         let Body::Receipt(body) = receipt.body() else { return Err("no receipt".into()) };
@@ -226,9 +246,18 @@ impl TaskClient {
             return Err("the receipt is not valid for this request and answer".into());
         }
         let not_json = || "the answer is not JSON".to_owned();
-        let text = String::from_utf8(answer.output).map_err(|_| not_json())?;
-        let output = serde_json::from_str(&text).map_err(|_| not_json())?;
-        Ok((output, text, receipt))
+        let output_json = String::from_utf8(answer.output).map_err(|_| not_json())?;
+        Ok(TaskAnswer {
+            output: serde_json::from_str(&output_json).map_err(|_| not_json())?,
+            output_json,
+            caller: self.me.to_string(),
+            nonce: nonce.to_string(),
+            uid,
+            hotkey: miner.to_string(),
+            signature: hex(receipt.signature().as_bytes()),
+            receipt: hex(&receipt.to_bytes()),
+            latency_ms: start.elapsed().as_secs_f64() * 1_000.0,
+        })
     }
 
     /// One of the latest tasks of the first validator that has any.

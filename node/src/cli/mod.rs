@@ -5,6 +5,7 @@
 mod common;
 mod develop;
 pub mod exit;
+mod gateway;
 mod help;
 mod inspect;
 mod keys;
@@ -110,6 +111,11 @@ enum Command {
     /// Send tasks to the subnet's miners
     #[command(subcommand)]
     Task(develop::task::TaskCommand),
+    Chat(gateway::chat::ChatArgs),
+    ApiKey(gateway::api_key::ApiKeyArgs),
+    /// Verify a miner's receipt for a gateway's response
+    #[command(subcommand)]
+    Receipt(gateway::receipt::ReceiptCommand),
     /// Show the state of a node and its subnet
     Status(inspect::status::StatusArgs),
     /// Show a node's recent task rounds, and why it lost score
@@ -222,6 +228,9 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Undelegate(args) => wallet::delegation::undelegate(&cli.global, &args),
         Command::Take(args) => wallet::delegation::take(&cli.global, &args),
         Command::Task(command) => develop::task::run(&cli.global, command),
+        Command::Chat(args) => gateway::chat::run(&cli.global, &args),
+        Command::ApiKey(args) => gateway::api_key::run(&cli.global, args),
+        Command::Receipt(command) => gateway::receipt::run(&cli.global, command),
         Command::Status(args) => inspect::status::run(&cli.global, &args),
         Command::Rounds(args) => inspect::rounds::run(&cli.global, &args),
         Command::Metagraph(args) => inspect::metagraph::run(&cli.global, &args),

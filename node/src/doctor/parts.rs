@@ -12,7 +12,7 @@ use crate::config::{AnchorBackend, Worker};
 use crate::diagnostics::Code;
 use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
-use crate::workers::worker_spec;
+use crate::workers::{server_options, worker_spec};
 
 /// Longest wait for a chain's node, which asks several things.
 const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(3);
@@ -21,7 +21,19 @@ const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn worker(patient: &Patient, report: &mut Report) {
     let task = &patient.manifest.task;
+    if let Some(server) = server_options(&patient.config.serving) {
+        let command = server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer);
+        return program(patient, &command, report).await;
+    }
+    let needs_url = |pack: &dyn models::Pack| {
+        pack.needs_reference() && genesis_role(patient) == Some(ganglion_types::Role::Validator)
+    };
     match &patient.config.worker {
+        Worker::Auto if models::pack_of(&task.task_type, Some(&task.scorer)).is_some_and(needs_url) => report.error_with_hint(
+            Code::MODEL_SERVER,
+            format!("the scorer {} needs a reference model", task.scorer),
+            "Set worker_url to a server that runs the subnet's model.",
+        ),
         Worker::Auto => match models::builtin(&task.scorer) {
             Ok(_) => report.good("worker", format!("{}, if the node is a validator", task.scorer)),
             Err(_) if genesis_role(patient).is_none() => {
@@ -97,6 +109,10 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
     };
     handle.stop().await;
     if let Some(reason) = reason {
+        if patient.config.serving.worker_url.is_some() {
+            return report
+                .error(Code::MODEL_SERVER, format!("the worker failed to start: {reason}"));
+        }
         report.error_with_hint(
             Code::WORKER_SILENT,
             format!("the worker failed to start: {reason}"),

@@ -39,6 +39,7 @@ pub async fn measure(
         subnet: subnet.to_owned(),
         task: DEFAULT_PACK.defaults(),
         startup_ms: None,
+        server: ganglion_packs::ServerOptions::default(),
     };
     let trial = launcher.start(Role::Miner, model, state.as_deref())?;
     let measured = trial.measure(DEFAULT_PACK).await;

@@ -34,6 +34,14 @@ pub enum Behaviour {
         /// The epoch that it can then not close as the others do; above 1.
         from_epoch: u64,
     },
+    /// A miner that serves its model in rounds and to validators, and a cheaper one to everybody else.
+    #[serde(rename = "two-faced")]
+    TwoFaced {
+        /// Whether it cheats only at temperatures above 0.
+        sampled_only: bool,
+    },
+    /// A miner that answers in rounds, and tells every user that it is busy.
+    Closed,
     /// Registered, and not there.
     Offline {
         /// The first epoch it is not there for; 1 if it is never started.
@@ -43,7 +51,7 @@ pub enum Behaviour {
 
 impl Behaviour {
     /// Every one, from the first epoch on.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 11] = [
         Self::Honest,
         Self::Copier,
         Self::Lazy,
@@ -52,6 +60,9 @@ impl Behaviour {
         Self::Withholder,
         Self::Damaged { from_epoch: 2 },
         Self::Offline { from_epoch: 1 },
+        Self::TwoFaced { sampled_only: false },
+        Self::TwoFaced { sampled_only: true },
+        Self::Closed,
     ];
 
     /// The word for people and files.
@@ -66,6 +77,9 @@ impl Behaviour {
             Self::Withholder => "withholder",
             Self::Damaged { .. } => "damaged",
             Self::Offline { .. } => "offline",
+            Self::TwoFaced { sampled_only: false } => "two-faced",
+            Self::TwoFaced { sampled_only: true } => "two-faced-sampled",
+            Self::Closed => "closed",
         }
     }
 
@@ -87,7 +101,7 @@ impl Behaviour {
         match self {
             Self::Honest | Self::Damaged { .. } | Self::Offline { .. } => None,
             Self::Copier | Self::Equivocator { .. } | Self::Withholder => Some(Role::Validator),
-            Self::Lazy | Self::Clone => Some(Role::Miner),
+            Self::Lazy | Self::Clone | Self::TwoFaced { .. } | Self::Closed => Some(Role::Miner),
         }
     }
 
@@ -98,7 +112,7 @@ impl Behaviour {
             Self::Equivocator { twice, .. } => Some(Self::Equivocator { from_epoch, twice }),
             Self::Damaged { .. } => Some(Self::Damaged { from_epoch }),
             Self::Offline { .. } => Some(Self::Offline { from_epoch }),
-            Self::Honest | Self::Copier | Self::Lazy | Self::Clone | Self::Withholder => None,
+            _ => None,
         }
     }
 
@@ -122,7 +136,11 @@ impl Behaviour {
     pub const fn of_process(self) -> Option<ganglion_subnet::Behaviour> {
         use ganglion_subnet::Behaviour as Process;
         match self {
-            Self::Honest | Self::Clone | Self::Offline { .. } => None,
+            Self::Honest
+            | Self::Clone
+            | Self::Offline { .. }
+            | Self::TwoFaced { .. }
+            | Self::Closed => None,
             Self::Copier => Some(Process::Copier),
             Self::Lazy => Some(Process::Lazy),
             Self::Withholder => Some(Process::Withholder),

@@ -4,7 +4,7 @@
 //! DIR/                 mode 0700
 //! ├── subnet.toml      the manifest, for every node
 //! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600: secrets, no password
-//! ├── workers/NAME.env the worker settings of each node that has a command
+//! ├── workers/NAME.env the worker settings of each node that has a command or URL
 //! ├── bootnodes.env    GANGLION_BOOTNODES, for every node but the bootnodes
 //! └── compose.env      the same, DIR, and the user who owns the hotkeys
 //! ```
@@ -184,11 +184,15 @@ pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
 /// node is started in a copy of the file's directory.
 fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
     for node in &spec.nodes {
-        let Some(command @ Model::Command(_)) = &node.model else { continue };
+        let (variable, command) = match &node.model {
+            Some(command @ Model::Command(_)) => ("COMMAND", command),
+            Some(url @ Model::Url { .. }) => ("URL", url),
+            Some(Model::Builtin(_)) | None => continue,
+        };
         // Double quotes with these escapes are read alike by shells, systemd and compose.
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
         let command = ['\\', '"', '$', '`'].into_iter().fold(command.name(), escape);
-        let mut text = format!("GANGLION_WORKER_COMMAND=\"{command}\"\n");
+        let mut text = format!("GANGLION_WORKER_{variable}=\"{command}\"\n");
         if let Some(ms) = spec.worker_startup_ms {
             text.push_str(&format!("GANGLION_WORKER_STARTUP_TIMEOUT={}\n", units::show_ms(ms)));
         }

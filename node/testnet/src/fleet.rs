@@ -398,6 +398,7 @@ impl Fleet {
             subnet: self.seen().subnet.clone(),
             task: manifest::parse("the testnet's manifest", &self.manifest)?.task,
             startup_ms: self.worker_startup_ms,
+            server: ganglion_packs::ServerOptions::default(),
         })
     }
 

@@ -76,6 +76,12 @@ impl Layout {
         self.node(name).join("log")
     }
 
+    /// Where the logs of services are.
+    #[must_use]
+    pub fn logs(&self) -> PathBuf {
+        self.0.join("logs")
+    }
+
     /// Where a node's worker keeps its state.
     #[must_use]
     pub fn worker_dir(&self, name: &str) -> PathBuf {
@@ -100,7 +106,7 @@ impl Layout {
     /// # Errors
     /// When something cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys"] {
+        for name in ["nodes", "keys", "logs"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {

@@ -32,6 +32,8 @@ pub mod problems;
 pub mod process;
 pub mod report;
 pub mod screen;
+mod services;
+pub mod serving;
 pub mod setup;
 pub mod spec;
 pub mod table;

@@ -367,11 +367,20 @@ pub fn write_node(
         Some(Model::Builtin(name)) => given.push(("worker", vec![name.clone()])),
         // One text, split as a shell does: a setting takes one value in the file.
         Some(command @ Model::Command(_)) => given.push(("worker_command", vec![command.name()])),
+        Some(Model::Url { url, .. }) => given.push(("worker_url", vec![url.clone()])),
         None => {}
     }
     let applies = |key: &str| node.role == Role::Validator || !key.starts_with("anchor");
     let settings = settings.iter().filter(|(key, _)| applies(key));
-    given.extend(settings.map(|(key, text)| (*key, vec![text.replace("{name}", &node.name)])));
+    for (key, text) in settings {
+        let text = text.replace("{name}", &node.name);
+        let is_list = settings::SETTINGS.iter().any(|one| one.many && one.field.key == *key);
+        given.push((
+            key,
+            if is_list { text.split_terminator(',').map(Into::into).collect() } else { vec![text] },
+        ));
+    }
+    super::serving::write_conduct(&dir, node)?;
     let files = [
         (settings::MANIFEST_NAME, manifest),
         (settings::FILE_NAME, &settings::render(&given)),

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
-use ganglion_packs::Pack;
+use ganglion_packs::{Pack, ServerOptions};
 use ganglion_types::TaskSpec;
 use ganglion_worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
 
 use super::accuracy::{self, Measured};
-use super::spec::Model;
+use super::spec::{Model, Spec};
 
 /// How the workers of one testnet are started.
 #[derive(Clone, Debug)]
@@ -23,9 +23,22 @@ pub(crate) struct Launcher {
     pub(crate) task: TaskSpec,
     /// `worker_startup_timeout`, if it is not the default.
     pub(crate) startup_ms: Option<u64>,
+    /// How model servers are called, but for their URL.
+    pub(crate) server: ServerOptions,
 }
 
 impl Launcher {
+    pub(crate) fn before_genesis(ganglion: PathBuf, task: TaskSpec, spec: &Spec) -> Self {
+        let settings = spec.node_settings();
+        let setting = |wanted| {
+            settings.iter().find(|(key, _)| *key == wanted).map(|(_, value)| value.clone())
+        };
+        let (key_file, model) =
+            (setting("worker_api_key_file").map(Into::into), setting("worker_model"));
+        let server = ServerOptions { key_file, model, ..ServerOptions::default() };
+        Self { ganglion, subnet: "0".repeat(64), task, startup_ms: spec.worker_startup_ms, server }
+    }
+
     pub(crate) fn pack(&self) -> Option<&'static dyn Pack> {
         models::pack(&self.task.task_type)
     }
@@ -42,6 +55,8 @@ impl Launcher {
             Model::Builtin(name) => models::builtin_command(&self.ganglion, name)
                 .map_err(|error| WorkerError::NotReady { reason: error.to_string() })?,
             Model::Command(words) => words.clone(),
+            Model::Url { url, .. } => ServerOptions { url: url.clone(), ..self.server.clone() }
+                .command(&self.ganglion, &self.task.scorer),
         };
         let mut spec: WorkerSpec =
             ganglion_runtime::workers::worker_spec(command, role, &self.subnet, &self.task);
@@ -120,6 +135,8 @@ pub fn start_hint(reason: &str) -> &'static str {
     } else if reason.contains("No module named") {
         "Install the missing package for the Python that the command runs, or activate the virtual \
          environment that has it."
+    } else if reason.contains("the server") || reason.contains("reference") {
+        "Check the node's url: start that server first, or let the testnet run it as a [[service]]."
     } else if reason.contains("No such file") {
         "Install the program or correct the path. Paths in a testnet file are relative to that file, \
          or else to the working directory."

@@ -5,7 +5,7 @@
 ///
 /// What is left of the group is killed on drop. What left it by `setsid` is on its own.
 #[derive(Debug)]
-pub(super) struct Group {
+pub struct Group {
     #[cfg(unix)]
     leader: Option<rustix::process::Pid>,
     #[cfg(unix)]
@@ -26,7 +26,7 @@ fn watchdog(group: i32) -> Option<tokio::process::Child> {
 impl Group {
     /// That of a child spawned with `process_group(0)`.
     #[cfg(unix)]
-    pub(super) fn of(child: &tokio::process::Child) -> Self {
+    pub fn of(child: &tokio::process::Child) -> Self {
         let leader = child.id().and_then(|id| i32::try_from(id).ok());
         let _watchdog = leader.and_then(watchdog);
         Self { leader: leader.and_then(rustix::process::Pid::from_raw), _watchdog }
@@ -34,13 +34,13 @@ impl Group {
 
     /// There are none: the child is killed alone.
     #[cfg(not(unix))]
-    pub(super) fn of(_: &tokio::process::Child) -> Self {
+    pub fn of(_: &tokio::process::Child) -> Self {
         Self {}
     }
 
     /// Kills everybody in it, once. Best before the leader is waited for: from then on its number may be given
     /// to another process, though only after all numbers were, and never while somebody is left in the group.
-    pub(super) fn kill(&mut self) {
+    pub fn kill(&mut self) {
         #[cfg(unix)]
         if let Some(leader) = self.leader.take() {
             // An error means that nobody is left.

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tokio::sync::{Semaphore, oneshot, watch};
+use serde_json::value::RawValue;
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::error::WorkerError;
@@ -14,11 +15,11 @@ use crate::isolation::NextRound;
 use crate::lines::printable;
 use crate::process::{self, Assignment, Link};
 use crate::protocol::{
-    CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply, Health,
-    MakeTask, MakeTaskReply, Request, Role, Score, ScoreReply, TASK_RANGES, TASKS_PER_CALL_MAX,
-    WorkerInfo,
+    CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Findings, Forward, ForwardReply,
+    Health, MakeTask, MakeTaskReply, Request, Role, SAMPLING, Score, ScoreReply, TASK_RANGES,
+    TASKS_PER_CALL_MAX, WorkerInfo,
 };
-use crate::queue::{Call, CallResult, Class};
+use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
 use crate::values::{
     ERROR_CHARS_MAX, bytes, line_bytes, millionths, payload, read, response, unknown_method,
@@ -67,11 +68,29 @@ pub struct Answer {
     pub error: Option<String>,
 }
 
+/// The outcome of scoring one task.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scored {
+    /// As [`WorkerHandle::score`] returns them.
+    pub scores: Vec<Option<i64>>,
+    /// What the scorer found; its texts are printable.
+    pub findings: Findings,
+}
+
+/// Has the session look for abandoned calls once a caller has gone.
+struct WakeOnDrop<'a>(&'a CallQueue);
+
+impl Drop for WakeOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.wake();
+    }
+}
+
 /// A worker. Clones are cheap and speak to the same child process.
 ///
 /// The child is killed when the last handle is dropped; [`Self::stop`] lets it finish first.
 /// Every method is cancel safe: a call whose future is dropped before it was sent is never sent,
-/// and the reply to one already sent is dropped.
+/// and one already sent is cancelled if the worker supports that.
 #[derive(Clone, Debug)]
 pub struct WorkerHandle {
     shared: Arc<Shared>,
@@ -138,7 +157,12 @@ impl WorkerHandle {
 
     /// Whether the worker can make a round's tasks in several calls.
     pub fn makes_task_ranges(&self) -> bool {
-        self.shared.link.facts().features.has(TASK_RANGES)
+        self.has_feature(TASK_RANGES)
+    }
+
+    /// Whether the worker named this feature in its last `hello`.
+    pub fn has_feature(&self, feature: &str) -> bool {
+        self.shared.link.facts().features.has(feature)
     }
 
     /// Replaces the task's parameters before any later call. A worker that cannot be told is
@@ -197,7 +221,7 @@ impl WorkerHandle {
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_as(Class::Plain, input, caller, limit).await
+        self.forward_as((Class::Plain, None), input, caller, limit).await
     }
 
     /// As [`Self::forward`], for a task of a round: a full queue makes it wait instead of fail, and
@@ -211,7 +235,9 @@ impl WorkerHandle {
         caller: Option<Caller>,
         deadline: Instant,
     ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_as(Class::Round, input, caller, left(deadline)).await
+        let (prepare, hotkey) = (self.spec().prepare, self.spec().hotkey.as_deref());
+        let own = prepare.zip(hotkey).and_then(|(prepare, hotkey)| prepare(&input, hotkey));
+        self.forward_as((Class::Round, None), own.unwrap_or(input), caller, left(deadline)).await
     }
 
     /// As [`Self::forward`], for a task that belongs to no round. Such calls go last, hold at most
@@ -225,23 +251,40 @@ impl WorkerHandle {
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
+        self.forward_streamed(input, caller, limit, None).await
+    }
+
+    /// As [`Self::forward_outside`]. A worker that can stream also sends its output to `chunks` as it
+    /// goes; the call fails if that channel is full.
+    ///
+    /// # Errors
+    /// As [`Self::forward_outside`].
+    pub async fn forward_streamed(
+        &self,
+        input: Vec<u8>,
+        caller: Option<Caller>,
+        limit: Duration,
+        chunks: Option<mpsc::Sender<Box<RawValue>>>,
+    ) -> Result<Vec<u8>, WorkerError> {
         if let Some(wait) = self.shared.link.isolation().throttled(caller.as_ref(), Instant::now())
         {
             return Err(WorkerError::Throttled { wait });
         }
-        self.forward_as(Class::Outside, input, caller, limit).await
+        let chunks = chunks.map(|sender| Chunks { sender, bytes: 0 });
+        self.forward_as((Class::Outside, chunks), input, caller, limit).await
     }
 
     async fn forward_as(
         &self,
-        class: Class,
+        (class, chunks): (Class, Option<Chunks>),
         input: Vec<u8>,
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
         let input = payload("the input", input, self.payloads().input)?;
         let call = Forward { task: String::new(), input, caller, deadline_ms: 0 };
-        let reply: ForwardReply = self.ask(Request::Forward(call), limit, class).await?;
+        let reply = self.call(Request::Forward(call), limit, class, chunks).await?;
+        let reply: ForwardReply = read("forward", &reply)?;
         bytes("the output", reply.output, self.payloads().output)
     }
 
@@ -311,7 +354,7 @@ impl WorkerHandle {
         answers: Vec<Answer>,
     ) -> Result<Vec<Option<i64>>, WorkerError> {
         let answers = answers.into_iter().map(|answer| (None, answer)).collect();
-        self.score_as(None, MadeTask { input, secret }, answers).await
+        Ok(self.score_as(None, MadeTask { input, secret }, answers).await?.scores)
     }
 
     /// As [`Self::score`] by `deadline`, with the hotkey of each answer's miner.
@@ -323,7 +366,7 @@ impl WorkerHandle {
         task: MadeTask,
         answers: Vec<(String, Answer)>,
         deadline: Instant,
-    ) -> Result<Vec<Option<i64>>, WorkerError> {
+    ) -> Result<Scored, WorkerError> {
         let answers = answers.into_iter().map(|(hotkey, answer)| (Some(hotkey), answer)).collect();
         self.score_as(Some(deadline), task, answers).await
     }
@@ -333,13 +376,13 @@ impl WorkerHandle {
         deadline: Option<Instant>,
         task: MadeTask,
         answers: Vec<(Option<String>, Answer)>,
-    ) -> Result<Vec<Option<i64>>, WorkerError> {
+    ) -> Result<Scored, WorkerError> {
         let limits = self.payloads();
         let input = payload("the input", task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         // 4 KiB for the frame of the call; the rest always holds one answer.
         let room = limits.line() - 4_096 - input.get().len() - secret.get().len();
-        let mut scores = Vec::with_capacity(answers.len());
+        let mut all = Scored::default();
         let answers = answers.into_iter();
         let mut answers = answers.map(|(key, one)| response(key, one, limits.output)).peekable();
         while answers.peek().is_some() {
@@ -351,20 +394,24 @@ impl WorkerHandle {
             }
             let (input, secret) = (input.clone(), secret.clone());
             let call = Score { task: String::new(), input, secret, responses };
-            scores.extend(self.score_once(call, deadline).await?);
+            let Scored { scores, findings } = self.score_once(call, deadline).await?;
+            all.scores.extend(scores);
+            all.findings.rejected.extend(findings.rejected);
+            all.findings.void = all.findings.void.or(findings.void);
         }
-        Ok(scores)
+        Ok(all)
     }
 
     async fn score_once(
         &self,
         call: Score,
         deadline: Option<Instant>,
-    ) -> Result<Vec<Option<i64>>, WorkerError> {
+    ) -> Result<Scored, WorkerError> {
         let asked = call.responses.len();
         let (limit, class) = deadline
             .map_or((self.limits().score, Class::Plain), |deadline| (left(deadline), Class::Round));
-        let reply: ScoreReply = self.ask(Request::Score(call), limit, class).await?;
+        let result = self.call(Request::Score(call), limit, class, None).await?;
+        let reply: ScoreReply = read("score", &result)?;
         if reply.scores.len() != asked {
             let what = format!("{} scores for {asked} responses", reply.scores.len());
             return Err(WorkerError::Malformed { method: "score", what });
@@ -374,7 +421,19 @@ impl WorkerHandle {
             let worker = self.spec().label();
             tracing::debug!(target: "ganglion::worker::handle", worker, notes, "scored");
         }
-        Ok(reply.scores.iter().map(|score| millionths(score.get())).collect())
+        // Older scorers may use these names for something else.
+        let mut findings: Findings = match self.has_feature(SAMPLING) {
+            true => read("score", &result)?,
+            false => Findings::default(),
+        };
+        let reasons = findings.rejected.iter_mut().map(|one| &mut one.reason);
+        reasons
+            .chain(&mut findings.void)
+            .for_each(|text| *text = printable(text.as_bytes(), ERROR_CHARS_MAX));
+        Ok(Scored {
+            scores: reply.scores.iter().map(|score| millionths(score.get())).collect(),
+            findings,
+        })
     }
 
     /// Tells the worker how its epoch went. A worker without `feedback` is content not to know.
@@ -387,7 +446,7 @@ impl WorkerHandle {
             feedback.field.truncate(FIELD_ROWS_MAX);
         }
         let limit = self.limits().feedback;
-        match self.call(Request::Feedback(feedback), limit, Class::Plain).await {
+        match self.call(Request::Feedback(feedback), limit, Class::Plain, None).await {
             Ok(_) => Ok(()),
             Err(error) if unknown_method(&error) => Ok(()),
             Err(error) => Err(error),
@@ -413,20 +472,26 @@ impl WorkerHandle {
         let _ = self.state().wait_for(|state| *state == WorkerState::Stopped).await;
     }
 
-    async fn ask<T: DeserializeOwned>(
+    pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         request: Request,
         limit: Duration,
         class: Class,
     ) -> Result<T, WorkerError> {
         let method = request.method();
-        read(method, &self.call(request, limit, class).await?)
+        read(method, &self.call(request, limit, class, None).await?)
     }
 
-    async fn call(&self, request: Request, limit: Duration, class: Class) -> CallResult {
+    async fn call(
+        &self,
+        request: Request,
+        limit: Duration,
+        class: Class,
+        chunks: Option<Chunks>,
+    ) -> CallResult {
         let method = request.method();
         let started = Instant::now();
-        let result = self.call_unmeasured(request, started + limit, limit, class).await;
+        let result = self.call_unmeasured(request, started + limit, limit, (class, chunks)).await;
         let label = result.as_ref().map_or_else(WorkerError::label, |_| "ok");
         metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => label)
             .increment(1);
@@ -440,7 +505,7 @@ impl WorkerHandle {
         request: Request,
         deadline: Instant,
         limit: Duration,
-        class: Class,
+        (class, chunks): (Class, Option<Chunks>),
     ) -> CallResult {
         let method = request.method();
         let answered = async {
@@ -448,8 +513,13 @@ impl WorkerHandle {
                 Class::Round => self.shared.round_calls.acquire().await.ok(),
                 Class::Plain | Class::Outside => None,
             };
+            // Declared first, so that it is dropped after the receiver.
+            let _wake = WakeOnDrop(&self.shared.link.queue);
             let (reply, result) = oneshot::channel();
-            self.shared.link.queue.push(Call::new(request, deadline, class, reply))?;
+            self.shared
+                .link
+                .queue
+                .push(Call { chunks, ..Call::new(request, deadline, class, reply) })?;
             // An error means that the owning task is gone.
             result.await.unwrap_or(Err(WorkerError::Stopped))
         };

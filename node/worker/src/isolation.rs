@@ -1,6 +1,6 @@
 //! Prevents external calls from making a miner miss its scoring round.
 //!
-//! A call cannot be cancelled once a worker has it; only a restart ends it. So:
+//! Many workers cannot cancel a call, so that only a restart ends it. Therefore:
 //!
 //! * a worker with one slot gets an external call only if its recent calls suggest it will end before
 //!   a *cutoff*, which leaves time for a restart and the round's work;

@@ -17,6 +17,7 @@
 //! lines by [`PayloadLimits`], one line and 64 KiB of unread output, 8 KiB of unread stderr.
 
 mod child;
+pub mod concurrent;
 mod error;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
@@ -25,6 +26,7 @@ mod handle;
 mod isolation;
 mod lines;
 mod noise;
+mod probes;
 mod process;
 pub mod protocol;
 mod queue;
@@ -35,8 +37,10 @@ mod values;
 
 pub use child::search_path;
 pub use error::WorkerError;
-pub use handle::{Answer, MadeTask, SCORE_ONE, WorkerHandle, WorkerState, begin_metrics};
+pub use group::Group;
+pub use handle::{Answer, MadeTask, SCORE_ONE, Scored, WorkerHandle, WorkerState, begin_metrics};
 pub use isolation::NextRound;
 pub use lines::printable;
 pub use protocol::{Caller, Feedback, FieldRow, Health, Role, WorkerInfo};
-pub use spec::{Limits, PayloadLimits, WorkerSpec};
+pub use queue::CHUNKS_MAX;
+pub use spec::{Limits, PayloadLimits, Prepare, WorkerSpec};

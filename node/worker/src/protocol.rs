@@ -8,6 +8,8 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
+pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
+
 /// The version both sides name in `hello`.
 pub const PROTOCOL: u32 = 1;
 /// The task type in `hello` where any is accepted.
@@ -28,6 +30,15 @@ pub const CONFIGURE: &str = "configure";
 /// Feature: `make_task` takes `start`.
 pub const TASK_RANGES: &str = "task_ranges";
 
+/// Feature: the worker sends `chunk` notifications for a `forward` with `stream`.
+pub const STREAM: &str = "stream";
+/// Feature: the worker stops a call on the notification `cancel`.
+pub const CANCEL: &str = "cancel";
+/// Feature: the scorer offers `make_probe` and `score_probe`.
+pub const PROBES: &str = "probes";
+/// Feature: the scorer verifies the first answers that it gets, so tasks must come in a random order.
+pub const SAMPLING: &str = "sampling";
+
 /// JSON-RPC: the line is not JSON.
 pub const PARSE_ERROR: i64 = -32_700;
 /// JSON-RPC: the message is not a request, or comes before `hello`.
@@ -43,13 +54,24 @@ pub const NO_ANSWER: i64 = -32_000;
 /// The worker will not serve this caller.
 pub const DECLINED: i64 = -32_001;
 
+/// The call was cancelled.
+pub const CANCELLED: i64 = -32_800;
+
 /// A call as it stands on one line.
 #[derive(Debug, Serialize)]
 pub(crate) struct RequestLine<'a> {
     pub(crate) jsonrpc: &'static str,
     pub(crate) id: u64,
     pub(crate) method: &'static str,
-    pub(crate) params: &'a Request,
+    pub(crate) params: RequestParams<'a>,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct RequestParams<'a> {
+    #[serde(flatten)]
+    pub(crate) request: &'a Request,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) stream: bool,
 }
 
 /// Anything that may stand on one line, in either direction.
@@ -112,6 +134,8 @@ pub(crate) enum Request {
         start: Option<u32>,
     },
     Score(Score),
+    MakeProbe(MakeProbe),
+    ScoreProbe(ScoreProbe),
     Feedback(Feedback),
     Health {},
 }
@@ -124,6 +148,8 @@ impl Request {
             Self::Configure { .. } => "configure",
             Self::MakeTask { .. } => "make_task",
             Self::Score(_) => "score",
+            Self::MakeProbe(_) => "make_probe",
+            Self::ScoreProbe(_) => "score_probe",
             Self::Feedback(_) => "feedback",
             Self::Health {} => "health",
         }
@@ -302,6 +328,28 @@ pub struct ScoreReply {
     pub notes: Option<String>,
 }
 
+/// What a reply to `score` may say besides its scores.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Findings {
+    /// Answers that failed a check.
+    pub rejected: Vec<Rejection>,
+    /// Why no answer of this round can be judged.
+    pub void: Option<String>,
+}
+
+/// An answer that failed a check.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rejection {
+    /// Who answered.
+    pub uid: u16,
+    /// For the round report.
+    pub reason: String,
+    /// Whether the miner loses all its scores of this round.
+    #[serde(default)]
+    pub disqualify: bool,
+}
+
 /// One participant in a [`Feedback`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FieldRow {
@@ -344,6 +392,13 @@ pub struct Health {
     /// What is wrong, if anything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+}
+
+/// The notifications `chunk` and, without an output, `cancel`.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Notice {
+    pub(crate) id: u64,
+    pub(crate) output: Option<Box<RawValue>>,
 }
 
 /// The notification `log`, from worker to node.
@@ -431,7 +486,12 @@ mod tests {
             max_output_bytes: None,
             max_line_bytes: None,
         });
-        let line = RequestLine { jsonrpc: "2.0", id: 7, method: hello.method(), params: &hello };
+        let line = RequestLine {
+            jsonrpc: "2.0",
+            id: 7,
+            method: hello.method(),
+            params: RequestParams { request: &hello, stream: false },
+        };
         assert_eq!(
             serde_json::to_string(&line).expect("writes"),
             r#"{"jsonrpc":"2.0","id":7,"method":"hello","params":{"protocol":1,"role":"miner","subnet":"ab","task":"digits"}}"#

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde_json::value::RawValue;
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::error::WorkerError;
@@ -12,6 +12,18 @@ use super::protocol::{Caller, Request};
 
 /// What a caller gets back.
 pub(crate) type CallResult = Result<Box<RawValue>, WorkerError>;
+
+/// Chunks of one call that may wait for a slow client. All calls share the worker's pipe, so none can
+/// hold it up; beyond this the call fails.
+pub const CHUNKS_MAX: usize = 16_384;
+
+/// Where the chunks of a streamed call go.
+#[derive(Debug)]
+pub(crate) struct Chunks {
+    pub(crate) sender: mpsc::Sender<Box<RawValue>>,
+    /// Bytes so far.
+    pub(crate) bytes: usize,
+}
 
 /// Whom a call serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +45,7 @@ pub(crate) struct Call {
     pub(crate) class: Class,
     /// Whether it may have crashed the worker, and therefore must not share it with other calls.
     pub(crate) suspect: bool,
+    pub(crate) chunks: Option<Chunks>,
     pub(crate) reply: oneshot::Sender<CallResult>,
 }
 
@@ -43,7 +56,13 @@ impl Call {
         class: Class,
         reply: oneshot::Sender<CallResult>,
     ) -> Self {
-        Self { request, deadline, class, suspect: false, reply }
+        Self { request, deadline, class, suspect: false, chunks: None, reply }
+    }
+
+    /// Ends the call for its caller while the worker still has it.
+    pub(crate) fn abandon(&mut self, error: WorkerError) {
+        self.chunks = None;
+        let _ = std::mem::replace(&mut self.reply, oneshot::channel().0).send(Err(error));
     }
 
     pub(crate) fn caller(&self) -> Option<&Caller> {

@@ -80,6 +80,9 @@ impl Default for Limits {
     }
 }
 
+/// Derives a miner's own input from a round's task and its hotkey; `None` leaves the task as it is.
+pub type Prepare = fn(&[u8], &str) -> Option<Vec<u8>>;
+
 /// How to run a worker.
 #[derive(Clone, Debug)]
 pub struct WorkerSpec {
@@ -97,6 +100,8 @@ pub struct WorkerSpec {
     pub hotkey: Option<String>,
     /// The task's parameters at the start; see [`crate::WorkerHandle::configure`].
     pub params: Option<serde_json::Value>,
+    /// Applied to the tasks of rounds.
+    pub prepare: Option<Prepare>,
     /// Size limits.
     pub payloads: PayloadLimits,
     /// Where it may keep state; created if missing. `None`: it keeps nothing.
@@ -118,6 +123,7 @@ impl WorkerSpec {
             task: task.to_owned(),
             hotkey: None,
             params: None,
+            prepare: None,
             payloads: PayloadLimits::default(),
             dir: None,
             queue_max: 256,

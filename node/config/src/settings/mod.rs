@@ -6,6 +6,7 @@
 mod anchor;
 mod reach;
 mod resolve;
+mod serving;
 mod table;
 
 use std::fmt;
@@ -20,6 +21,7 @@ pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
 pub use resolve::resolve;
 pub use resolve::split_words;
+pub use serving::{Conduct, Serving};
 pub use table::{ConfigArgs, SETTINGS, Setting, render};
 
 use crate::keys::PasswordSource;
@@ -142,6 +144,8 @@ pub struct Config {
     pub worker: Worker,
     /// How long the worker may take to answer `hello`.
     pub worker_startup_timeout: std::time::Duration,
+    /// The model server, the gateway and probes. With a `worker_url`, `worker` is [`Worker::Auto`].
+    pub serving: Serving,
     /// Connections to other nodes at most.
     pub max_connections: u32,
     /// How many uids have metrics of their own.
@@ -219,5 +223,6 @@ impl Diagnose for ConfigError {
 }
 
 fn flag_name(key: &str) -> String {
-    if key == "bootnodes" { "bootnode".into() } else { key.replace('_', "-") }
+    let is_list = matches!(key, "bootnodes" | "api_hosts" | "cors_origins" | "audit_gateways");
+    key.strip_suffix('s').filter(|_| is_list).unwrap_or(key).replace('_', "-")
 }

@@ -11,6 +11,7 @@ use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
 use super::anchor::socket_url;
+use super::serving::{NEEDS_TOKEN, WORKER_URL};
 use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
 use crate::home::Home;
@@ -23,6 +24,7 @@ const BYTES_MAX: u64 = 256 * 1024;
 pub(super) const NO_FEATURE: &str = "this build has no";
 const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all optional features: \
                                `cargo install --locked --path node --features chains,quic`.";
+const URL_CONFLICT: &str = "cannot be combined with worker or worker_command";
 const WORKER_CONFLICT: &str = "cannot be combined with worker_command";
 
 /// Puts the settings together. `env` reads one environment variable.
@@ -62,7 +64,9 @@ pub fn resolve(
         _ => Err("must be pretty or json".into()),
     });
     let worker = r.worker();
-    let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, startup_timeout);
+    let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, time);
+    let mut serving = r.serving();
+    let worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint = r.one(&CHECKPOINT, |text| text.parse().map_err(str::to_owned));
@@ -93,6 +97,7 @@ pub fn resolve(
         log_format: log_format.expect(unsaid),
         worker: worker.expect(unsaid),
         worker_startup_timeout: worker_startup_timeout.expect(unsaid),
+        serving,
         max_connections: max_connections.expect(unsaid),
         metrics_uids: metrics_uids.expect(unsaid),
         checkpoint,
@@ -104,7 +109,7 @@ pub fn resolve(
     })
 }
 
-fn startup_timeout(text: &str) -> Result<Duration, String> {
+pub(super) fn time(text: &str) -> Result<Duration, String> {
     let ms =
         ganglion_base::units::parse_ms(text).ok().filter(|ms| (1_000..=86_400_000).contains(ms));
     ms.map(Duration::from_millis).ok_or_else(|| "must be 1s to 24h, such as 90s or 15m".into())
@@ -178,7 +183,7 @@ impl<'a> Resolver<'a> {
         parse(text).map_err(|rule| self.problem(setting, &source, text, &rule)).ok()
     }
 
-    fn list<T>(
+    pub(super) fn list<T>(
         &mut self,
         setting: &Setting,
         least: usize,
@@ -279,11 +284,32 @@ impl<'a> Resolver<'a> {
         Some(Worker::Command(words))
     }
 
+    /// The same between that worker and a URL.
+    fn worker_or_url(&mut self, worker: Worker, url: &mut Option<String>) -> Worker {
+        let other = match (&worker, &url) {
+            (Worker::Auto, _) | (_, None) => return worker,
+            (Worker::Builtin(_), _) => self.source(&WORKER),
+            (Worker::Command(_), _) => self.source(&WORKER_COMMAND),
+        };
+        let source = self.source(&WORKER_URL);
+        if rank(&source) < rank(&other) {
+            return Worker::Auto;
+        }
+        if let Some(text) = url.take().filter(|_| rank(&source) == rank(&other)) {
+            self.problem(&WORKER_URL, &source, &text, URL_CONFLICT);
+        }
+        worker
+    }
+
     pub(super) fn problem(&mut self, setting: &Setting, source: &Source, text: &str, rule: &str) {
         let field = &setting.field;
         let hint = match field.default {
             _ if rule.starts_with(NO_FEATURE) => NO_FEATURE_HINT.to_owned(),
             _ if rule == WORKER_CONFLICT => "Remove either worker or worker_command.".to_owned(),
+            _ if rule == URL_CONFLICT => "Remove all but one of them.".to_owned(),
+            _ if rule == NEEDS_TOKEN => {
+                "Set it to the same secret here and on those gateways.".to_owned()
+            }
             "" => format!("Expected {} ({}).", field.bounds, field.unit),
             default => format!("Expected {} ({}). Default: {default}.", field.bounds, field.unit),
         };

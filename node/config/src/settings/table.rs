@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
+use super::serving;
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -20,7 +21,7 @@ pub struct Setting {
 macro_rules! setting {
     ($key:literal, $env:literal, $many:literal, $unit:literal, $bounds:literal, $default:literal, $about:literal) => {
         Setting {
-            field: Field {
+            field: ganglion_base::document::Field {
                 key: $key,
                 unit: $unit,
                 bounds: $bounds,
@@ -33,6 +34,7 @@ macro_rules! setting {
         }
     };
 }
+pub(super) use setting;
 
 pub(super) const MANIFEST: Setting = setting!(
     "manifest",
@@ -360,7 +362,7 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 33] = [
+pub const SETTINGS: [Setting; 45] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -375,6 +377,18 @@ pub const SETTINGS: [Setting; 33] = [
     WORKER,
     WORKER_COMMAND,
     WORKER_STARTUP_TIMEOUT,
+    serving::WORKER_URL,
+    serving::WORKER_API_KEY_FILE,
+    serving::WORKER_MODEL,
+    serving::WORKER_CONCURRENCY,
+    serving::CALL_TIME_LIMIT,
+    serving::GATEWAY,
+    serving::GATEWAY_QUEUE_TIME,
+    serving::GATEWAY_STALL_TIMEOUT,
+    serving::API_HOSTS,
+    serving::CORS_ORIGINS,
+    serving::AUDIT_GATEWAYS,
+    serving::AUDIT_TOKEN_FILE,
     MAX_CONNECTIONS,
     METRICS_UIDS,
     CHECKPOINT,
@@ -447,6 +461,42 @@ pub struct ConfigArgs {
     /// How long the worker may take to load its model [default: 15m]
     #[arg(long, value_name = "TIME", help_heading = "Settings")]
     pub worker_startup_timeout: Option<String>,
+    /// A running model server to use as the worker, such as `http://127.0.0.1:8080`
+    #[arg(long, value_name = "URL", help_heading = "Settings")]
+    pub worker_url: Option<String>,
+    /// File with that server's API key
+    #[arg(long, value_name = "FILE", help_heading = "Settings")]
+    pub worker_api_key_file: Option<String>,
+    /// The model to request from that server [default: the subnet's, or its first]
+    #[arg(long, value_name = "NAME", help_heading = "Settings")]
+    pub worker_model: Option<String>,
+    /// Requests that this server works on at once [default: auto]
+    #[arg(long, value_name = "COUNT", help_heading = "Settings")]
+    pub worker_concurrency: Option<String>,
+    /// Longest time for a user's call [default: 10m]
+    #[arg(long, value_name = "TIME", help_heading = "Settings")]
+    pub call_time_limit: Option<String>,
+    /// Where to serve only the OpenAI routes, for exposure to others
+    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
+    pub gateway: Option<String>,
+    /// How long a call waits for a miner that is not busy [default: 10s]
+    #[arg(long, value_name = "TIME", help_heading = "Settings")]
+    pub gateway_queue_time: Option<String>,
+    /// How long a miner may take for each token [default: 1m]
+    #[arg(long, value_name = "TIME", help_heading = "Settings")]
+    pub gateway_stall_timeout: Option<String>,
+    /// Host name under which the API may be called; may be repeated
+    #[arg(long = "api-host", value_name = "NAME", help_heading = "Settings")]
+    pub api_hosts: Vec<String>,
+    /// Origin of a web page that may call the OpenAI routes; may be repeated
+    #[arg(long = "cors-origin", value_name = "ORIGIN", help_heading = "Settings")]
+    pub cors_origins: Vec<String>,
+    /// Gateway through which a validator also sends probes; may be repeated
+    #[arg(long = "audit-gateway", value_name = "URL", help_heading = "Settings")]
+    pub audit_gateways: Vec<String>,
+    /// File with the secret that a validator shares with its audit gateways
+    #[arg(long, value_name = "FILE", help_heading = "Settings")]
+    pub audit_token_file: Option<String>,
     /// Maximum number of peer connections [default: 128]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub max_connections: Option<String>,
@@ -491,6 +541,18 @@ impl ConfigArgs {
             "worker" => one(&self.worker),
             "worker_command" => one(&self.worker_command),
             "worker_startup_timeout" => one(&self.worker_startup_timeout),
+            "worker_url" => one(&self.worker_url),
+            "worker_api_key_file" => one(&self.worker_api_key_file),
+            "worker_model" => one(&self.worker_model),
+            "worker_concurrency" => one(&self.worker_concurrency),
+            "call_time_limit" => one(&self.call_time_limit),
+            "gateway" => one(&self.gateway),
+            "gateway_queue_time" => one(&self.gateway_queue_time),
+            "gateway_stall_timeout" => one(&self.gateway_stall_timeout),
+            "api_hosts" => self.api_hosts.clone(),
+            "cors_origins" => self.cors_origins.clone(),
+            "audit_gateways" => self.audit_gateways.clone(),
+            "audit_token_file" => one(&self.audit_token_file),
             "max_connections" => one(&self.max_connections),
             "metrics_uids" => one(&self.metrics_uids),
             "checkpoint" => one(&self.checkpoint),

@@ -20,7 +20,7 @@ use crate::guard::read_json;
 use crate::{ApiError, BODY_BYTES_MAX, Shared};
 
 const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
-const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=60_000;
+const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
 const TIMEOUT_MS_DEFAULT: u64 = 5_000;
 
 /// A [`TaskCall`] with the input's own bytes, which the receipt's request digest covers.
@@ -77,7 +77,7 @@ pub(crate) async fn call(
         return Err(ApiError::bad_request("`miners` must be 1 to 16"));
     }
     if !TIMEOUT_MS.contains(&timeout_ms) {
-        return Err(ApiError::bad_request("`timeout_ms` must be 100 to 60000"));
+        return Err(ApiError::bad_request("`timeout_ms` must be 100 to 600000"));
     }
     let input = input(&call.input, input_bytes(&state))?;
     // Else nobody was asked at all, and waiting longer would not help.

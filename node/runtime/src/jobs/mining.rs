@@ -63,13 +63,23 @@ impl JobContext {
         let crashed = AtomicBool::new(false);
         let mut batch = Batch { caller, inputs, bundle: None, deadline, harmless, crashed };
         match self.prepare(worker, &mut batch, count).await {
-            Ok(at_once) => self.answer_all(worker, &batch, (count, at_once), &mut answers).await,
+            Ok(at_once) => tokio::select! {
+                () = self.answer_all(worker, &batch, (count, at_once), &mut answers) => {}
+                never = self.guard_round(deadline) => match never {},
+            },
             Err(failure) => self.failed(count, failure),
         }
         self.publishable(answers.finish(), deadline).await.unwrap_or_else(|error| {
             self.problem(Cause::Storage, format!("the answers cannot be read back: {error}"));
             Vec::new()
         })
+    }
+
+    async fn guard_round(&self, deadline: Instant) -> std::convert::Infallible {
+        match self.workers.model_server() {
+            Some(model) => model.guard_round(self.workers.admission(), deadline).await,
+            None => std::future::pending().await,
+        }
     }
 
     fn validators(&self) -> usize {
@@ -113,6 +123,7 @@ impl JobContext {
         };
         let mut calls = stream::iter(0..count).map(call).buffer_unordered(at_once);
         while let Some((task, answer)) = calls.next().await {
+            self.workers.model_server().inspect(|model| model.answered());
             let stored = match answer {
                 Ok(bytes) => answers
                     .put(task, bytes)

@@ -11,7 +11,8 @@ use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
-use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+use ganglion_worker::protocol::{PROBES, SAMPLING};
+use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
 use tokio::sync::RwLock;
 use tokio::time::{Instant, timeout_at};
 
@@ -38,6 +39,7 @@ struct Scoring<'a> {
 }
 
 /// Miners are numbered by their place in `responses`.
+#[derive(Default)]
 struct Tally {
     /// By miner and task.
     scores: Vec<Vec<Option<i64>>>,
@@ -47,6 +49,10 @@ struct Tally {
     failing: BTreeSet<usize>,
     /// By task: calls that have not ended in time.
     open: Vec<usize>,
+    /// Miners that lose all their scores of this round.
+    disqualified: BTreeSet<usize>,
+    /// Why the scorer cannot judge this round.
+    void: Option<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -94,12 +100,7 @@ impl JobContext {
             fetched,
             deadline,
             alone: RwLock::new(()),
-            tally: Mutex::new(Tally {
-                scores,
-                excluded: BTreeSet::new(),
-                failing: BTreeSet::new(),
-                open: vec![0; tasks],
-            }),
+            tally: Mutex::new(Tally { scores, open: vec![0; tasks], ..Tally::default() }),
         };
         scoring.report_answers();
         let time = deadline - Instant::now().min(deadline);
@@ -109,8 +110,16 @@ impl JobContext {
         };
         // What is not finished by then shows in the tally.
         let _ = timeout_at(deadline, scoring.run(at_once)).await;
-        let Tally { mut scores, open, .. } =
+        let Tally { mut scores, open, disqualified, void, .. } =
             scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if let Some(reason) = void {
+            self.problem(Cause::ScorerFailed, format!("the round is void: {reason}"));
+            return Vec::new();
+        }
+        disqualified.into_iter().for_each(|miner| scores[miner].fill(Some(0)));
+        if worker.has_feature(PROBES) {
+            self.apply_service(responses, &mut scores);
+        }
         // Which miners' answers to an unfinished task were reached is chance, so it counts for none.
         let unfinished: Vec<usize> = (0..tasks).filter(|task| open[*task] > 0).collect();
         for row in &mut scores {
@@ -128,6 +137,32 @@ impl JobContext {
             self.problem(Cause::ScorerSlow, message);
         }
         responses.iter().map(|response| response.hotkey).zip(scores).collect()
+    }
+
+    /// Multiplies each miner's scores by its service factor.
+    #[allow(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        reason = "scores are 0 to 1,000,000"
+    )]
+    fn apply_service(&self, responses: &[Response], scores: &mut [Vec<Option<i64>>]) {
+        let service = self.workers.service();
+        let answered =
+            responses.iter().filter(|one| one.outputs.iter().any(|output| !output.is_empty()));
+        let answered: BTreeSet<_> = answered.map(|response| response.hotkey).collect();
+        service.round_scored(|miner| answered.contains(miner));
+        for (Response { hotkey, .. }, row) in responses.iter().zip(scores) {
+            let (factor, reason) = service.factor(hotkey);
+            row.iter_mut()
+                .flatten()
+                .for_each(|score| *score = (*score as f64 * factor).round() as i64);
+            self.report(|round| {
+                round.miner_service(hotkey, factor);
+                if factor < 0.9 {
+                    round.miner_problem(hotkey, format!("it failed probes: {reason}"));
+                }
+            });
+        }
     }
 }
 
@@ -157,8 +192,13 @@ impl Scoring<'_> {
     }
 
     async fn run(&self, at_once: usize) {
-        let tasks = 0..self.made.inputs.index.count();
-        let calls: Vec<_> = tasks.flat_map(|task| self.calls(task)).collect();
+        let mut tasks: Vec<usize> = (0..self.made.inputs.index.count()).collect();
+        if self.worker.has_feature(SAMPLING) {
+            // Seeded by the system: a miner that knew the order would know which answers are verified.
+            fastrand::Rng::with_seed(getrandom::u64().unwrap_or_else(|_| fastrand::u64(..)))
+                .shuffle(&mut tasks);
+        }
+        let calls: Vec<_> = tasks.into_iter().flat_map(|task| self.calls(task)).collect();
         calls.iter().for_each(|(task, _)| self.tally().open[*task] += 1);
         let call = |(task, miners)| async move {
             if self.score_some(task, miners).await {
@@ -281,11 +321,17 @@ impl Scoring<'_> {
         }
         let (input, secret) =
             (self.made.inputs.read(task).await?, self.made.secrets.read(task).await?);
-        let scores =
+        let Scored { scores, findings } =
             self.worker.score_until(MadeTask { input, secret }, answers, self.deadline).await?;
         let mut tally = self.tally();
+        tally.void = tally.void.take().or(findings.void);
         for (miner, score) in miners.into_iter().zip(scores) {
             tally.scores[miner][task] = score;
+            let Response { hotkey, uid, .. } = &self.responses[miner];
+            for rejection in findings.rejected.iter().filter(|one| one.uid == uid.get()) {
+                tally.disqualified.extend(rejection.disqualify.then_some(miner));
+                self.context.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
+            }
         }
         Ok(())
     }

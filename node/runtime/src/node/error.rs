@@ -49,6 +49,14 @@ pub enum NodeError {
     /// A built-in worker that does not exist.
     #[error("{0}")]
     Worker(#[from] models::UnknownBuiltin),
+    /// A setting names something that cannot be used.
+    #[error("{setting} cannot be used: {reason}")]
+    Setting {
+        /// Its key.
+        setting: &'static str,
+        /// Why.
+        reason: String,
+    },
     /// The process cannot do something basic.
     #[error("{what}: {source}")]
     System {
@@ -90,6 +98,7 @@ impl Diagnose for NodeError {
             Self::Api { .. } => Code::API_PORT,
             Self::Token(error) => error.code(),
             Self::Worker(worker) => worker.code(),
+            Self::Setting { .. } => Code::SETTINGS,
             Self::System { .. } => Code::SYSTEM_REFUSED,
             Self::Stopped(_) => Code::DRIVER_STOPPED,
             Self::Ended { .. } => Code::TASK_ENDED,
@@ -111,6 +120,7 @@ impl Diagnose for NodeError {
     fn hint(&self) -> String {
         match self {
             Self::Token(error) => error.hint(),
+            Self::Setting { setting, .. } => format!("Check {setting} and its files; `ganglion config show` prints the settings."),
             Self::Open(OpenError::NoCopy { .. }) if self.code() != Code::DISK_FAILING => {
                 "Set TMPDIR to a directory with enough free space for the copy, then run the command again.".into()
             }

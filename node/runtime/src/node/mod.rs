@@ -29,6 +29,7 @@ pub use error::NodeError;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
+use ganglion_gateway::Gateway;
 use ganglion_http as http;
 use ganglion_http::{ApiToken, WorkerHealth};
 use ganglion_p2p as p2p;
@@ -40,7 +41,7 @@ use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Recovered as Found, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
-use ganglion_types::{Canonical as _, Hotkey, Item, Manifest, SubnetId, limits};
+use ganglion_types::{Hotkey, Item, Manifest, SubnetId};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
@@ -50,11 +51,12 @@ use self::drive::Drive;
 use self::joining::Joining;
 use self::parts::Beside;
 use crate::bridge::{self, Server};
+use crate::calls::{Calls, unusable};
 use crate::driver::Driver;
 use crate::host::NodeHost;
 use crate::jobs;
 use crate::snapshots::Checkpoint;
-use crate::workers::{Setup, Workers};
+use crate::workers::Workers;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node";
@@ -177,7 +179,7 @@ pub async fn run_with(
         .map_err(|error| NodeError::Ended { task: "metrics", reason: error.to_string() })?;
     let disk = tokio::spawn(metrics::watch_disk(start.config.data_dir.clone()));
     let mut shutdown = std::pin::pin!(shutdown);
-    let Some(parts) = assemble(start, exporter.clone(), shutdown.as_mut()).await? else {
+    let Some(parts) = Box::pin(assemble(start, exporter.clone(), shutdown.as_mut())).await? else {
         return Ok(());
     };
     let routes = routes(&parts.context);
@@ -203,7 +205,9 @@ struct Assembly {
     jobs: mpsc::Receiver<Job>,
     workers: Workers,
     server: Server,
-    listener: TcpListener,
+    /// Of the API, and of the gateway if it has its own.
+    listeners: (TcpListener, Option<TcpListener>),
+    calls: Calls,
     context: http::Context,
     beside: Beside,
 }
@@ -221,9 +225,10 @@ async fn assemble(
     let (mut store, found, _) = open_to_sign(&config.data_dir, &subnet, &me)?;
     drive::take_ballast(&config.data_dir);
     let (network, mut events) =
-        p2p::start(network_config(&config, &store, &hotkey, subnet)?).await?;
+        p2p::start(parts::network_config(&config, &store, &hotkey, subnet)?).await?;
     let (records, records_out) = mpsc::channel(RECORDS);
     let (socket, api) = listen(config.api)?;
+    let public = config.serving.gateway.map(listen_for_gateway).transpose()?;
     announce(&config.data_dir, api);
     let token = ApiToken::of(&config.data_dir)?;
     let begun = match checkpoint_for(&config, &found) {
@@ -237,7 +242,7 @@ async fn assemble(
     };
     let Some((state, connected)) = begun else { return Ok(None) };
     let view = View::new(me, state.clone());
-    let workers = workers(&config, &manifest, &view)?;
+    let workers = parts::workers(&config, &manifest, &view)?;
     let (driver, mail) = Driver::channel();
     let (jobs_in, jobs) = mpsc::channel(jobs::JOBS_MAX);
     let library = SharedReader::new(store.reader().clone());
@@ -248,9 +253,10 @@ async fn assemble(
     let mut server = parts::server(&config, &hotkey, &manifest, workers.clone(), view);
     let dir = config.data_dir.clone();
     let drive = Drive { dir, manifest, me, who, library: library.clone(), mail };
+    let calls = Calls::new(&config, &server, &network)?;
     let mut context =
-        parts::context(&server, &hotkey, library, driver.clone(), network.clone(), exporter);
-    context.token = Some(token);
+        parts::context((&server, &calls), library, driver.clone(), network.clone(), exporter);
+    (context.token, context.hosts) = (Some(token), config.serving.api_hosts.clone());
     let beside = parts::beside(
         &config,
         &drive.manifest,
@@ -271,7 +277,8 @@ async fn assemble(
         jobs,
         workers,
         server,
-        listener: socket_of(socket, api)?,
+        listeners: (socket_of(socket, api)?, public),
+        calls,
         context,
         beside,
     }))
@@ -300,10 +307,17 @@ fn socket_of(socket: std::net::TcpListener, address: SocketAddr) -> Result<TcpLi
 /// The socket of the API, for servers one after the other.
 fn listen(address: SocketAddr) -> Result<(std::net::TcpListener, SocketAddr), NodeError> {
     let error = |source| NodeError::Api { address, source };
-    let socket = std::net::TcpListener::bind(address).map_err(error)?;
-    socket.set_nonblocking(true).map_err(error)?;
+    let socket = http::bind(address).and_then(TcpListener::into_std).map_err(error)?;
     let bound = socket.local_addr().map_err(error)?;
     Ok((socket, bound))
+}
+
+fn listen_for_gateway(address: SocketAddr) -> Result<TcpListener, NodeError> {
+    let failed =
+        |error: io::Error| unusable("gateway")(format!("cannot listen on {address}: {error}"));
+    let socket = http::bind(address).map_err(failed)?;
+    tracing::info!(target: LOG, address = %socket.local_addr().map_err(failed)?, "serving the OpenAI routes");
+    Ok(socket)
 }
 
 fn show_forks(view: &View, forks: Vec<KnownFork>) {
@@ -322,6 +336,7 @@ struct Running {
     bridge: JoinHandle<String>,
     jobs: JoinHandle<()>,
     beside: Vec<JoinHandle<()>>,
+    gateway: Gateway,
     workers: Workers,
     network: p2p::Handle,
 }
@@ -342,11 +357,17 @@ impl Assembly {
                 what: "cannot start the driver thread",
                 source,
             })?;
-        let beside = self.beside.start();
+        let gateway = self.calls.gateway.clone();
+        let beside = self.beside.start().into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let serving = tokio::spawn(http::serve_with(self.listener, self.context, routes, async {
-            let _ = stopped.await;
-        }));
+        let serving = tokio::spawn(http::serve_with_gateway(
+            self.listeners,
+            self.context,
+            (routes, gateway.clone()),
+            async {
+                let _ = stopped.await;
+            },
+        ));
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.records, server);
         let jobs =
@@ -360,6 +381,7 @@ impl Assembly {
             bridge: tokio::spawn(bridge),
             jobs: tokio::spawn(jobs),
             beside,
+            gateway,
             workers,
             network,
         })
@@ -407,6 +429,7 @@ impl Running {
         }
         self.jobs.abort();
         self.beside.iter().for_each(JoinHandle::abort);
+        self.gateway.save_usage();
         if let Some(worker) = self.workers.running() {
             let _ = tokio::time::timeout(Duration::from_secs(1), worker.stop()).await;
         }
@@ -456,48 +479,6 @@ fn stopped(result: Result<(), Stopped<StoreError>>, view: &View) -> Result<(), N
         Stopped::Halted(_) => NodeError::Stopped(reason),
         Stopped::Store(error) => NodeError::Store(error),
     })
-}
-
-fn network_config(
-    config: &Config,
-    store: &Store,
-    hotkey: &KeyPair,
-    subnet: SubnetId,
-) -> Result<p2p::Config, NodeError> {
-    let known = store.reader().peers()?;
-    let known = known
-        .iter()
-        .filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok())
-        .collect();
-    let text = |list: &[ganglion_config::settings::Address]| {
-        list.iter().map(|address| address.as_str().to_owned()).collect()
-    };
-    Ok(p2p::Config {
-        listen: text(&config.listen),
-        external: text(&config.external),
-        bootnodes: text(&config.bootnodes),
-        known,
-        max_peers: usize::try_from(config.max_connections).unwrap_or(64),
-        archive: config.archive,
-        nat: config.nat,
-        relay: config.relay,
-        ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
-    })
-}
-
-fn workers(config: &Config, manifest: &Manifest, view: &View) -> Result<Workers, NodeError> {
-    let now = view.now();
-    let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
-    let program = std::env::current_exe().map_err(|source| NodeError::System {
-        what: "cannot determine the path of this executable",
-        source,
-    })?;
-    let dir = config.data_dir.join("worker");
-    let (params, startup_timeout) = (now.state.task_params(), config.worker_startup_timeout);
-    let setup = Setup { role, hotkey: Some(now.hotkey), params, startup_timeout };
-    let workers = Workers::start(&config.worker, manifest, setup, &program, &dir)?;
-    workers.running().inspect(|worker| view.set_worker(worker));
-    Ok(workers)
 }
 
 fn worker_health(workers: Workers) -> Arc<dyn Fn() -> WorkerHealth + Send + Sync> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
-use ganglion_config::settings::Config;
+use ganglion_config::settings::{Config, Worker};
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
@@ -16,18 +16,20 @@ use ganglion_services::view::View;
 use ganglion_services::{anchors, registry_watcher};
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
-use ganglion_types::{Item, Manifest, SubnetId};
+use ganglion_types::{Canonical as _, Item, Manifest, SubnetId, limits};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 use super::serving::Tasks;
-use super::{SEED_CHAINS, worker_health};
+use super::{NodeError, SEED_CHAINS, worker_health};
 use crate::blobs::Blobs;
 use crate::bridge::Server;
+use crate::calls::model_server::ModelServer;
+use crate::calls::{Calls, unusable};
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
-use crate::workers::Workers;
+use crate::workers::{Setup, Workers, server_options};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -109,6 +111,60 @@ pub(super) fn server(
     }
 }
 
+pub(super) fn network_config(
+    config: &Config,
+    store: &Store,
+    hotkey: &KeyPair,
+    subnet: SubnetId,
+) -> Result<p2p::Config, NodeError> {
+    let known = store.reader().peers()?;
+    let known = known
+        .iter()
+        .filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok())
+        .collect();
+    let text = |list: &[ganglion_config::settings::Address]| {
+        list.iter().map(|address| address.as_str().to_owned()).collect()
+    };
+    Ok(p2p::Config {
+        listen: text(&config.listen),
+        external: text(&config.external),
+        bootnodes: text(&config.bootnodes),
+        known,
+        max_peers: usize::try_from(config.max_connections).unwrap_or(64),
+        archive: config.archive,
+        nat: config.nat,
+        relay: config.relay,
+        ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
+    })
+}
+
+pub(super) fn workers(
+    config: &Config,
+    manifest: &Manifest,
+    view: &View,
+) -> Result<Workers, NodeError> {
+    let now = view.now();
+    let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
+    let program = std::env::current_exe().map_err(|source| NodeError::System {
+        what: "cannot determine the path of this executable",
+        source,
+    })?;
+    let dir = config.data_dir.join("worker");
+    let (params, startup_timeout) = (now.state.task_params(), config.worker_startup_timeout);
+    let setup = Setup { role, hotkey: Some(now.hotkey), params, startup_timeout };
+    let model = server_options(&config.serving)
+        .map(ModelServer::new)
+        .transpose()
+        .map_err(unusable("worker_url"))?;
+    let command = model
+        .as_ref()
+        .map(|model| Worker::Command(model.options.command(&program, &manifest.task.scorer)));
+    let worker = command.as_ref().unwrap_or(&config.worker);
+    let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
+    workers.running().inspect(|worker| view.set_worker(worker));
+    Ok(workers)
+}
+
 pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
     Who {
         key: Some(hotkey.signing_key().clone()),
@@ -118,8 +174,7 @@ pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
 }
 
 pub(super) fn context(
-    server: &Server,
-    hotkey: &KeyPair,
+    (server, calls): (&Server, &Calls),
     library: SharedReader,
     driver: Driver,
     network: p2p::Handle,
@@ -130,13 +185,17 @@ pub(super) fn context(
         view: server.view.clone(),
         subnet: server.subnet,
         task: server.task.clone(),
-        me: hotkey.hotkey(),
+        me: network.local_hotkey(),
     };
     http::Context {
         view: server.view.clone(),
         library,
         submit: Arc::new(driver),
-        tasks: Arc::new(Tasks { client: tasks, own: server.blobs.bundles.clone() }),
+        tasks: Arc::new(Tasks {
+            client: tasks,
+            dispatcher: calls.dispatcher.clone(),
+            own: server.blobs.bundles.clone(),
+        }),
         network: Arc::new(network),
         worker: worker_health(server.workers.clone()),
         metrics,

@@ -31,6 +31,7 @@ impl http::Submit for Driver {
 /// The task client of a node that may be a validator, with samples of its own.
 pub(super) struct Tasks {
     pub(super) client: TaskClient,
+    pub(super) dispatcher: ganglion_gateway::Dispatcher,
     pub(super) own: Bundles,
 }
 
@@ -41,7 +42,11 @@ impl http::AskMiners for Tasks {
         miners: u16,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        http::AskMiners::ask(&self.client, input, miners, timeout)
+        Box::pin(async move {
+            let asked =
+                crate::calls::tasks::ask((&self.client, &self.dispatcher), &input, miners, timeout);
+            asked.await.map_err(|error| error.to_string())
+        })
     }
 
     fn sample(&self, number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {

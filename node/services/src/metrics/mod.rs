@@ -88,6 +88,7 @@ fn begin() {
     http::begin();
     driver::begin();
     ganglion_p2p::begin();
+    ganglion_gateway::metrics::begin();
     crate::telemetry::begin_metrics();
     ganglion_worker::begin_metrics();
     crate::rounds::begin_metrics();

@@ -13,6 +13,7 @@ use super::text::Text;
 const MEMORY: &str = "ganglion_process_resident_memory_bytes";
 const CPU: &str = "ganglion_process_cpu_seconds_total";
 const FDS: &str = "ganglion_process_open_fds";
+const FDS_MAX: &str = "ganglion_process_max_fds";
 const UPTIME: &str = "ganglion_process_uptime_seconds";
 const LIMIT: &str = "ganglion_process_memory_limit_bytes";
 const WORKERS: &str = "ganglion_runtime_workers";
@@ -35,6 +36,11 @@ pub(super) fn record() {
     if let Ok(entries) = fs::read_dir("/proc/self/fd") {
         // The directory itself is open while it is read.
         gauge!(FDS).set(float(entries.count().saturating_sub(1)));
+    }
+    let limits = fs::read_to_string("/proc/self/limits").unwrap_or_default();
+    let files = limits.lines().find_map(|line| line.strip_prefix("Max open files"));
+    if let Some(soft) = files.and_then(|both| both.split_whitespace().next()?.parse::<u32>().ok()) {
+        gauge!(FDS_MAX).set(soft);
     }
     if let Some(bytes) = memory_limit(Path::new("/proc"), Path::new("/sys/fs/cgroup")) {
         gauge!(LIMIT).set(bytes);

@@ -53,7 +53,8 @@ impl Cause {
 /// Why a worker takes no calls; `None` if it does.
 pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> {
     let Some(worker) = worker else {
-        let message = "this node runs no worker. Set `worker` or `worker_command` in node.toml";
+        let message =
+            "this node runs no worker. Set `worker`, `worker_command` or `worker_url` in node.toml";
         return Some((Cause::NoWorker, message.into()));
     };
     if let Some(mismatch) = worker.task_mismatch() {
@@ -68,9 +69,10 @@ pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> 
         WorkerState::Stopped => Some("it was stopped".into()),
     };
     Some(match failure {
-        Some(reason) => {
-            (Cause::WorkerDown, format!("the worker is down: {reason}. Run its command by hand"))
-        }
+        Some(reason) => (
+            Cause::WorkerDown,
+            format!("the worker is down: {reason}. Run its command by hand, or check its server"),
+        ),
         None => {
             let line = worker.last_line().map(|line| format!("; its last line: {line}"));
             (Cause::Loading, format!("the worker is still loading{}", line.unwrap_or_default()))

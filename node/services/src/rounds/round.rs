@@ -145,6 +145,16 @@ impl Round {
         }
     }
 
+    /// Validator: why the scorer rejected a miner's answer, which says more than any earlier problem.
+    pub fn miner_rejected(&mut self, miner: &Hotkey, reason: String) {
+        self.miners.entry(*miner).and_modify(|miner| miner.problem = Some(reason));
+    }
+
+    /// Validator: a miner's service factor.
+    pub fn miner_service(&mut self, miner: &Hotkey, factor: f64) {
+        self.miners.entry(*miner).and_modify(|miner| miner.service = Some(factor));
+    }
+
     /// Validator: a miner's mean score, in millionths.
     pub(super) fn miner_scored(&mut self, miner: &Hotkey, score: i64) {
         let score = f64::from(i32::try_from(score).unwrap_or(0)) / 1e6;

@@ -30,6 +30,14 @@ pub(crate) struct ApiArgs {
 }
 
 impl ApiArgs {
+    /// The URL of that node. Unlike a client's, it may have `https` and a path.
+    pub(crate) fn url(&self, global: &Global) -> Result<String, Failure> {
+        match self.api.as_ref().filter(|api| api.contains("://")) {
+            Some(url) => Ok(url.clone()),
+            None => Ok(self.client(global)?.base().to_owned()),
+        }
+    }
+
     /// The client of that node.
     pub(crate) fn client(&self, global: &Global) -> Result<Client, Failure> {
         if let Some(api) = &self.api {

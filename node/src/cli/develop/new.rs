@@ -82,7 +82,7 @@ fn task_name(dir: &Path) -> String {
     name.truncate(NAME_CHARS_MAX);
     match name.trim_end_matches('-') {
         "" => "my-task".into(),
-        taken if models::pack(taken).is_some() => format!("my-{taken}"),
+        taken if models::pack_of(taken, None).is_some() => format!("my-{taken}"),
         name => name.into(),
     }
 }

@@ -61,7 +61,7 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "COUNT", default_value_t = 1,
         value_parser = clap::value_parser!(u16).range(1..=16))]
     miners: u16,
-    /// How long to wait, 100ms to 1m
+    /// How long to wait, 100ms to 10m
     #[arg(long, value_name = "TIME", default_value = "5s", value_parser = parse_ms)]
     timeout: u64,
 }
@@ -69,8 +69,8 @@ pub(crate) struct SubmitArgs {
 pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> {
     let TaskCommand::Submit(args) = command;
     let client = args.api.client(global)?;
-    if !(100..=60_000).contains(&args.timeout) {
-        return Err(Failure::input(Code::TASK_TIMEOUT, "--timeout must be 100ms to 1m"));
+    if !(100..=600_000).contains(&args.timeout) {
+        return Err(Failure::input(Code::TASK_TIMEOUT, "--timeout must be 100ms to 10m"));
     }
     match args.sample {
         Some(number) => submit_sample(global, &client, &args, number),

@@ -6,7 +6,7 @@ use clap::Command;
 
 /// Each heading with its commands, in the order that a user needs them.
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Try it", &["testnet", "new", "task"]),
+    ("Try it", &["testnet", "new", "task", "chat"]),
     (
         "Mine and validate",
         &["worker", "subnet", "init", "run", "register", "rounds", "serve", "rotate", "deregister"],
@@ -17,11 +17,31 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ),
     (
         "Inspect",
-        &["status", "metagraph", "epoch", "weights", "peers", "registry", "verify", "yuma"],
+        &[
+            "status",
+            "metagraph",
+            "epoch",
+            "weights",
+            "peers",
+            "registry",
+            "verify",
+            "receipt",
+            "yuma",
+        ],
     ),
     (
         "Operate",
-        &["doctor", "explain", "config", "db", "recover", "snapshot", "anchor", "completions"],
+        &[
+            "doctor",
+            "explain",
+            "config",
+            "api-key",
+            "db",
+            "recover",
+            "snapshot",
+            "anchor",
+            "completions",
+        ],
     ),
 ];
 

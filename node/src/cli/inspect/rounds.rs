@@ -62,13 +62,14 @@ fn text(rounds: &Rounds) -> String {
 }
 
 fn miners(round: &ValidatorRound) -> String {
-    let mut rows = Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", "PROBLEM"]);
+    let mut rows = Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", ">SERVICE", "PROBLEM"]);
     for miner in &round.miners {
         rows.add([
             Cell::new(miner.uid),
             Cell::new(short(&miner.hotkey)),
             Cell::new(format!("{} of {}", miner.answered, round.tasks)),
             Cell::new(miner.score.map_or_else(|| "-".into(), |score| format!("{score:.3}"))),
+            Cell::new(miner.service.map_or_else(|| "-".into(), |factor| format!("{factor:.2}"))),
             Cell::new(miner.problem.as_deref().unwrap_or_default()),
         ]);
     }

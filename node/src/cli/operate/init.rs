@@ -79,6 +79,11 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
             "manifest" => continue,
             "hotkey" => shown.values.iter().map(|value| key_path(value)).collect(),
             "password_file" => shown.values.iter().map(|value| absolute(value)).collect(),
+            "worker_api_key_file" | "audit_token_file"
+                if matches!(shown.source, Source::Flag(_)) =>
+            {
+                shown.values.iter().map(|value| absolute(value)).collect()
+            }
             _ => shown.values.clone(),
         };
         let from_file = args.force && matches!(shown.source, Source::File { .. });

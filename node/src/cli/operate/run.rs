@@ -7,7 +7,7 @@ use ganglion_types::Manifest;
 
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::config::{Config, ConfigArgs};
+use crate::config::{Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
@@ -25,6 +25,7 @@ Examples:
   ganglion run --node v1
   ganglion run --node m1 --worker digits-knn
   ganglion run --data-dir ./m2 --worker-command 'python3 miner.py'
+  ganglion run --node m3 --worker-url http://127.0.0.1:8080
   ganglion run --init --data-dir /data --manifest subnet.toml --hotkey /run/hotkey.json")]
 pub(crate) struct RunArgs {
     /// Create the data directory if it is missing, for example on a new container volume
@@ -41,7 +42,8 @@ pub(crate) struct RunArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
-    let config = super::config::resolve(global, &args.config)?;
+    let mut config = super::config::resolve(global, &args.config)?;
+    config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = manifest::load(&config.manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
@@ -60,6 +62,9 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     runtime.spawn(withheld.report());
     if behaviour != Behaviour::Honest {
         tracing::warn!(%behaviour, "this testnet node is configured to misbehave");
+    }
+    if config.serving.conduct != Conduct::Honest {
+        tracing::warn!(conduct = ?config.serving.conduct, "this testnet node is configured to cheat users");
     }
     let start = Start { config, manifest, hotkey, behaviour };
     let result = runtime.block_on(node::run(start, node::asked_to_stop(args.exit_with_stdin)));

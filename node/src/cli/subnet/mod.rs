@@ -185,7 +185,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     genesis.accounts.sort_by_key(|account| account.0);
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
-    let mut task = crate::models::default_task(&args.task);
+    let mut task = crate::models::default_task_with(&args.task, args.scorer.as_deref());
     task.scorer = args.scorer.unwrap_or(task.scorer);
     args.flags.apply(&mut task)?;
     let schedule = args.flags.schedule(&task, None)?;

@@ -3,6 +3,7 @@
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::{Problems, nearest};
 use ganglion_base::files;
+use ganglion_packs as models;
 
 use super::Role;
 
@@ -80,6 +81,19 @@ impl Diagnose for SpecError {
             Self::Problems(error) => error.hint(),
             Self::Listed { flag, role, .. } => {
                 format!("Omit {flag}, or remove every [[node]] that is a {}.", role.name())
+            }
+            Self::NoWorker { role, task, .. }
+                if models::pack_of(task, None).is_some_and(|pack| pack.samples() == 0) =>
+            {
+                format!(
+                    "List every {role} as a [[node]] with role = \"{role}\" and the url of {}, or with a command.",
+                    if *role == Role::Validator {
+                        "its reference model's server"
+                    } else {
+                        "its model's server"
+                    },
+                    role = role.name()
+                )
             }
             Self::NoWorker { role, .. } => format!(
                 "Built-in workers serve only built-in tasks. List every {role} as a [[node]] with role = \

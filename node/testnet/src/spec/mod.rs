@@ -3,6 +3,7 @@
 mod error;
 mod load;
 mod node;
+mod service;
 mod settings;
 mod timing;
 
@@ -15,6 +16,7 @@ use ganglion_config::manifest::{fields, params};
 use ganglion_packs as models;
 use ganglion_types::{Phases, TaskParams, TaskSpec};
 pub use node::NodeSpec;
+pub use service::ServiceSpec;
 use toml_edit::Value;
 
 use self::timing::Timing;
@@ -85,6 +87,13 @@ pub enum Model {
     Builtin(String),
     /// A program and its arguments.
     Command(Vec<String>),
+    /// A server: a miner's model, or a validator's reference.
+    Url {
+        /// Its URL.
+        url: String,
+        /// The server that a two-faced miner gives to users.
+        cheap_url: Option<String>,
+    },
 }
 
 impl Model {
@@ -92,7 +101,7 @@ impl Model {
     #[must_use]
     pub fn name(&self) -> String {
         match self {
-            Self::Builtin(name) => name.clone(),
+            Self::Builtin(name) | Self::Url { url: name, .. } => name.clone(),
             Self::Command(words) => {
                 words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
             }
@@ -151,6 +160,8 @@ pub struct Spec {
     pub worker_startup_ms: Option<u64>,
     /// Bootnodes, validators, miners, observers, in the order in which they start.
     pub nodes: Vec<NodeSpec>,
+    /// Servers that run beside them.
+    pub services: Vec<ServiceSpec>,
     /// Differences from the default manifest.
     pub overrides: Vec<Override>,
     /// What the run has to show, if it is one of so many epochs.
@@ -218,11 +229,8 @@ impl Spec {
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
         general.finish(&mut notes);
-        let mut nodes = Vec::new();
-        for (index, (_, table)) in root.tables(&mut notes, "node").into_iter().enumerate() {
-            nodes.extend(node::read(&mut notes, table, index));
-        }
-        node::check_names(&mut notes, &nodes);
+        let services = service::read_all(&mut notes, &mut root);
+        let mut nodes = node::read_all(&mut notes, &mut root, &services);
         let (overrides, task) = read_manifest(&mut notes, &mut root);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
@@ -264,6 +272,7 @@ impl Spec {
             task,
             worker_startup_ms: timing.worker_startup,
             nodes,
+            services,
             overrides,
             assertions,
             load,
@@ -278,13 +287,45 @@ impl Spec {
         self.task.task_type == models::DEFAULT_PACK.task()
     }
 
-    /// A worker with the paths of its command that exist beside the file made absolute.
+    /// A worker with the URLs of the services that it names, and with the paths of its command that
+    /// exist beside the file made absolute.
     #[must_use]
     pub fn resolve(&self, model: &Model) -> Model {
-        match (model, self.file.as_deref().and_then(|file| Path::new(file).parent())) {
-            (Model::Command(words), Some(dir)) => Model::Command(super::paths::resolve(words, dir)),
-            _ => model.clone(),
+        let expand = |text: &String| service::expand(text, &self.services);
+        match model {
+            Model::Builtin(_) => model.clone(),
+            Model::Command(words) => Model::Command(self.resolve_command(words)),
+            Model::Url { url, cheap_url } => {
+                Model::Url { url: expand(url), cheap_url: cheap_url.as_ref().map(expand) }
+            }
         }
+    }
+
+    pub(crate) fn resolve_command(&self, words: &[String]) -> Vec<String> {
+        let words: Vec<_> =
+            words.iter().map(|word| service::expand(word, &self.services)).collect();
+        let dir = self.file.as_deref().and_then(|file| Path::new(file).parent());
+        dir.map_or_else(|| words.clone(), |dir| super::paths::resolve(&words, dir))
+    }
+
+    /// The settings, with the key file's path resolved like a command's.
+    pub(crate) fn node_settings(&self) -> Settings {
+        let dir =
+            self.file.as_deref().and_then(|file| Path::new(file).parent()).unwrap_or(Path::new(""));
+        let absolute = |text: &String| {
+            let path =
+                Some(dir.join(text)).filter(|path| path.exists()).unwrap_or_else(|| text.into());
+            std::path::absolute(&path).unwrap_or(path).display().to_string()
+        };
+        let resolve = |(key, text): &(&'static str, String)| {
+            (*key, if *key == "worker_api_key_file" { absolute(text) } else { text.clone() })
+        };
+        self.settings.iter().map(resolve).collect()
+    }
+
+    /// The pack of the task and its scorer, if they are one.
+    pub(crate) fn pack(&self) -> Option<&'static dyn models::Pack> {
+        models::pack_of(&self.task.task_type, Some(&self.task.scorer))
     }
 
     /// Checks that every node that needs a worker has one for this task.
@@ -293,14 +334,15 @@ impl Spec {
     /// The first node that does not.
     pub fn check_workers(&self) -> Result<(), SpecError> {
         let task = &self.task.task_type;
-        let has_pack = models::pack(task).is_some();
+        let has_scorer = self.pack().is_some_and(|pack| !pack.needs_reference());
         let lacks_worker = |node: &&NodeSpec| match (&node.model, node.role) {
             (Some(Model::Builtin(name)), _) => {
                 models::builtin(name).is_ok_and(|builtin| builtin.task != task.as_str())
             }
-            (None, Role::Validator) => !has_pack,
+            (None, Role::Validator) => !has_scorer,
             (None, Role::Miner) => node.behaviour != Behaviour::Lazy,
-            (Some(Model::Command(_)), _) | (None, Role::Bootnode | Role::Observer) => false,
+            (Some(Model::Command(_) | Model::Url { .. }), _)
+            | (None, Role::Bootnode | Role::Observer) => false,
         };
         let mut started = self.nodes.iter().filter(|node| !node.behaviour.never_starts());
         started.find(lacks_worker).map_or(Ok(()), |node| {
@@ -344,10 +386,12 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
         section.finish(notes);
     }
     parent.finish(notes);
-    let named = overrides.iter().find(|one| (one.table, one.key) == ("task", "type"));
-    let named = named.and_then(|one| one.value.as_str());
-    let mut task =
-        ganglion_packs::default_task(named.unwrap_or_else(|| models::DEFAULT_PACK.task()));
+    let named =
+        |key| overrides.iter().find(|one| (one.table, one.key) == ("task", key))?.value.as_str();
+    let mut task = models::default_task_with(
+        named("type").unwrap_or_else(|| models::DEFAULT_PACK.task()),
+        named("scorer"),
+    );
     if let Some(given) = given {
         if let Some(rule) = given.violation() {
             let hint = "Keep large data in the workers, and name it here.".into();

@@ -8,6 +8,7 @@ use ganglion_packs::Pack;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
+use super::service::{ServiceSpec, take_command, take_url};
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
 
@@ -40,6 +41,20 @@ const WORKER: Field =
     field!("worker", "word", "a name of `ganglion worker list`", "", "A built-in worker.");
 const COMMAND: Field =
     field!("command", "list of texts", "a program and its arguments", "", "The worker's command.");
+const URL: Field = field!(
+    "url",
+    "URL",
+    "a URL, or {NAME} of a [[service]]",
+    "",
+    "A miner's model server, or a validator's reference."
+);
+const CHEAP_URL: Field = field!(
+    "cheap_url",
+    "URL",
+    "a URL, or {NAME} of a [[service]]",
+    "",
+    "The server that a two-faced miner gives to users."
+);
 const BEHAVIOUR: Field =
     field!("behaviour", "word", "see docs/TESTNET.md", "\"honest\"", "The node's behaviour.");
 const FROM_EPOCH: Field = field!(
@@ -66,6 +81,8 @@ struct Draft {
     stake: Option<Rao>,
     worker: Option<String>,
     command: Option<Vec<String>>,
+    url: Option<String>,
+    cheap_url: Option<String>,
     behaviour: Behaviour,
     from_epoch: Option<u64>,
     equivocates: Option<Twice>,
@@ -73,7 +90,7 @@ struct Draft {
 }
 
 impl Draft {
-    fn read(notes: &mut Notes, table: &mut Section<'_>) -> Self {
+    fn read(notes: &mut Notes, table: &mut Section<'_>, services: &[ServiceSpec]) -> Self {
         let behaviour = |found: &Found<'_>| {
             let word = take::text(found)?;
             let accepted = || format!("must be one of {}", Behaviour::names());
@@ -88,10 +105,9 @@ impl Draft {
             role: table.require(notes, &ROLE, Role::take),
             stake: table.read(notes, &STAKE, take::amount),
             worker: table.read(notes, &WORKER, take_worker),
-            command: table.read(notes, &COMMAND, |found| {
-                let words = take::texts(found)?;
-                if words.is_empty() { Err("must name a program".into()) } else { Ok(words) }
-            }),
+            command: table.read(notes, &COMMAND, take_command),
+            url: table.read(notes, &URL, |found| take_url(found, services)),
+            cheap_url: table.read(notes, &CHEAP_URL, |found| take_url(found, services)),
             behaviour: table.read(notes, &BEHAVIOUR, behaviour).unwrap_or_default(),
             from_epoch: table.read(notes, &FROM_EPOCH, take::number("epochs", 1, EPOCH_MAX)),
             equivocates: table.read(notes, &EQUIVOCATES, |found| {
@@ -104,15 +120,34 @@ impl Draft {
     }
 }
 
+pub(super) fn read_all(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    services: &[ServiceSpec],
+) -> Vec<NodeSpec> {
+    let tables = root.tables(notes, "node").into_iter().enumerate();
+    let nodes: Vec<_> =
+        tables.flat_map(|(index, (_, table))| read(notes, table, index, services)).collect();
+    check_names(notes, &nodes);
+    nodes
+}
+
 /// The nodes of one `[[node]]`, the `index`th of the file; none if it breaks a rule badly.
-pub(super) fn read(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Vec<NodeSpec> {
+fn read(
+    notes: &mut Notes,
+    mut table: Section<'_>,
+    index: usize,
+    services: &[ServiceSpec],
+) -> Vec<NodeSpec> {
     let at = |key: &str| format!("node[{index}].{key}");
-    let draft = Draft::read(notes, &mut table);
+    let draft = Draft::read(notes, &mut table, services);
     table.finish(notes);
     let Some((name, role)) = draft.name.clone().zip(draft.role) else { return Vec::new() };
     let behaviour = settle_behaviour(notes, &at, role, &draft);
     check_role(notes, &at, role, &draft);
-    let model = draft.command.map(Model::Command).or(draft.worker.map(Model::Builtin));
+    check_urls(notes, &at, role, &draft);
+    let url = draft.url.map(|url| Model::Url { url, cheap_url: draft.cheap_url });
+    let model = draft.command.map(Model::Command).or(draft.worker.map(Model::Builtin)).or(url);
     check_model(notes, &at, (role, behaviour), model.is_some());
     let given = Rao::new(100 * Rao::PER_UNIT);
     let stake = if role == Role::Validator { draft.stake.unwrap_or(given) } else { Rao::ZERO };
@@ -156,6 +191,31 @@ fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
     }
 }
 
+fn check_urls(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &Draft) {
+    if draft.url.is_some() && !matches!(role, Role::Miner | Role::Validator) {
+        let rule = format!("is for miners and validators, and the role here is {}", role.name());
+        notes.broken(&at("url"), rule, "Remove it, or change the role.".into());
+    }
+    if draft.url.is_some() && (draft.worker.is_some() || draft.command.is_some()) {
+        notes.broken(
+            &at("url"),
+            "cannot be combined with worker or command".into(),
+            "Remove all but one of them.".into(),
+        );
+    }
+    let is_two_faced = matches!(draft.behaviour, Behaviour::TwoFaced { .. });
+    let lacks = |key, url: &Option<String>| url.is_none() && !notes.has_problem(&at(key));
+    if is_two_faced && (lacks("url", &draft.url) || lacks("cheap_url", &draft.cheap_url)) {
+        let hint =
+            "Set url to the model for validators, and cheap_url to the one for users.".into();
+        notes.broken(&at("behaviour"), "needs url and cheap_url".into(), hint);
+    }
+    if !is_two_faced && draft.cheap_url.is_some() && !notes.has_problem(&at("behaviour")) {
+        let hint = "Remove it, or set behaviour = \"two-faced\".".into();
+        notes.broken(&at("cheap_url"), "is for two-faced miners".into(), hint);
+    }
+}
+
 /// A miner has a model, unless it is lazy.
 fn check_model(
     notes: &mut Notes,
@@ -169,9 +229,10 @@ fn check_model(
         notes.broken(&at("behaviour"), rule, "Remove worker and command.".into());
     }
     // One that was refused is not lacking.
-    let refused = ["worker", "command"].iter().any(|key| notes.has_problem(&at(key)));
+    let refused = ["worker", "command", "url"].iter().any(|key| notes.has_problem(&at(key)));
     if role == Role::Miner && !is_lazy && !has_model && !refused {
-        let hint = "Add `command = [...]`, or a `worker` from `ganglion worker list`.".to_owned();
+        let hint =
+            "Add `command = [...]`, a `url`, or a `worker` from `ganglion worker list`.".to_owned();
         let node = at("").trim_end_matches('.').to_owned();
         notes.broken(&node, "a miner needs a model".into(), hint);
     }
@@ -226,7 +287,7 @@ fn settle_behaviour(
     behaviour
 }
 
-pub(super) fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
+fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
     let mut seen = BTreeSet::new();
     for (index, node) in nodes.iter().enumerate() {
         if !seen.insert(node.name.as_str()) {

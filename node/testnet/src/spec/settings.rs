@@ -1,16 +1,37 @@
-//! `[settings]`: how validators anchor.
+//! `[settings]`: how validators anchor, and how all nodes serve users.
 
 use ganglion_base::document::{Notes, Section, take};
 use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
-/// The settings of anchors, which are the same in `node.toml`. `{name}` in a value stands for the validator's name.
+const FOR_ALL: [&str; 8] = [
+    "worker_api_key_file",
+    "worker_model",
+    "worker_concurrency",
+    "call_time_limit",
+    "gateway_queue_time",
+    "gateway_stall_timeout",
+    "api_hosts",
+    "cors_origins",
+];
+
+/// The settings, which are the same in `node.toml`. `{name}` in a value stands for the node's name.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     let mut section = root.table(notes, "settings");
     let mut given = Vec::new();
-    for setting in SETTINGS.iter().filter(|setting| setting.field.key.starts_with("anchor")) {
-        let text = section.read(notes, &setting.field, take::text);
+    for setting in SETTINGS.iter().filter(|setting| {
+        setting.field.key.starts_with("anchor") || FOR_ALL.contains(&setting.field.key)
+    }) {
+        let text = section.read(notes, &setting.field, |found| {
+            match (found.as_integer(), found.is_array() && setting.many) {
+                (Some(number), _) if setting.field.key == "worker_concurrency" => {
+                    Ok(number.to_string())
+                }
+                (_, true) => take::texts(found).map(|all| all.join(",")),
+                _ => take::text(found),
+            }
+        });
         given.extend(text.map(|text| (setting.field.key, text)));
     }
     section.finish(notes);

@@ -53,6 +53,14 @@ pub enum UpError {
         /// How it failed, with its last log line.
         reason: String,
     },
+    /// A `[[service]]` that does not get ready.
+    #[error("the service {name} failed to start: {reason}")]
+    Service {
+        /// Its name.
+        name: String,
+        /// How it failed, with its last log lines.
+        reason: String,
+    },
     /// A run of a fixed length was stopped before its nodes started.
     #[error("{0} before the nodes were started")]
     Interrupted(&'static str),
@@ -96,6 +104,7 @@ impl Diagnose for UpError {
             Self::Setup(error) => error.code(),
             Self::Spec(error) => error.code(),
             Self::Worker { .. } => Code::TESTNET_WORKER,
+            Self::Service { .. } => Code::TESTNET_SERVICE,
             Self::Interrupted(_) => Code::TESTNET_FAILED,
             Self::Running { .. } => Code::TESTNET_RUNNING,
             Self::Foreign { .. } => Code::TESTNET_FOREIGN,
@@ -111,7 +120,10 @@ impl Diagnose for UpError {
             Self::Setup(error) => error.fault(),
             Self::Spec(error) => error.fault(),
             Self::Running { .. } | Self::System { .. } => Fault::Environment,
-            Self::Foreign { .. } | Self::Model { .. } | Self::Worker { .. } => Fault::Input,
+            Self::Foreign { .. }
+            | Self::Model { .. }
+            | Self::Worker { .. }
+            | Self::Service { .. } => Fault::Input,
             Self::Ended { .. } | Self::Silent { .. } | Self::Interrupted(_) => Fault::Check,
         }
     }
@@ -130,7 +142,9 @@ impl Diagnose for UpError {
                      start another with --dir."
                 )
             }
-            Self::Foreign { .. } | Self::System { .. } => self.code().hint().into(),
+            Self::Foreign { .. } | Self::System { .. } | Self::Service { .. } => {
+                self.code().hint().into()
+            }
             Self::Model { name, .. } => {
                 format!("Test the worker on its own: `ganglion worker check -- {name}`.")
             }

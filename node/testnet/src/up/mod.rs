@@ -33,6 +33,7 @@ use super::observe::{self, Reply};
 use super::process;
 use super::report::Report;
 use super::screen::{Screen, Show};
+use super::services::Services;
 use super::setup::{self, State};
 use super::spec::Spec;
 
@@ -110,7 +111,7 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     let mut signals = watch_signals()?;
     let has_end = options.epochs.is_some();
     let mut run = tokio::select! {
-        run = Run::prepare(options, ganglion, base, &mut screen) => run?,
+        run = Box::pin(Run::prepare(options, ganglion, base, &mut screen)) => run?,
         how = asked_to_end(&mut signals) => {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
@@ -155,6 +156,7 @@ struct Run {
     /// Whether the behaviour of some node is to leave, and the look after it under way.
     may_leave: bool,
     leaving: Option<tokio::task::AbortHandle>,
+    services: Services,
 }
 
 impl Run {
@@ -174,6 +176,7 @@ impl Run {
             tokio::select! {
                 _ = tick.tick() => {
                     self.reap(screen)?;
+                    self.services.reap(screen);
                     start.advance(&fleet, screen)?;
                     self.take_offline();
                     self.load(screen).await;

@@ -43,7 +43,7 @@ impl Preflight {
         found.measure_miners(launcher, spec, screen).await?;
         let is_untried = |node: &&NodeSpec| {
             let is_measured = node.role == Role::Miner && launcher.pack().is_some();
-            matches!(node.model, Some(Model::Command(_)))
+            matches!(node.model, Some(Model::Command(_) | Model::Url { .. }))
                 && !is_measured
                 && !node.behaviour.never_starts()
         };

@@ -18,6 +18,8 @@ use crate::layout::Layout;
 use crate::observe::{NodeView, Observation};
 use crate::ports::Ports;
 use crate::screen::Screen;
+use crate::services::Services;
+use crate::serving::Audit;
 use crate::setup;
 use crate::setup::{Made, NodeRecord};
 use crate::spec::{Role, Spec};
@@ -31,9 +33,9 @@ impl Run {
         mut base: ganglion_types::Manifest,
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
-        let Options { layout, spec, genesis_in, epochs, .. } = options;
-        let (subnet, task) = ("0".repeat(64), base.task.clone());
-        let launcher = Launcher { ganglion, subnet, task, startup_ms: spec.worker_startup_ms };
+        let Options { layout, mut spec, genesis_in, epochs, .. } = options;
+        let services = Services::start(&mut spec, &layout, screen).await?;
+        let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
         let has_pack = launcher.pack().is_some();
         let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
         let dir = layout.dir().display().to_string();
@@ -56,6 +58,7 @@ impl Run {
         let text = manifest::render(&base);
         write(&layout, &made, &text, &spec)?;
         screen.note(&schedule(&base, wait.as_secs()));
+        base_url(&base, &made).inspect(|note| screen.note(note));
         // Free for the nodes only now: until here nobody else could take them.
         drop(ports);
         let nodes = made.into_iter().map(|one| {
@@ -88,6 +91,7 @@ impl Run {
             assertions: spec.assertions,
             may_leave: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
             leaving: None,
+            services,
         })
     }
 }
@@ -103,6 +107,19 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
     )
 }
 
+/// Where OpenAI clients reach a subnet that has a model.
+fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String> {
+    let task = manifest.task.task_type.as_str();
+    ganglion_openai::Route::ALL.iter().find(|route| route.task() == task)?;
+    let observer = made.iter().find(|one| one.record.role == Role::Observer)?;
+    let params = manifest.task.params.as_ref().map(ganglion_api::params_json).unwrap_or_default();
+    Some(format!(
+        "OpenAI base URL: {}/v1, model {:?}",
+        observer.record.api(),
+        ganglion_packs::model_name(task, &params)
+    ))
+}
+
 fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), UpError> {
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
     let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
@@ -112,10 +129,16 @@ fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), 
         ganglion_base::files::Access::Shared,
         true,
     )?;
+    let has_probes = spec.pack().is_some_and(|pack| pack.samples() == 0);
+    let audit = has_probes.then(|| Audit::new(made.iter().map(|one| &one.record))).transpose()?;
     for one in made {
         let model = one.record.model.as_ref().map(|model| spec.resolve(model));
         let record = NodeRecord { model, ..one.record.clone() };
-        setup::write_node(layout, &record, &bootnodes, text, &spec.settings)?;
+        let mut settings = spec.node_settings();
+        if let Some(audit) = &audit {
+            settings.extend(audit.join(&layout.node(&record.name), record.role)?);
+        }
+        setup::write_node(layout, &record, &bootnodes, text, &settings)?;
     }
     Ok(())
 }

@@ -27,6 +27,18 @@ area! { WORKERS "Workers and tasks"
         "Check that the miner's output has the shape that the scorer expects.";
     WORKER_FAILED "worker-failed" "A call to the worker failed."
         "Read the worker's standard error; docs/spec/worker.md specifies each method's parameters and result.";
+    MODEL_SERVER "model-server" "A model server cannot be used."
+        "Check that the server runs at that URL and that its API key is right.";
+    CALIBRATION "calibration" "No thresholds tell the honest server from the substitute."
+        "Raise --prompts or --max-tokens, and check that the honest server runs the reference's model.";
+    API_KEY_NAME "api-key-name" "The name of an API key is invalid, taken or unknown."
+        "List the keys with `ganglion api-key list`.";
+    API_KEY_FILE "api-key-file" "The file of API keys cannot be read or changed."
+        "Restore api-keys.json in the data directory from a backup, or remove it and create the keys again.";
+    CHAT_FAILED "chat-failed" "The gateway did not answer a chat request."
+        "Check that the subnet's task type is chat and that it has miners, with `ganglion metagraph`.";
+    RECEIPT_INVALID "receipt-invalid" "A receipt does not hold for this request and response."
+        "Give the request body as it was sent and the complete response as it was received.";
     WORKER_PIPE "worker-pipe" "The connection between a built-in worker and its node broke."
         "Read the node's log: the node restarts the worker unless it was stopped.";
     COMMAND_FORM "command-form" "The worker command is invalid."
@@ -71,6 +83,8 @@ area! { TESTNETS "Testnets"
          down`, or start another with --dir.";
     TESTNET_FOREIGN "testnet-foreign" "The directory is not empty and does not contain a testnet."
         "Choose an empty or new directory with --dir.";
+    TESTNET_SERVICE "testnet-service" "A service of the testnet did not get ready."
+        "Run its command in a terminal; check that it listens on its port, or raise its startup_timeout.";
     TESTNET_MODEL "testnet-model" "A testnet model cannot be used for mining."
         "Test it separately with `ganglion worker check`.";
     TESTNET_NO_WORKER "testnet-no-worker" "A miner or validator of a testnet has no worker for the task."

@@ -3,8 +3,10 @@
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
 use crate::rounds::{Cause, Outcome};
 
-const METHOD: Label =
-    words("method", &["hello", "forward", "make_task", "score", "feedback", "health"]);
+const METHOD: Label = words(
+    "method",
+    &["hello", "forward", "make_task", "score", "feedback", "health", "make_probe", "score_probe"],
+);
 const ROUTE: Label =
     at_most("route", 64, "the paths of [API.md](API.md), and `none` for unknown ones");
 /// Where the kernel shows it.
@@ -210,6 +212,8 @@ pub(super) const PROCESS: Section = Section {
             "Time from receiving an external task to its answers or its timeout",
         ),
         gauge("ganglion_process_resident_memory_bytes", Unit::Bytes, "Resident memory")
+            .since(LINUX),
+        gauge("ganglion_process_max_fds", Unit::Of("files"), "Limit on open file descriptors")
             .since(LINUX),
         gauge(
             "ganglion_process_memory_limit_bytes",

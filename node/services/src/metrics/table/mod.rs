@@ -4,6 +4,7 @@
 //! Every recorded metric must be listed here, and every listed metric must be recorded somewhere. Tests
 //! compare the table with the sources and with a running node.
 
+mod calls;
 mod libp2p;
 mod machine;
 mod network;
@@ -142,7 +143,7 @@ pub struct Section {
 }
 
 /// All of them, in the order of the page.
-pub const SECTIONS: [&Section; 12] = [
+pub const SECTIONS: [&Section; 13] = [
     &subnet::EPOCHS,
     &subnet::AGREEMENT,
     &subnet::REWARDS,
@@ -152,6 +153,7 @@ pub const SECTIONS: [&Section; 12] = [
     &machine::STORE,
     &machine::WORKER,
     &machine::HTTP,
+    &calls::CALLS,
     &machine::PROCESS,
     &network::NETWORK,
     &libp2p::LIBP2P,

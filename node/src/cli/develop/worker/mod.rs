@@ -1,5 +1,6 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
+mod calibrate;
 mod plan;
 mod play;
 mod report;
@@ -41,6 +42,21 @@ pub(crate) struct WorkerArgs {
     /// Run this built-in worker until standard input closes, as the node does
     #[arg(value_name = "NAME", required = true)]
     name: Option<String>,
+    /// The model server of a worker that uses one, as in the setting `worker_url`
+    #[arg(long, value_name = "URL")]
+    url: Option<String>,
+    /// File with that server's API key
+    #[arg(long, value_name = "FILE", requires = "url")]
+    api_key_file: Option<std::path::PathBuf>,
+    /// The model to request from that server
+    #[arg(long, value_name = "NAME", requires = "url")]
+    model: Option<String>,
+    /// Requests that this server works on at once
+    #[arg(long, value_name = "COUNT", requires = "url")]
+    concurrency: Option<u32>,
+    /// The scorer that model-server runs if its node is a validator
+    #[arg(long, hide = true)]
+    scorer: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -60,6 +76,7 @@ Examples:
   ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
   ganglion worker check digits-knn")]
     Check(Box<CheckArgs>),
+    Calibrate(Box<calibrate::CalibrateArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -92,15 +109,20 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
                 }
             })
         }
-        (None, Some(name)) => Ok(models::run(&name)?),
+        (Some(WorkerCommand::Calibrate(args)), _) => calibrate::run(global, &args),
+        (None, Some(name)) => {
+            let WorkerArgs { api_key_file: key_file, model, concurrency, .. } = args;
+            let server =
+                args.url.map(|url| models::ServerOptions { url, key_file, model, concurrency });
+            Ok(models::run_with(&name, server, args.scorer.as_deref())?)
+        }
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }
 }
 
 fn list(global: &Global) -> Result<(), Failure> {
     if global.json {
-        let rows: Vec<_> = models::BUILTINS
-            .iter()
+        let rows: Vec<_> = models::builtins()
             .map(|b| json!({"name": b.name, "role": b.role, "task": b.task, "about": b.about}))
             .collect();
         return output::print_json(&json!({"schema": "ganglion/workers/1", "workers": rows}));
@@ -110,9 +132,9 @@ fn list(global: &Global) -> Result<(), Failure> {
             Role::Miner => "miner",
             Role::Validator => "validator",
         };
-        format!("{:<16} {role:<10} {:<7} {}\n", b.name, b.task, b.about)
+        format!("{:<19} {role:<10} {:<10} {}\n", b.name, b.task, b.about)
     };
-    output::print(&models::BUILTINS.iter().map(line).collect::<String>())
+    output::print(&models::builtins().map(line).collect::<String>())
 }
 
 async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {

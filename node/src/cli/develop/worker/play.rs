@@ -263,7 +263,7 @@ impl Players {
         let at_once = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
         let mut calls = futures::stream::iter(calls).buffer_unordered(at_once.max(1));
         while let Some(scores) = calls.next().await {
-            match scores.as_deref() {
+            match scores.as_ref().map(|scored| &scored.scores[..]) {
                 Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
                 Ok(_) => outcome.scorer_errors.add("the score is not a number from 0 to 1".into()),
                 Err(error) => outcome.scorer_errors.add(explain(error)),

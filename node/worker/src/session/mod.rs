@@ -3,6 +3,8 @@
 //! A call that times out returns to its caller at once, but keeps its slot until the worker answers it
 //! or counts as hung, so a worker never has more calls in flight than it asked for.
 
+mod streams;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -16,8 +18,8 @@ use crate::handle::WorkerState;
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
 use crate::protocol::{
-    CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, PROTOCOL, Request, RequestLine, Role, RpcError,
-    WorkerInfo,
+    CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, PROTOCOL, Request, RequestLine, RequestParams,
+    Role, RpcError, STREAM, WorkerInfo,
 };
 use crate::queue::{Call, CallResult, Class};
 
@@ -48,6 +50,8 @@ struct Flight {
     cutoff: Option<Instant>,
     /// Whether it was found to be in the way, and a restart would not have helped.
     tolerated: bool,
+    /// When the worker was told to stop it.
+    cancelled: Option<Instant>,
 }
 
 pub(crate) struct Session {
@@ -147,6 +151,7 @@ impl Session {
     }
 
     async fn step(&mut self) -> Result<(), String> {
+        self.cancel_abandoned();
         // New parameters wait for the calls under way, and hold back the others.
         let reassigned = self.assignment.has_changed().unwrap_or(false);
         if reassigned && (self.flights.is_empty() || self.outside().next().is_some()) {
@@ -300,7 +305,9 @@ impl Session {
             Request::Score(score) => score.task.clone_from(&self.task),
             _ => {}
         }
-        let (params, method) = (&call.request, call.request.method());
+        let stream = call.chunks.is_some() && self.link.facts().features.has(STREAM);
+        let (params, method) =
+            (RequestParams { request: &call.request, stream }, call.request.method());
         let line = RequestLine { jsonrpc: "2.0", id: self.next_id, method, params };
         let bytes_max = self.link.spec.payloads.line();
         let error = match serde_json::to_vec(&line) {
@@ -310,7 +317,10 @@ impl Session {
                     // A `score` is never sent twice, and its answers are the bulk of a round.
                     score.responses = Vec::new();
                 }
-                self.flights.insert(self.next_id, Flight { call, sent, cutoff, tolerated: false });
+                self.flights.insert(
+                    self.next_id,
+                    Flight { call, sent, cutoff, tolerated: false, cancelled: None },
+                );
                 self.next_id += 1;
                 return self.fit_line_limit();
             }
@@ -329,8 +339,12 @@ impl Session {
         self.child.stdout.bytes_max = self.link.spec.payloads.tasks_line(tasks.max().unwrap_or(0));
     }
 
-    /// An outside call is in the way of a round: restarts the worker if that can still save the round.
+    /// An outside call is in the way of a round: cancels it, or else restarts the worker if that can
+    /// still save the round.
     fn on_blocked(&mut self) -> Result<(), String> {
+        if self.cancel_outside() {
+            return Ok(());
+        }
         if self.link.isolation().restart_helps(Instant::now()) {
             return Err("an external call blocked the round's tasks".into());
         }
@@ -427,7 +441,10 @@ impl Session {
         }
     }
 
-    fn on_notification(&self, method: &str, params: Option<&RawValue>) {
+    fn on_notification(&mut self, method: &str, params: Option<&RawValue>) {
+        if method == "chunk" {
+            return self.on_chunk(params);
+        }
         // Unknown notifications are left to later versions of the protocol.
         if method == "log"
             && let Some(log) =
@@ -478,11 +495,12 @@ fn blocked_at(
 ) -> Option<Instant> {
     let oldest = |class| flights.values().find(|flight| flight.call.class == class);
     let outside = oldest(Class::Outside).filter(|flight| !flight.tolerated)?;
-    outside.cutoff.or_else(|| {
+    let blocked = outside.cutoff.or_else(|| {
         let round = oldest(Class::Round).filter(|round| round.sent >= outside.sent)?;
         let since = served_at.map_or(round.sent, |at| at.max(round.sent));
         Some(link.isolation().stalled_at(since, round.call.deadline))
-    })
+    })?;
+    Some(outside.cancelled.map_or(blocked, |at| blocked.max(at + streams::CANCEL_TIME)))
 }
 
 /// Ends the calls that a process went down with. A round's task is sent again unless it is known to

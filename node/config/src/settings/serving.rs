@@ -1,0 +1,219 @@
+//! Settings of the model server, the gateway and a validator's probes.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::resolve::{Resolver, number, time};
+use super::table::{Setting, setting};
+
+pub(super) const WORKER_URL: Setting = setting!(
+    "worker_url",
+    "GANGLION_WORKER_URL",
+    false,
+    "URL",
+    "http://HOST:PORT or https://HOST, with an optional path",
+    "",
+    "A running server to use as the worker: a miner's model, or the reference model of a validator's \
+     scorer. For chat and embeddings it must be OpenAI-compatible; for other tasks each input is \
+     posted to the URL, and the response is the output."
+);
+pub(super) const WORKER_API_KEY_FILE: Setting = setting!(
+    "worker_api_key_file",
+    "GANGLION_WORKER_API_KEY_FILE",
+    false,
+    "path",
+    "a readable file",
+    "",
+    "File whose first line is the API key of the server at worker_url."
+);
+pub(super) const WORKER_MODEL: Setting = setting!(
+    "worker_model",
+    "GANGLION_WORKER_MODEL",
+    false,
+    "name",
+    "a model of that server",
+    "",
+    "The model to request from the server at worker_url. If unset, the subnet's model if the server \
+     lists it, and else the first that it lists."
+);
+pub(super) const WORKER_CONCURRENCY: Setting = setting!(
+    "worker_concurrency",
+    "GANGLION_WORKER_CONCURRENCY",
+    false,
+    "requests",
+    "auto, or 1 to 1024",
+    "\"auto\"",
+    "Requests that the server at worker_url works on at once; a quarter, from 1 to 16, is kept for \
+     rounds. auto asks llama-server for its slots, and assumes 1024 for other servers."
+);
+pub(super) const CALL_TIME_LIMIT: Setting = setting!(
+    "call_time_limit",
+    "GANGLION_CALL_TIME_LIMIT",
+    false,
+    "time",
+    "1s to 24h",
+    "\"10m\"",
+    "Longest time for a user's call, both at this node's gateway and at its worker."
+);
+pub(super) const GATEWAY: Setting = setting!(
+    "gateway",
+    "GANGLION_GATEWAY",
+    false,
+    "address:port",
+    "an address of this machine",
+    "",
+    "Address of a second listener that serves only the OpenAI routes, for exposure to others. Off \
+     loopback it requires a key from `ganglion api-key create`."
+);
+pub(super) const GATEWAY_QUEUE_TIME: Setting = setting!(
+    "gateway_queue_time",
+    "GANGLION_GATEWAY_QUEUE_TIME",
+    false,
+    "time",
+    "1s to 24h",
+    "\"10s\"",
+    "How long a call waits while all suitable miners are busy, before it fails with status 429."
+);
+pub(super) const GATEWAY_STALL_TIMEOUT: Setting = setting!(
+    "gateway_stall_timeout",
+    "GANGLION_GATEWAY_STALL_TIMEOUT",
+    false,
+    "time",
+    "1s to 24h",
+    "\"1m\"",
+    "How long a miner may take for its first token, and for each further one."
+);
+pub(super) const API_HOSTS: Setting = setting!(
+    "api_hosts",
+    "GANGLION_API_HOSTS",
+    true,
+    "host names",
+    "0 to 32 names without a port",
+    "[]",
+    "Host names under which the API and the gateway may be called, besides localhost and IP addresses."
+);
+pub(super) const CORS_ORIGINS: Setting = setting!(
+    "cors_origins",
+    "GANGLION_CORS_ORIGINS",
+    true,
+    "origins",
+    "0 to 32, such as https://app.example.org, or *",
+    "[]",
+    "Origins of the web pages that may call the OpenAI routes from a browser."
+);
+pub(super) const AUDIT_GATEWAYS: Setting = setting!(
+    "audit_gateways",
+    "GANGLION_AUDIT_GATEWAYS",
+    true,
+    "URLs",
+    "0 to 8 base URLs",
+    "[]",
+    "Gateways through which a validator also sends its probes. Run them yourself, under unregistered \
+     hotkeys and at other addresses, so that miners take their calls for users'."
+);
+pub(super) const AUDIT_TOKEN_FILE: Setting = setting!(
+    "audit_token_file",
+    "GANGLION_AUDIT_TOKEN_FILE",
+    false,
+    "path",
+    "a file whose first line has at least 16 characters",
+    "",
+    "File with a secret that a validator shares with its audit gateways. A gateway that has it lets \
+     requests with that secret name their miner."
+);
+
+/// How a miner treats users. Only a testnet's nodes can be anything but honest.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "is", rename_all = "kebab-case")]
+pub enum Conduct {
+    /// Like validators.
+    #[default]
+    Honest,
+    /// Always answers "busy".
+    Closed,
+    /// Serves a cheaper model to every caller that is not a validator.
+    TwoFaced {
+        /// The cheaper model's server.
+        cheap_url: String,
+        /// Whether it does so only at temperatures above 0.
+        sampled_only: bool,
+    },
+}
+
+/// These settings, by their keys.
+#[derive(Clone, Debug)]
+#[allow(missing_docs, reason = "the settings table describes them")]
+pub struct Serving {
+    pub worker_url: Option<String>,
+    pub worker_api_key_file: Option<PathBuf>,
+    pub worker_model: Option<String>,
+    pub worker_concurrency: Option<u32>,
+    pub call_time_limit: Duration,
+    pub gateway: Option<SocketAddr>,
+    pub gateway_queue_time: Duration,
+    pub gateway_stall_timeout: Duration,
+    pub api_hosts: Vec<String>,
+    pub cors_origins: Vec<String>,
+    pub audit_gateways: Vec<String>,
+    pub audit_token_file: Option<PathBuf>,
+    /// Not a setting.
+    pub conduct: Conduct,
+}
+
+fn url(text: &str) -> Result<String, String> {
+    ganglion_openai::check_url(text).map(|_| text.to_owned()).map_err(str::to_owned)
+}
+
+fn host(text: &str) -> Result<String, String> {
+    let is_plain =
+        !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
+    is_plain
+        .then(|| text.to_owned())
+        .ok_or_else(|| "must be a host name without a scheme or port".into())
+}
+
+fn origin(text: &str) -> Result<String, String> {
+    let is_bare = |rest: &str| !rest.is_empty() && !rest.contains(['/', ' ', '*']);
+    let is_origin = text == "*" || text.split_once("://").is_some_and(|(_, rest)| is_bare(rest));
+    is_origin
+        .then(|| text.to_ascii_lowercase())
+        .ok_or_else(|| "must be a scheme and a host without a path, or *".into())
+}
+
+impl Resolver<'_> {
+    fn file(&mut self, setting: &Setting) -> Option<PathBuf> {
+        let text = self.one(setting, |text| Ok(text.to_owned()));
+        self.path(setting, text)
+    }
+
+    pub(super) fn serving(&mut self) -> Serving {
+        let concurrency =
+            |text: &str| if text == "auto" { Ok(None) } else { number(text, 1, 1_024).map(Some) };
+        let serving = Serving {
+            worker_url: self.one(&WORKER_URL, url),
+            worker_api_key_file: self.file(&WORKER_API_KEY_FILE),
+            worker_model: self.one(&WORKER_MODEL, |text| Ok(text.to_owned())),
+            worker_concurrency: self.one(&WORKER_CONCURRENCY, concurrency).flatten(),
+            call_time_limit: self.one(&CALL_TIME_LIMIT, time).unwrap_or_default(),
+            gateway: self.one(&GATEWAY, |text| {
+                text.parse().map_err(|_| "must be an IP address and a port".into())
+            }),
+            gateway_queue_time: self.one(&GATEWAY_QUEUE_TIME, time).unwrap_or_default(),
+            gateway_stall_timeout: self.one(&GATEWAY_STALL_TIMEOUT, time).unwrap_or_default(),
+            api_hosts: self.list(&API_HOSTS, 0, 32, host),
+            cors_origins: self.list(&CORS_ORIGINS, 0, 32, origin),
+            audit_gateways: self.list(&AUDIT_GATEWAYS, 0, 8, url),
+            audit_token_file: self.file(&AUDIT_TOKEN_FILE),
+            conduct: Conduct::Honest,
+        };
+        if let (Some(first), None) = (serving.audit_gateways.first(), &serving.audit_token_file) {
+            self.problem(&AUDIT_GATEWAYS, &self.source(&AUDIT_GATEWAYS), first, NEEDS_TOKEN);
+        }
+        serving
+    }
+}
+
+pub(super) const NEEDS_TOKEN: &str = "needs audit_token_file";

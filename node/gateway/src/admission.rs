@@ -1,0 +1,267 @@
+//! Decides at once which calls a miner takes.
+//!
+//! Each caller is entitled to a share of the capacity by its stake, and callers without stake share
+//! a reserve. Idle capacity is lent to anybody. A caller that is refused within its share leaves a
+//! *claim*, and the slots that come free are not lent out while claims wait for them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ganglion_types::Hotkey;
+use metrics::gauge;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use crate::lock;
+use crate::metrics::{Counted, MINER_ACTIVE, MINER_CAPACITY};
+
+/// The part of the capacity that is reserved for callers without stake.
+const UNSTAKED_SHARE: f64 = 0.2;
+/// How long a claim lasts. A waiting gateway renews it ten times a second.
+const CLAIM_TIME: Duration = Duration::from_millis(500);
+const CLAIMS_MAX: usize = 1_024;
+
+/// Who calls.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Caller {
+    /// Its hotkey.
+    pub hotkey: Hotkey,
+    /// Its part of all stake, 0 to 1.
+    pub stake: f64,
+}
+
+#[derive(Debug)]
+struct Running {
+    since: Instant,
+    has_output: bool,
+    evict: Arc<Notify>,
+}
+
+#[derive(Debug)]
+struct Claim {
+    caller: Caller,
+    until: Instant,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    capacity: usize,
+    /// Whether calls are taken only while none waits for its first output.
+    congested: bool,
+    last_id: u64,
+    running: BTreeMap<u64, Running>,
+    /// Running calls of each caller that has any, and whether it has stake.
+    held: BTreeMap<Hotkey, (usize, bool)>,
+    /// Oldest first.
+    claims: Vec<Claim>,
+}
+
+impl State {
+    #[allow(clippy::cast_precision_loss, reason = "counts of calls are small")]
+    fn is_within_share(&self, caller: &Caller) -> bool {
+        let (capacity, own) =
+            (self.capacity as f64, self.held.get(&caller.hotkey).map_or(0, |held| held.0));
+        if caller.stake > 0.0 {
+            return (own as f64) < capacity * (1.0 - UNSTAKED_SHARE) * caller.stake;
+        }
+        // Keys are free, so these callers have one share between them.
+        let unstaked = self.held.values().filter(|(_, has_stake)| !has_stake);
+        let together: usize = unstaked.map(|(calls, _)| calls).sum();
+        (together as f64) < capacity * UNSTAKED_SHARE
+    }
+
+    /// The order in which waiting callers are served; 0 is first. A caller that holds no slot goes
+    /// before those that borrow, so that one busy gateway cannot lock out all others.
+    fn rank(&self, caller: &Caller) -> u8 {
+        match (self.is_within_share(caller), self.held.contains_key(&caller.hotkey)) {
+            (true, _) => 0,
+            (false, false) => 1,
+            (false, true) => 2,
+        }
+    }
+
+    /// Whether a slot is left for `caller` after the claims before it; else renews its claim.
+    fn has_slot_for(&mut self, caller: Caller, now: Instant) -> bool {
+        self.claims.retain(|claim| now < claim.until);
+        let free = self.capacity.saturating_sub(self.running.len());
+        if free > 0 && self.claims.is_empty() {
+            return true;
+        }
+        let own = self.claims.iter().position(|claim| claim.caller.hotkey == caller.hotkey);
+        let place = (self.rank(&caller), own.unwrap_or(usize::MAX));
+        let ahead = self
+            .claims
+            .iter()
+            .enumerate()
+            .filter(|(at, claim)| (self.rank(&claim.caller), *at) < place);
+        if free > 0 && ahead.count() < free {
+            own.map(|own| self.claims.remove(own));
+            return true;
+        }
+        let claim = Claim { caller, until: now + CLAIM_TIME };
+        match own {
+            Some(own) => self.claims[own] = claim,
+            None if caller.stake > 0.0 || self.claims.len() < CLAIMS_MAX => self.claims.push(claim),
+            None => {}
+        }
+        false
+    }
+}
+
+/// The calls that a miner is serving. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct Admission(Arc<Mutex<State>>);
+
+impl Admission {
+    /// Sets how many calls may run at once.
+    pub fn set_capacity(&self, capacity: usize) {
+        if std::mem::replace(&mut lock(&self.0).capacity, capacity) != capacity {
+            gauge!(MINER_CAPACITY).set(u32::try_from(capacity).unwrap_or(u32::MAX));
+        }
+    }
+
+    /// A slot for one call, or `None` if the miner is busy.
+    #[must_use]
+    pub fn admit(&self, caller: Caller) -> Option<Permit> {
+        let (now, mut state) = (Instant::now(), lock(&self.0));
+        let is_held_up = state.congested && state.running.values().any(|call| !call.has_output);
+        if is_held_up || !state.has_slot_for(caller, now) {
+            return None;
+        }
+        state.last_id += 1;
+        let (id, evict) = (state.last_id, Arc::<Notify>::default());
+        state
+            .running
+            .insert(id, Running { since: now, has_output: false, evict: Arc::clone(&evict) });
+        state.held.entry(caller.hotkey).or_insert((0, caller.stake > 0.0)).0 += 1;
+        let _counted = Counted::new(MINER_ACTIVE);
+        Some(Permit { admission: self.clone(), id, caller: caller.hotkey, evict, _counted })
+    }
+
+    /// Evicts the calls that have waited longer than `patience` for their first output. They are
+    /// queued in the model server, in front of the round's tasks, and their gateways fail over. If
+    /// there were any, the server's queue is kept short until [`Self::relax`].
+    pub fn evict_waiting(&self, patience: Duration) {
+        let state = &mut *lock(&self.0);
+        for call in state
+            .running
+            .values()
+            .filter(|call| !call.has_output && call.since.elapsed() > patience)
+        {
+            call.evict.notify_one();
+            state.congested = true;
+        }
+    }
+
+    /// Evicts every call.
+    pub fn evict_all(&self) {
+        let mut state = lock(&self.0);
+        state.running.values().for_each(|call| call.evict.notify_one());
+        state.congested = true;
+    }
+
+    /// Takes calls up to the capacity again.
+    pub fn relax(&self) {
+        lock(&self.0).congested = false;
+    }
+}
+
+/// The slot of one call, freed on drop.
+#[derive(Debug)]
+pub struct Permit {
+    admission: Admission,
+    id: u64,
+    caller: Hotkey,
+    evict: Arc<Notify>,
+    _counted: Counted,
+}
+
+impl Permit {
+    /// Records that the model has produced output.
+    pub fn has_output(&self) {
+        lock(&self.admission.0).running.entry(self.id).and_modify(|call| call.has_output = true);
+    }
+
+    /// Waits until the call must give way to a round.
+    pub async fn evicted(&self) {
+        self.evict.notified().await;
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut state = lock(&self.admission.0);
+        state.running.remove(&self.id);
+        match state.held.get_mut(&self.caller) {
+            Some((calls @ 2.., _)) => *calls -= 1,
+            _ => drop(state.held.remove(&self.caller)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    fn caller(key: u8, stake: f64) -> Caller {
+        Caller { hotkey: Hotkey::new([key; 32]), stake }
+    }
+
+    fn with_capacity(capacity: usize) -> Admission {
+        let admission = Admission::default();
+        admission.set_capacity(capacity);
+        admission
+    }
+
+    /// The slots of each caller after all have kept asking while the oldest call keeps ending.
+    fn settled(callers: &[Caller]) -> Vec<usize> {
+        let (admission, mut running) = (with_capacity(20), std::collections::VecDeque::new());
+        for _ in 0..200 {
+            running.pop_front();
+            for (at, caller) in callers.iter().enumerate() {
+                running
+                    .extend(std::iter::from_fn(|| admission.admit(*caller)).map(|slot| (at, slot)));
+            }
+        }
+        (0..callers.len()).map(|at| running.iter().filter(|(own, _)| *own == at).count()).collect()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn capacity_is_lent_when_idle_and_shared_by_stake_when_not() {
+        assert_eq!(settled(&[caller(1, 0.0)]), [20]);
+        assert_eq!(settled(&[caller(1, 0.0), caller(2, 0.75), caller(3, 0.25)]), [4, 12, 4]);
+        let free_keys = settled(&[caller(1, 0.0), caller(2, 0.0), caller(3, 0.0), caller(4, 1.0)]);
+        assert!(free_keys[3] >= 16 && free_keys.iter().sum::<usize>() == 20, "{free_keys:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_claim_holds_a_slot_until_it_expires() {
+        let (admission, hog) = (with_capacity(2), caller(1, 0.0));
+        let (_first, second) = (admission.admit(hog).unwrap(), admission.admit(hog).unwrap());
+        assert!(admission.admit(caller(2, 0.0)).is_none());
+        drop(second);
+        assert!(admission.admit(hog).is_none());
+        tokio::time::advance(CLAIM_TIME).await;
+        assert!(admission.admit(hog).is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_round_evicts_only_calls_without_output() {
+        let admission = with_capacity(9);
+        let admit = || admission.admit(caller(1, 0.0));
+        let (streaming, queued) = (admit().unwrap(), admit().unwrap());
+        streaming.has_output();
+        tokio::time::advance(Duration::from_secs(2)).await;
+        admission.evict_waiting(Duration::from_secs(1));
+        assert!(
+            queued.evicted().now_or_never().is_some()
+                && streaming.evicted().now_or_never().is_none()
+        );
+        assert!(admit().is_none());
+        admission.relax();
+        assert!(admit().is_some());
+    }
+}

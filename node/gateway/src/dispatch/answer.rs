@@ -1,0 +1,178 @@
+//! Receives and checks one miner's answer.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use ganglion_openai::{Delta, Output, OutputError, Request, canonical};
+use ganglion_types::{Digest, Hotkey, SubnetId};
+use tokio::time::{Instant, timeout_at};
+
+use super::Dispatcher;
+use crate::budget::Held;
+use crate::receipt::{self, Signed};
+use crate::routing::Lease;
+use crate::wire::{End, Failure, Head, Reply, SILENCE};
+use crate::{Link, Subnet};
+
+/// A message is JSON, in which text may be several times its size.
+const MESSAGE_FACTOR: usize = 2;
+const MESSAGE_BYTES_MIN: usize = 64 << 10;
+
+/// An open call whose request has been sent.
+pub(super) struct Exchange {
+    link: Box<dyn Link>,
+    limit: usize,
+    deadline: Instant,
+    /// How long the model may go without output.
+    stall: Duration,
+}
+
+impl Exchange {
+    pub(super) async fn open(
+        dispatcher: &Dispatcher,
+        miner: Hotkey,
+        (head, body): (Head, &[u8]),
+        (limit, stall): (usize, Duration),
+    ) -> Result<Self, Failure> {
+        let now = Instant::now();
+        let link = dispatcher.node.call(miner, &head.encode()).await?;
+        // A little longer than the miner has, so that its reason arrives.
+        let deadline = now + Duration::from_millis(u64::from(head.deadline_ms) + 250);
+        // A second more for each 64 KiB allows for slow links.
+        let sending = SILENCE + Duration::from_secs((body.len() >> 16) as u64);
+        let sent = timeout_at(deadline.min(now + sending), link.send(body)).await;
+        sent.map_err(|_| Failure::Stalled)?;
+        Ok(Self { link, limit: MESSAGE_BYTES_MIN + limit * MESSAGE_FACTOR, deadline, stall })
+    }
+
+    /// The next message that is neither a heartbeat nor a failure.
+    pub(super) async fn receive(&self) -> Result<Reply, Failure> {
+        let stalled_at = Instant::now() + self.stall;
+        loop {
+            let now = Instant::now();
+            let until = stalled_at.min(self.deadline);
+            let late = if until == self.deadline { Failure::Timeout } else { Failure::Stalled };
+            let message = self.link.receive(self.limit, SILENCE);
+            let message =
+                timeout_at(until, message).await.ok().filter(|_| now < until).ok_or(late)??;
+            match Reply::parse(&message).ok_or(Failure::Protocol)? {
+                Reply::Working => tokio::task::yield_now().await,
+                Reply::Failure(failure) => return Err(failure),
+                reply => return Ok(reply),
+            }
+        }
+    }
+
+    /// A task's output and its receipt, which is not checked here.
+    pub(super) async fn task_output(&self) -> Result<(Bytes, End), Failure> {
+        let Reply::Output(output) = self.receive().await? else { return Err(Failure::Protocol) };
+        let Reply::End(end) = self.receive().await? else { return Err(Failure::Protocol) };
+        Ok((output, end))
+    }
+}
+
+/// A miner's answer, complete or still arriving. Dropping it cancels the call.
+pub struct Answer {
+    /// The output so far. Its choices have finish reasons only once the receipt has been verified.
+    pub output: Output,
+    /// The verified receipt, once the answer is complete.
+    pub signed: Option<Signed>,
+    /// When the first output arrived.
+    pub(crate) first_output: Option<Instant>,
+    /// Deltas that [`Self::next`] has not returned yet.
+    pub(super) unread: Vec<Delta>,
+    pub(super) lease: Option<Lease>,
+    exchange: Exchange,
+    held: Held,
+    subnet: SubnetId,
+    caller: Hotkey,
+    nonce: u64,
+    request: Digest,
+}
+
+impl std::fmt::Debug for Answer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Answer").field("signed", &self.signed).finish_non_exhaustive()
+    }
+}
+
+impl Answer {
+    pub(super) fn new(
+        exchange: Exchange,
+        subnet: &Subnet,
+        (request, nonce): (&Request, u64),
+        held: Held,
+    ) -> Self {
+        Self {
+            output: Output::new(request, subnet.output_limit),
+            signed: None,
+            first_output: None,
+            unread: Vec::new(),
+            lease: None,
+            exchange,
+            held,
+            subnet: subnet.id,
+            caller: subnet.me,
+            nonce,
+            request: receipt::digest(&subnet.me, nonce, request.route, &request.canonical),
+        }
+    }
+
+    /// The next deltas; none once the answer is complete and its receipt verified.
+    ///
+    /// # Errors
+    /// Why the answer will not be completed.
+    pub async fn next(&mut self) -> Result<Vec<Delta>, Failure> {
+        let Some(mut lease) = self.lease.take() else {
+            return Ok(std::mem::take(&mut self.unread));
+        };
+        while self.unread.is_empty() && self.signed.is_none() {
+            self.unread = self.read(&lease).await.inspect_err(|failure| {
+                lease.failed(*failure);
+                lease.penalize();
+            })?;
+        }
+        self.lease = self.signed.is_none().then_some(lease);
+        Ok(std::mem::take(&mut self.unread))
+    }
+
+    /// Handles one message.
+    pub(super) async fn read(&mut self, lease: &Lease) -> Result<Vec<Delta>, Failure> {
+        let broken = |error| {
+            if error == OutputError::TooLarge { Failure::TooLarge } else { Failure::Protocol }
+        };
+        let mut deltas = Vec::new();
+        match self.exchange.receive().await? {
+            Reply::Deltas(new) if !new.is_empty() => {
+                new.iter().try_for_each(|delta| self.output.add(delta)).map_err(broken)?;
+                deltas = new;
+            }
+            Reply::Vectors(vectors) => self.output.set_vectors(vectors).map_err(broken)?,
+            Reply::End(end) => {
+                self.output.end(&end.finish).map_err(broken)?;
+                self.output.usage = end.usage;
+                self.signed = Some(self.verify(lease, &end.receipt)?);
+            }
+            _ => return Err(Failure::Protocol),
+        }
+        self.first_output.get_or_insert_with(|| {
+            lease.answered();
+            Instant::now()
+        });
+        self.held.grow_to(self.output.bytes()).then_some(deltas).ok_or(Failure::Overloaded)
+    }
+
+    fn verify(&self, lease: &Lease, receipt: &str) -> Result<Signed, Failure> {
+        let output = canonical::output(&self.output);
+        let expected = receipt::statement(lease.miner.hotkey, self.request, &output, 0);
+        receipt::check(receipt, &self.subnet, &expected).map_err(|_| Failure::Receipt)?;
+        Ok(Signed {
+            uid: lease.miner.uid,
+            hotkey: lease.miner.hotkey.to_string(),
+            caller: self.caller.to_string(),
+            nonce: self.nonce.to_string(),
+            subnet: self.subnet.to_hex(),
+            receipt: receipt.to_owned(),
+        })
+    }
+}

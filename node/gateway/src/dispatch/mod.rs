@@ -1,0 +1,191 @@
+//! Sends calls to miners, and moves them to another miner until one has produced output.
+
+mod answer;
+mod search;
+
+use std::hash::{BuildHasher as _, Hasher as _, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use ganglion_openai::Request;
+use ganglion_types::Hotkey;
+use tokio::time::Instant;
+
+pub use self::answer::Answer;
+use self::answer::Exchange;
+pub use self::search::Search;
+use self::search::{NEAR, Plan};
+use crate::budget::Budget;
+use crate::routing::{Lease, Router, Wish};
+use crate::wire::{Failure, Head};
+use crate::{Node, Subnet};
+
+/// Requests that agree in so many first bytes prefer the same miner, whose cache holds them.
+const PREFIX_BYTES: usize = 256;
+
+/// A gateway's time limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timeouts {
+    /// For a whole call.
+    pub call: Duration,
+    /// For waiting while all suitable miners are busy.
+    pub queue: Duration,
+    /// For the first token, and for each further one.
+    pub stall: Duration,
+}
+
+/// Why a call has no answer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum CallError {
+    /// There is no miner to ask, or the named one is not registered.
+    #[error("the subnet has no such miner")]
+    NoMiner,
+    /// The most telling failure of the miners that were asked.
+    #[error(transparent)]
+    Miner(Failure),
+}
+
+/// Calls miners on behalf of a node. Clones share what they have observed.
+#[derive(Clone)]
+pub struct Dispatcher {
+    node: Arc<dyn Node>,
+    router: Arc<Router>,
+    timeouts: Timeouts,
+    pub(crate) budget: Budget,
+    hasher: RandomState,
+}
+
+impl std::fmt::Debug for Dispatcher {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Dispatcher").field("timeouts", &self.timeouts).finish_non_exhaustive()
+    }
+}
+
+fn millis(time: Duration) -> u32 {
+    u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
+}
+
+impl Dispatcher {
+    /// A dispatcher that has observed nothing yet.
+    #[must_use]
+    pub fn new(node: Arc<dyn Node>, timeouts: Timeouts) -> Self {
+        Self {
+            node,
+            router: Arc::default(),
+            timeouts,
+            budget: Budget::default(),
+            hasher: RandomState::new(),
+        }
+    }
+
+    /// The subnet now.
+    #[must_use]
+    pub fn subnet(&self) -> Arc<Subnet> {
+        self.node.subnet()
+    }
+
+    /// Sends `body`, which parses as `request`, to the best miner or to the `named` one. Returns at
+    /// the first output if the request is a stream, and else with the verified answer.
+    ///
+    /// # Errors
+    /// Why no miner answered.
+    pub async fn ask(
+        &self,
+        request: &Request,
+        body: &[u8],
+        named: Option<Hotkey>,
+    ) -> Result<Answer, CallError> {
+        let (subnet, deadline) = (self.subnet(), Instant::now() + self.timeouts.call);
+        // A probe must find out within an epoch that its miner is always busy.
+        let queue_time = self.timeouts.queue.min(named.map_or(Duration::MAX, |_| subnet.epoch / 8));
+        let wish = Wish { near: NEAR, prefix: self.prefix(request) };
+        let plan = Plan { wish, exhaustive: false, queue_time };
+        let mut search = Search::new(&self.router, &subnet, plan, |one| {
+            named.is_none_or(|key| key == one.hotkey)
+        });
+        loop {
+            let lease = search.next().await?;
+            match self.attempt(&subnet, &lease, (request, body), deadline).await {
+                Ok(mut answer) => {
+                    search.succeeded();
+                    answer.lease = answer.signed.is_none().then_some(lease);
+                    return Ok(answer);
+                }
+                Err(failure) => {
+                    search.failed(lease, failure);
+                    if failure == Failure::Overloaded || Instant::now() >= deadline {
+                        return Err(CallError::Miner(failure));
+                    }
+                }
+            }
+        }
+    }
+
+    async fn attempt(
+        &self,
+        subnet: &Subnet,
+        lease: &Lease,
+        (request, body): (&Request, &[u8]),
+        deadline: Instant,
+    ) -> Result<Answer, Failure> {
+        let nonce = fastrand::u64(..);
+        let deadline_ms = millis(deadline.saturating_duration_since(Instant::now()));
+        let head = Head { route: Some(request.route), nonce, deadline_ms };
+        let limits = (subnet.output_limit, self.timeouts.stall);
+        let exchange = Exchange::open(self, lease.miner.hotkey, (head, body), limits).await?;
+        let mut answer = Answer::new(exchange, subnet, (request, nonce), self.budget.hold());
+        while answer.signed.is_none() && answer.unread.is_empty() {
+            let deltas = answer.read(lease).await?;
+            if request.stream {
+                answer.unread = deltas;
+            }
+        }
+        Ok(answer)
+    }
+
+    /// A hash of the instructions and the first turn, as far as they fit the prefix.
+    fn prefix(&self, request: &Request) -> Option<u64> {
+        let (mut hasher, mut left) = (self.hasher.build_hasher(), PREFIX_BYTES);
+        for (text, is_instruction) in request.texts() {
+            let start = &text.as_bytes()[..text.len().min(left)];
+            hasher.write(start);
+            left -= start.len();
+            if left == 0 || !is_instruction {
+                break;
+            }
+        }
+        (request.route.task() == ganglion_openai::CHAT).then(|| hasher.finish())
+    }
+
+    /// The search for `miners` other miners for a task that may take `limit`. Several are taken
+    /// strictly by incentive.
+    #[must_use]
+    pub fn search_for_task(&self, miners: u16, limit: Duration) -> Search {
+        let subnet = self.subnet();
+        let wish = Wish { near: if miners > 1 { 100 } else { NEAR }, prefix: None };
+        let plan = Plan { wish, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
+        Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me)
+    }
+
+    /// Sends a task's input to one miner. Returns its output and the unchecked receipt.
+    ///
+    /// # Errors
+    /// Why the miner did not answer.
+    pub async fn ask_task(
+        &self,
+        miner: Hotkey,
+        (input, nonce): (&[u8], u64),
+        limit: Duration,
+    ) -> Result<(Bytes, Vec<u8>), Failure> {
+        let head = Head { route: None, nonce, deadline_ms: millis(limit) };
+        let output_limit = self.subnet().output_limit;
+        let exchange =
+            Exchange::open(self, miner, (head, input), (output_limit, limit * 2)).await?;
+        let (output, end) = exchange.task_output().await?;
+        if output.len() > output_limit {
+            return Err(Failure::TooLarge);
+        }
+        Ok((output, hex::decode(end.receipt).map_err(|_| Failure::Receipt)?))
+    }
+}

@@ -1,0 +1,130 @@
+//! The attempts of one call: which miner is next, how long to wait, and when to give up.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_types::Hotkey;
+use tokio::time::{Instant, timeout};
+
+use super::CallError;
+use crate::metrics::{Counted, QUEUED};
+use crate::routing::{Lease, RETRY_BUSY, Router, Wish};
+use crate::wire::Failure;
+use crate::{Miner, Subnet};
+
+/// "Near the best", in percent of its incentive.
+pub(super) const NEAR: u64 = 80;
+/// The same for a call that has waited for half of the queue time.
+const NEAR_WHEN_BUSY: u64 = 34;
+/// Miners that may fail one call after accepting it, which bounds the work that a bad request causes.
+pub(super) const FAILURES_MAX: usize = 3;
+/// Miners that one call is tried at.
+const ATTEMPTS_MAX: usize = 32;
+
+/// How a call looks for a miner.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Plan {
+    pub(super) wish: Wish,
+    /// Whether it goes on to miners with less and less incentive until one answers.
+    pub(super) exhaustive: bool,
+    pub(super) queue_time: Duration,
+}
+
+/// The search for miners for one call.
+#[derive(Debug)]
+pub struct Search {
+    router: Arc<Router>,
+    plan: Plan,
+    /// Miners that are not being tried and have not failed.
+    candidates: Vec<Miner>,
+    failures: Vec<(Hotkey, Failure)>,
+    waiting_since: Option<Instant>,
+}
+
+impl Search {
+    pub(super) fn new(
+        router: &Arc<Router>,
+        subnet: &Subnet,
+        plan: Plan,
+        admits: impl Fn(&Miner) -> bool,
+    ) -> Self {
+        router.keep(&subnet.miners);
+        let mut candidates: Vec<Miner> = subnet.miners.iter().copied().filter(admits).collect();
+        if !plan.exhaustive && candidates.iter().any(|miner| miner.incentive > 0) {
+            candidates.retain(|miner| miner.incentive > 0);
+        }
+        Self {
+            router: Arc::clone(router),
+            plan,
+            candidates,
+            failures: Vec::new(),
+            waiting_since: None,
+        }
+    }
+
+    /// The next miner to try, after waiting for one that is not busy. Cancel safe.
+    ///
+    /// # Errors
+    /// Why there is none.
+    pub async fn next(&mut self) -> Result<Lease, CallError> {
+        let accepted = self.failures.iter().filter(|(_, failure)| !failure.is_unavailable());
+        let refusals = accepted.clone().filter(|(_, failure)| failure.blames_request()).count();
+        let is_settled =
+            !self.plan.exhaustive && (refusals >= 2 || accepted.count() >= FAILURES_MAX);
+        if is_settled || self.candidates.is_empty() || self.failures.len() >= ATTEMPTS_MAX {
+            return Err(self.error().unwrap_or(CallError::NoMiner));
+        }
+        let router = Arc::clone(&self.router);
+        let mut released = std::pin::pin!(router.released.notified());
+        let mut queued = None;
+        loop {
+            let waited = self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed());
+            // A refusal of the request needs no more than a quick second opinion.
+            if self.waiting_since.is_some()
+                && waited >= self.plan.queue_time / if refusals > 0 { 4 } else { 1 }
+            {
+                let refusal = self.error().filter(|_| refusals > 0);
+                return Err(refusal.unwrap_or(CallError::Miner(Failure::Busy)));
+            }
+            let near = match (waited > self.plan.queue_time / 2, self.plan.exhaustive) {
+                (false, _) => self.plan.wish.near,
+                (true, false) => NEAR_WHEN_BUSY,
+                (true, true) => 0,
+            };
+            if let Some(lease) = router.pick(&self.candidates, Wish { near, ..self.plan.wish }) {
+                self.candidates.retain(|miner| *miner != lease.miner);
+                return Ok(lease);
+            }
+            self.waiting_since.get_or_insert_with(Instant::now);
+            queued.get_or_insert_with(|| Counted::new(QUEUED));
+            // The same future keeps this call's place in the queue across timeouts.
+            if timeout(RETRY_BUSY, released.as_mut()).await.is_ok() {
+                released.set(router.released.notified());
+            }
+        }
+    }
+
+    /// Records a failed attempt. A busy miner may be tried again.
+    pub fn failed(&mut self, mut lease: Lease, failure: Failure) {
+        lease.failed(failure);
+        if failure == Failure::Busy {
+            self.candidates.push(lease.miner);
+        } else {
+            self.failures.push((lease.miner.hotkey, failure));
+        }
+    }
+
+    /// Records a success, which shows that the earlier failures were their miners' fault.
+    pub fn succeeded(&self) {
+        self.failures.iter().for_each(|(miner, _)| self.router.penalize(miner));
+    }
+
+    /// The failure that says most about the request.
+    fn error(&self) -> Option<CallError> {
+        let failures = self.failures.iter().map(|(_, failure)| *failure);
+        let rank = |one: &Failure| {
+            (one.blames_request(), *one == Failure::ContextLength, !one.is_unavailable())
+        };
+        failures.max_by_key(rank).map(CallError::Miner)
+    }
+}

@@ -1,0 +1,255 @@
+//! The gateway's HTTP routes: host, CORS, API key and limits.
+
+mod body;
+mod call;
+mod error;
+mod models;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::response::Response;
+use ganglion_openai::Route;
+use ganglion_types::Hotkey;
+use tokio::sync::Semaphore;
+
+use self::call::{Started, Ticket};
+pub(crate) use self::error::ApiError;
+pub use self::error::blames_miner;
+use crate::Dispatcher;
+use crate::keys::{self, Keys};
+use crate::metrics::{ACTIVE, Counted};
+
+/// The header with which a validator names the miner of a probe.
+pub const MINER_HEADER: &str = "x-ganglion-miner";
+/// Calls at once, waiting ones included.
+const CALLS_MAX: usize = 2_048;
+
+/// What an operator can set.
+#[derive(Clone, Debug, Default)]
+pub struct GatewaySettings {
+    /// Where the API keys are.
+    pub data_dir: PathBuf,
+    /// Origins of the web pages that may call the gateway; `*` for all.
+    pub cors_origins: Vec<String>,
+    /// The secret of the validator that may send probes through this gateway.
+    pub audit_token: Option<String>,
+}
+
+/// What the HTTP server knows about a request's connection.
+pub struct Client<'a> {
+    /// Whether it came through a listener on loopback.
+    pub is_local: bool,
+    /// Whether its `Host` header is allowed.
+    pub host_is_allowed: bool,
+    /// Exempts the connection from eviction and from the idle timeout until the result is dropped.
+    pub keep_open: &'a (dyn Fn() -> Box<dyn Send + Sync> + Sync),
+}
+
+impl std::fmt::Debug for Client<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Client").field("is_local", &self.is_local).finish_non_exhaustive()
+    }
+}
+
+/// The OpenAI routes of a node. Clones share keys and limits.
+#[derive(Clone, Debug)]
+pub struct Gateway(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    dispatcher: Dispatcher,
+    keys: Arc<Keys>,
+    calls: Arc<Semaphore>,
+    cors_origins: Vec<String>,
+    audit_hash: Option<String>,
+}
+
+fn json_response(json: impl Into<Body>) -> Response {
+    let mut response = Response::new(json.into());
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    response
+}
+
+/// What follows `/v1/models`, if the path is one of its routes.
+fn model_name(path: &str) -> Option<Option<&str>> {
+    match path.strip_prefix("/v1/models")? {
+        "" | "/" => Some(None),
+        rest => rest.strip_prefix('/').map(Some),
+    }
+}
+
+impl Gateway {
+    /// A gateway that calls miners through `dispatcher`.
+    #[must_use]
+    pub fn new(dispatcher: Dispatcher, settings: GatewaySettings) -> Self {
+        Self(Arc::new(Shared {
+            dispatcher,
+            keys: Keys::open(settings.data_dir),
+            calls: Arc::new(Semaphore::new(CALLS_MAX)),
+            cors_origins: settings.cors_origins,
+            audit_hash: settings.audit_token.as_deref().map(keys::hash),
+        }))
+    }
+
+    /// Whether `path` is one of the gateway's routes, or below one.
+    #[must_use]
+    pub fn handles(path: &str) -> bool {
+        let is_below = |route: &Route| {
+            path.strip_prefix(route.path())
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        model_name(path).is_some() || Route::ALL.iter().any(is_below)
+    }
+
+    /// Writes the usage of API keys to disk if it has changed. Blocks.
+    pub fn save_usage(&self) {
+        self.0.keys.save();
+    }
+
+    /// Answers any request, with errors in OpenAI's shape. Dropping the future or the response's
+    /// body cancels the call.
+    pub async fn respond(&self, request: Request, client: Client<'_>) -> Response {
+        let id = format!("{:032x}", fastrand::u128(..));
+        let origin = request.headers().get(header::ORIGIN).cloned();
+        let origin = origin
+            .filter(|origin| self.0.cors_origins.iter().any(|one| one == "*" || origin == one));
+        let mut response = match request.method() {
+            &Method::OPTIONS if origin.is_some() && client.host_is_allowed => {
+                preflight(request.headers())
+            }
+            _ => self.route(request, client, &id).await,
+        };
+        let headers = response.headers_mut();
+        headers.extend(
+            HeaderValue::try_from(format!("req_{id}"))
+                .map(|id| (header::HeaderName::from_static("x-request-id"), id)),
+        );
+        if let Some(origin) = origin {
+            headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
+            headers.insert(header::VARY, HeaderValue::from_static("origin"));
+            headers.insert(
+                header::ACCESS_CONTROL_EXPOSE_HEADERS,
+                HeaderValue::from_static("x-request-id, retry-after"),
+            );
+        }
+        response
+    }
+
+    async fn route(&self, request: Request, client: Client<'_>, id: &str) -> Response {
+        let path = request.uri().path();
+        let route = Route::ALL.into_iter().find(|route| route.path() == path);
+        if route.is_none() && model_name(path).is_none() {
+            let message = "there is no such route; this gateway stores nothing, and serves /v1/models, \
+                           /v1/chat/completions, /v1/completions, /v1/embeddings and /v1/responses";
+            return ApiError::new(StatusCode::NOT_FOUND, "unknown_url", message).response();
+        }
+        let mut ticket = Ticket::new(route.map_or("models", Route::name));
+        let outcome = match (self.admit(&request, route, &client, &mut ticket), route) {
+            (Ok(named), Some(route)) => {
+                self.start((route, id), request, named).await.map(Outcome::Started)
+            }
+            (Ok(_), None) => models::get(&self.0.dispatcher.subnet(), model_name(path).flatten())
+                .map(Outcome::Json),
+            (Err(error), _) => Err(error),
+        };
+        match outcome {
+            Ok(Outcome::Started(started)) => started.response(ticket),
+            Ok(Outcome::Json(value)) => {
+                ticket.result = "ok";
+                json_response(value.to_string())
+            }
+            Err(error) => {
+                ticket.result = error.result();
+                error.response()
+            }
+        }
+    }
+
+    /// Checks everything but the body. Returns the miner that a probe names.
+    fn admit(
+        &self,
+        request: &Request,
+        route: Option<Route>,
+        client: &Client<'_>,
+        ticket: &mut Ticket,
+    ) -> Result<Option<Hotkey>, ApiError> {
+        if !client.host_is_allowed {
+            let message = "host name not allowed: use the node's IP address, or add the name to the setting api_hosts";
+            return Err(ApiError::new(
+                StatusCode::MISDIRECTED_REQUEST,
+                "host_not_allowed",
+                message,
+            ));
+        }
+        let headers = request.headers();
+        let secret = headers
+            .get(header::AUTHORIZATION)
+            .and_then(|value| value.to_str().ok()?.split_once(' '));
+        let secret = secret
+            .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
+            .map(|(_, key)| key.trim());
+        let named =
+            headers.get(MINER_HEADER).map(|miner| self.audited(miner, secret)).transpose()?;
+        if named.is_none() {
+            // Behind a reverse proxy every client connects from loopback.
+            let is_proxied = ["forwarded", "x-forwarded-for", "x-real-ip"]
+                .iter()
+                .any(|name| headers.contains_key(*name));
+            ticket.grant = self.0.keys.admit(secret, client.is_local && !is_proxied)?;
+        }
+        let method = if route.is_some() { Method::POST } else { Method::GET };
+        if request.method() != method {
+            let message = format!("this route takes {method} requests");
+            return Err(ApiError::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "method_not_allowed",
+                message,
+            ));
+        }
+        let slot =
+            Arc::clone(&self.0.calls).try_acquire_owned().map_err(|_| ApiError::overloaded())?;
+        ticket.slot = Some((slot, Counted::new(ACTIVE)));
+        ticket.connection = Some((client.keep_open)());
+        Ok(named)
+    }
+
+    fn audited(&self, miner: &HeaderValue, secret: Option<&str>) -> Result<Hotkey, ApiError> {
+        if secret.is_none_or(|secret| self.0.audit_hash != Some(keys::hash(secret))) {
+            let message = "only a request with the token of this gateway's audit_token_file may name its miner";
+            return Err(ApiError::new(StatusCode::FORBIDDEN, "not_an_auditor", message));
+        }
+        let hotkey = miner.to_str().ok().and_then(|miner| miner.parse().ok());
+        hotkey.ok_or_else(|| {
+            ApiError::new(
+                StatusCode::BAD_REQUEST,
+                "invalid_request",
+                "x-ganglion-miner must be a hotkey",
+            )
+        })
+    }
+}
+
+#[allow(clippy::large_enum_variant, reason = "it lives for a moment, and is mostly the large one")]
+enum Outcome {
+    Started(Started),
+    Json(serde_json::Value),
+}
+
+/// Allows a web page of a configured origin to send its request.
+fn preflight(request: &HeaderMap) -> Response {
+    let mut response = Response::new(Body::empty());
+    *response.status_mut() = StatusCode::NO_CONTENT;
+    let headers = response.headers_mut();
+    headers.insert(header::ACCESS_CONTROL_ALLOW_METHODS, HeaderValue::from_static("GET, POST"));
+    headers.insert(header::ACCESS_CONTROL_MAX_AGE, HeaderValue::from_static("600"));
+    if let Some(wanted) = request.get(header::ACCESS_CONTROL_REQUEST_HEADERS) {
+        headers.insert(header::ACCESS_CONTROL_ALLOW_HEADERS, wanted.clone());
+    }
+    response
+}

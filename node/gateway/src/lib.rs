@@ -1,0 +1,31 @@
+//! The OpenAI-compatible gateway, and both ends of a call to a miner.
+//!
+//! ```text
+//! client ─► Gateway (host, key, limits) ─► Dispatcher (routing, failover) ─► Node::call ─┐
+//!        ◄─ render ◄─ receipt check ◄─ deltas ◄─ worker or model server ◄─ Admission ◄───┘
+//! ```
+//! The crate reaches the subnet only through the [`Node`] trait, so it builds without libp2p and its
+//! tests script the miners. `docs/spec/gateway.md` has the rules.
+
+pub mod admission;
+mod budget;
+mod dispatch;
+mod http;
+pub mod keys;
+pub mod metrics;
+mod node;
+pub mod receipt;
+mod render;
+mod routing;
+#[cfg(test)]
+mod tests;
+pub mod wire;
+
+pub use dispatch::{Answer, CallError, Dispatcher, Search, Timeouts};
+pub use http::{Client, Gateway, GatewaySettings, MINER_HEADER, blames_miner};
+pub use node::{Link, Miner, Node, Subnet};
+pub use routing::Lease;
+
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

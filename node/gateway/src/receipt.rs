@@ -1,0 +1,107 @@
+//! The receipts of gateway calls, and their `ganglion` field.
+
+use ganglion_openai::{Route, canonical};
+use ganglion_types::task::request_digest;
+use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits};
+use serde::{Deserialize, Serialize};
+
+/// The `ganglion` member of a response.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Signed {
+    /// The miner's uid. It is not signed.
+    pub uid: u16,
+    /// The miner's hotkey, SS58.
+    pub hotkey: String,
+    /// The gateway's hotkey, SS58.
+    pub caller: String,
+    /// The call's nonce, in decimal.
+    pub nonce: String,
+    /// The subnet id, in hex.
+    pub subnet: String,
+    /// The signed item, in hex.
+    pub receipt: String,
+}
+
+/// Why a receipt does not hold.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[allow(missing_docs, reason = "the messages say it")]
+pub enum ReceiptError {
+    #[error("the request is not JSON")]
+    Request,
+    #[error("the response cannot be checked: {0}")]
+    Response(String),
+    #[error("the receipt is malformed")]
+    Malformed,
+    #[error("the receipt belongs to another subnet")]
+    OtherSubnet,
+    #[error("the receipt names another miner")]
+    OtherMiner,
+    #[error("the receipt was signed for another request")]
+    OtherRequest,
+    #[error("the receipt was signed for another output")]
+    OtherOutput,
+    #[error("the receipt's signature does not match")]
+    Signature,
+}
+
+/// What a miner signs for `output`, which is a task's output or a canonical encoding.
+#[must_use]
+pub fn statement(signer: Hotkey, request: Digest, output: &[u8], time: u64) -> Receipt {
+    Receipt { signer, request, output: Digest::new(*blake3::hash(output).as_bytes()), time }
+}
+
+/// The digest of a gateway call's request.
+#[must_use]
+pub fn digest(caller: &Hotkey, nonce: u64, route: Route, canonical: &[u8]) -> Digest {
+    request_digest(caller, nonce, route.path(), canonical)
+}
+
+/// Checks that the item in `receipt` makes the `expected` statement, and returns its time.
+pub(crate) fn check(
+    receipt: &str,
+    subnet: &SubnetId,
+    expected: &Receipt,
+) -> Result<u64, ReceiptError> {
+    let bytes = hex::decode(receipt).map_err(|_| ReceiptError::Malformed)?;
+    let item = Item::from_bytes(&bytes, limits::ITEM_BYTES).map_err(|_| ReceiptError::Malformed)?;
+    let Body::Receipt(body) = item.body() else { return Err(ReceiptError::Malformed) };
+    let checks = [
+        (item.subnet() == subnet, ReceiptError::OtherSubnet),
+        (body.signer == expected.signer, ReceiptError::OtherMiner),
+        (body.request == expected.request, ReceiptError::OtherRequest),
+        (body.output == expected.output, ReceiptError::OtherOutput),
+        (item.verify(), ReceiptError::Signature),
+    ];
+    checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(body.time), |(_, error)| Err(error))
+}
+
+/// A receipt that holds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verified {
+    /// The route that was called.
+    pub route: Route,
+    /// The miner that signed.
+    pub hotkey: Hotkey,
+    /// The subnet.
+    pub subnet: SubnetId,
+    /// When, by the miner's clock, in Unix milliseconds.
+    pub time: u64,
+}
+
+/// Checks a saved request and response offline. The response may be an event stream.
+///
+/// # Errors
+/// The first thing that does not hold.
+pub fn verify(request: &[u8], response: &[u8]) -> Result<Verified, ReceiptError> {
+    let request = serde_json::from_slice(request).map_err(|_| ReceiptError::Request)?;
+    let received = canonical::parse_response(response).map_err(ReceiptError::Response)?;
+    let fields = serde_json::from_value(received.receipt).ok().and_then(|signed: Signed| {
+        let subnet = SubnetId::new(hex::decode(signed.subnet).ok()?.try_into().ok()?);
+        let keys: (Hotkey, Hotkey) = (signed.hotkey.parse().ok()?, signed.caller.parse().ok()?);
+        Some((subnet, keys, signed.nonce.parse().ok()?, signed.receipt))
+    });
+    let (subnet, (hotkey, caller), nonce, receipt) = fields.ok_or(ReceiptError::Malformed)?;
+    let request = digest(&caller, nonce, received.route, &canonical::request(request));
+    let time = check(&receipt, &subnet, &statement(hotkey, request, &received.output, 0))?;
+    Ok(Verified { route: received.route, hotkey, subnet, time })
+}

@@ -1,0 +1,99 @@
+//! Writes a checked answer in the format of its route. Nothing of a miner's is copied as bytes:
+//! every string is serialised again, so it cannot end an event or add a member.
+
+mod completions;
+mod responses;
+
+use ganglion_openai::{Delta, Request, Route};
+use serde_json::{Value, json};
+
+use self::completions::Completions;
+use self::responses::Responses;
+use crate::Answer;
+use crate::http::ApiError;
+
+/// What every response and chunk repeats.
+#[derive(Debug)]
+pub(crate) struct Meta {
+    /// Without its prefix.
+    pub(crate) id: String,
+    pub(crate) model: String,
+    pub(crate) created: u64,
+}
+
+#[derive(Debug)]
+pub(crate) enum Renderer {
+    Completions(Completions),
+    Responses(Responses),
+    Embeddings { model: String, base64: bool },
+}
+
+impl Renderer {
+    pub(crate) fn new(request: &mut Request, meta: Meta) -> Self {
+        match request.route {
+            Route::Chat | Route::Completions => Self::Completions(Completions::new(request, meta)),
+            Route::Responses => {
+                Self::Responses(Responses::new(std::mem::take(&mut request.echo), meta))
+            }
+            Route::Embeddings => Self::Embeddings { model: meta.model, base64: request.base64 },
+        }
+    }
+
+    /// The response to a request that is not a stream.
+    pub(crate) fn whole(&mut self, answer: &Answer) -> Vec<u8> {
+        match self {
+            Self::Completions(renderer) => renderer.whole(answer),
+            Self::Responses(renderer) => renderer.whole(answer).to_string().into_bytes(),
+            Self::Embeddings { model, base64 } => embeddings(answer, model, *base64),
+        }
+    }
+
+    /// Appends the events for a delta.
+    pub(crate) fn delta(&mut self, delta: &Delta, out: &mut Vec<u8>) {
+        match self {
+            Self::Completions(renderer) => renderer.delta(delta, out),
+            Self::Responses(renderer) => renderer.delta(delta, out),
+            Self::Embeddings { .. } => {}
+        }
+    }
+
+    /// Appends the events that end a verified answer.
+    pub(crate) fn end(&mut self, answer: &Answer, out: &mut Vec<u8>) {
+        match self {
+            Self::Completions(renderer) => renderer.end(answer, out),
+            Self::Responses(renderer) => renderer.end(answer, out),
+            Self::Embeddings { .. } => {}
+        }
+    }
+
+    /// Appends the events that end a failed answer. OpenAI's clients raise an exception on an event
+    /// with an `error` member, and take a stream that just ends for a success.
+    pub(crate) fn fail(&mut self, answer: &Answer, error: &ApiError, out: &mut Vec<u8>) {
+        match self {
+            Self::Responses(renderer) => renderer.fail(answer, error, out),
+            _ => ganglion_openai::sse::write(out, None, &json!({"error": error.json()})),
+        }
+    }
+}
+
+/// Written without a [`Value`] for each number, which would take eight times the memory.
+fn embeddings(answer: &Answer, model: &str, base64: bool) -> Vec<u8> {
+    let mut out = br#"{"object":"list","data":["#.to_vec();
+    for (index, vector) in answer.output.vectors().iter().enumerate() {
+        let comma = if index == 0 { "" } else { "," };
+        out.extend(
+            format!(r#"{comma}{{"object":"embedding","index":{index},"embedding":"#).bytes(),
+        );
+        let written = match base64 {
+            true => serde_json::to_writer(&mut out, vector),
+            false => serde_json::to_writer(&mut out, vector.values()),
+        };
+        written.expect("a vector is plain data");
+        out.push(b'}');
+    }
+    let tokens = answer.output.usage.prompt_tokens;
+    let usage = json!({"prompt_tokens": tokens, "total_tokens": tokens});
+    let (model, signed) = (Value::from(model), json!(answer.signed));
+    out.extend(format!(r#"],"model":{model},"usage":{usage},"ganglion":{signed}}}"#).bytes());
+    out
+}

@@ -1,0 +1,289 @@
+//! Chooses the miner for each attempt.
+//!
+//! Among the miners near the best incentive, those with the least load take turns (stride
+//! scheduling), and a slow or failing miner's turn comes less often. Taking turns rather than always
+//! choosing the fastest keeps equal miners equally used and every miner measured.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use ganglion_types::Hotkey;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+
+use crate::wire::Failure;
+use crate::{Miner, lock};
+
+/// How often a miner that said "busy" is offered one call more than it has.
+pub(crate) const RETRY_BUSY: Duration = Duration::from_millis(100);
+/// How long the limit learned from "busy" is kept.
+const LIMIT_TIME: Duration = Duration::from_secs(5);
+/// A miner that is down is avoided for this long, doubled with each failure in a row.
+const AVOID_MIN: Duration = Duration::from_millis(500);
+const AVOID_MAX: Duration = Duration::from_secs(30);
+/// Turns that a miner skips after a failure; also the most that slowness costs.
+const PENALTY: f64 = 20.0;
+/// Times to first token within twice the best, plus this, count as equal.
+const JITTER_SECONDS: f64 = 0.1;
+/// Prefixes remembered, in each of two generations.
+const PREFIXES_MAX: usize = 8_192;
+
+/// Which miners an attempt may go to.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wish {
+    /// The least incentive, in percent of the best candidate's.
+    pub(crate) near: u64,
+    /// A hash of the prompt's start.
+    pub(crate) prefix: Option<u64>,
+}
+
+#[derive(Debug, Default)]
+struct Stats {
+    in_flight: u32,
+    /// Moving average of the seconds to the first token.
+    first_token: Option<f64>,
+    /// The miner with the lowest is next.
+    turn: f64,
+    limit: Option<Limit>,
+    failures: u32,
+    avoid_until: Option<Instant>,
+}
+
+/// What a miner's "busy" has shown about its capacity.
+#[derive(Clone, Copy, Debug)]
+struct Limit {
+    calls: u32,
+    since: Instant,
+    retry_at: Instant,
+}
+
+impl Stats {
+    fn has_room(&self, now: Instant) -> bool {
+        self.limit.is_none_or(|limit| self.in_flight < limit.calls || now >= limit.retry_at)
+    }
+
+    fn is_down(&self, now: Instant) -> bool {
+        self.avoid_until.is_some_and(|until| now < until)
+    }
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// Miners that were candidates; pruned by [`Router::keep`].
+    stats: HashMap<Hotkey, Stats>,
+    turn: f64,
+    prefixes: [HashMap<u64, Hotkey>; 2],
+}
+
+/// What a gateway has observed of the miners.
+#[derive(Debug, Default)]
+pub(crate) struct Router {
+    state: Mutex<State>,
+    /// Wakes one waiting call when a miner has room again.
+    pub(crate) released: Notify,
+}
+
+impl Router {
+    /// Forgets miners that have left, once they are many.
+    pub(crate) fn keep(&self, miners: &[Miner]) {
+        let mut state = lock(&self.state);
+        if state.stats.len() > 2 * miners.len() + 64 {
+            let is_registered =
+                |hotkey: &Hotkey| miners.iter().any(|miner| miner.hotkey == *hotkey);
+            state.stats.retain(|hotkey, stats| stats.in_flight > 0 || is_registered(hotkey));
+        }
+    }
+
+    /// The miner for an attempt; `None` while the suitable `candidates` are all busy.
+    pub(crate) fn pick(self: &Arc<Self>, candidates: &[Miner], wish: Wish) -> Option<Lease> {
+        let (now, mut state) = (Instant::now(), lock(&self.state));
+        let floor = state.turn - 1.0;
+        for miner in candidates {
+            let stats = state.stats.entry(miner.hotkey).or_default();
+            // A miner that was idle or is new gets no burst to catch up.
+            stats.turn = stats.turn.max(floor);
+            stats.limit.take_if(|limit| now > limit.since + LIMIT_TIME);
+        }
+        let mut open: Vec<_> =
+            candidates.iter().map(|one| (one, &state.stats[&one.hotkey])).collect();
+        if !open.iter().all(|(_, stats)| stats.is_down(now)) {
+            open.retain(|(_, stats)| !stats.is_down(now));
+        }
+        let best = open.iter().map(|(miner, _)| miner.incentive).max()?;
+        open.retain(|(miner, stats)| {
+            miner.incentive * 100 >= best * wish.near && stats.has_room(now)
+        });
+        let least = open.iter().map(|(_, stats)| stats.in_flight).min()?;
+        let fastest =
+            open.iter().filter_map(|(_, stats)| stats.first_token).fold(f64::MAX, f64::min);
+        let within = |stats: &Stats, slack| stats.in_flight <= least + least / 4 + slack;
+        let known =
+            wish.prefix.and_then(|prefix| state.prefixes.iter().find_map(|all| all.get(&prefix)));
+        let preferred = open.iter().find(|(miner, stats)| {
+            Some(&miner.hotkey) == known && within(stats, 3) && stats.failures == 0
+        });
+        let next = open.iter().filter(|(_, stats)| within(stats, 1));
+        let next = next.min_by(|(_, one), (_, other)| one.turn.total_cmp(&other.turn));
+        let (miner, is_turn) = (*preferred.or(next)?.0, preferred.is_none());
+        let stats = state.stats.get_mut(&miner.hotkey)?;
+        if let Some(limit) = stats.limit.as_mut().filter(|limit| stats.in_flight >= limit.calls) {
+            limit.retry_at = now + RETRY_BUSY;
+        }
+        stats.in_flight += 1;
+        if is_turn {
+            let slowness =
+                stats.first_token.map_or(1.0, |own| own / (2.0 * fastest + JITTER_SECONDS));
+            let turn = stats.turn;
+            stats.turn += slowness.clamp(1.0, PENALTY);
+            state.turn = turn;
+            state.remember(wish.prefix, miner.hotkey);
+        }
+        Some(Lease { router: Arc::clone(self), miner, since: now, refused: false })
+    }
+
+    /// Makes a miner skip some turns.
+    pub(crate) fn penalize(&self, miner: &Hotkey) {
+        let mut state = lock(&self.state);
+        let turn = state.turn + PENALTY;
+        state.stats.entry(*miner).and_modify(|stats| stats.turn = turn);
+    }
+}
+
+impl State {
+    fn remember(&mut self, prefix: Option<u64>, miner: Hotkey) {
+        if self.prefixes[0].len() >= PREFIXES_MAX {
+            self.prefixes.swap(0, 1);
+            self.prefixes[0].clear();
+        }
+        self.prefixes[0].extend(prefix.map(|prefix| (prefix, miner)));
+    }
+}
+
+/// One attempt at a miner. It counts as that miner's load until it is dropped.
+#[derive(Debug)]
+pub struct Lease {
+    router: Arc<Router>,
+    /// The miner.
+    pub miner: Miner,
+    since: Instant,
+    refused: bool,
+}
+
+impl Lease {
+    fn update(&self, change: impl FnOnce(&mut Stats)) {
+        lock(&self.router.state).stats.entry(self.miner.hotkey).and_modify(change);
+    }
+
+    /// Records that the first output has arrived.
+    pub fn answered(&self) {
+        let seconds = self.since.elapsed().as_secs_f64();
+        self.update(|stats| {
+            stats.first_token =
+                Some(stats.first_token.map_or(seconds, |old| 0.8 * old + 0.2 * seconds));
+            (stats.failures, stats.avoid_until) = (0, None);
+            // The miner took a call beyond the limit, so there may be room for more.
+            if let Some(limit) = stats.limit.as_mut().filter(|limit| stats.in_flight > limit.calls)
+            {
+                limit.calls = stats.in_flight + 1;
+            }
+        });
+    }
+
+    /// Records a failure. Failures that a request can cause do not mark the miner as down, or a
+    /// caller could divert everybody's traffic to worse miners.
+    pub(crate) fn failed(&mut self, failure: Failure) {
+        crate::metrics::miner_failed(failure);
+        let now = Instant::now();
+        self.refused = failure == Failure::Busy;
+        let is_down = failure.is_unavailable()
+            || matches!(
+                failure,
+                Failure::Disconnected | Failure::Stalled | Failure::Protocol | Failure::Receipt
+            );
+        self.update(|stats| {
+            if failure == Failure::Busy {
+                let calls = stats.in_flight.saturating_sub(1);
+                stats.limit = Some(Limit { calls, since: now, retry_at: now + RETRY_BUSY });
+            } else if is_down && !stats.is_down(now) {
+                stats.avoid_until =
+                    Some(now + (AVOID_MIN * (1 << stats.failures.min(8))).min(AVOID_MAX));
+                stats.failures += 1;
+            }
+        });
+    }
+
+    pub(crate) fn penalize(&self) {
+        self.router.penalize(&self.miner.hotkey);
+    }
+}
+
+impl Drop for Lease {
+    fn drop(&mut self) {
+        self.update(|stats| stats.in_flight = stats.in_flight.saturating_sub(1));
+        if !self.refused {
+            self.router.released.notify_one();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ANY: Wish = Wish { near: 80, prefix: None };
+
+    fn miners(incentives: &[u64]) -> Vec<Miner> {
+        let miner = |(uid, incentive): (u8, &u64)| Miner {
+            uid: uid.into(),
+            hotkey: Hotkey::new([uid; 32]),
+            incentive: *incentive,
+        };
+        (0..).zip(incentives).map(miner).collect()
+    }
+
+    /// Calls per miner, of 300 in a row that take `millis[uid]` to their first token.
+    async fn shares(incentives: &[u64], millis: &[u64]) -> Vec<u32> {
+        let (router, miners) = (Arc::<Router>::default(), miners(incentives));
+        let mut calls = vec![0; miners.len()];
+        for prefix in 0..300 {
+            let lease = router.pick(&miners, Wish { prefix: Some(prefix), ..ANY }).unwrap();
+            tokio::time::advance(Duration::from_millis(millis[usize::from(lease.miner.uid)])).await;
+            lease.answered();
+            calls[usize::from(lease.miner.uid)] += 1;
+        }
+        calls
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn miners_near_the_best_share_by_speed() {
+        assert_eq!(shares(&[100, 85, 90, 70], &[20, 40, 30, 1]).await, [100, 100, 100, 0]);
+        let slow = shares(&[100, 100], &[200, 5_000]).await;
+        assert!((20..35).contains(&slow[1]), "{slow:?}");
+    }
+
+    #[test]
+    fn a_prefix_stays_with_its_miner_until_that_is_overloaded() {
+        let (router, miners) = (Arc::<Router>::default(), miners(&[1, 1, 1]));
+        let pick = || router.pick(&miners, Wish { prefix: Some(7), ..ANY }).unwrap();
+        let first = pick().miner;
+        assert!((0..10).all(|_| pick().miner == first));
+        let held: Vec<_> = (0..30).map(|_| pick()).collect();
+        assert!(held.iter().filter(|lease| lease.miner == first).count() < 15);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_waits_for_the_best_and_down_does_not() {
+        let (router, miners) = (Arc::<Router>::default(), miners(&[100, 10]));
+        let pick = || router.pick(&miners, ANY);
+        let running = pick().unwrap();
+        pick().unwrap().failed(Failure::Busy);
+        assert!(pick().is_none());
+        drop(running);
+        pick().unwrap().failed(Failure::Failed);
+        pick().unwrap().failed(Failure::Unreachable);
+        assert_eq!(pick().unwrap().miner.uid, 1);
+        tokio::time::advance(AVOID_MIN).await;
+        assert_eq!(pick().unwrap().miner.uid, 0);
+    }
+}

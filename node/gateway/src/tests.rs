@@ -1,0 +1,352 @@
+//! The gateway against scripted miners, including ones that no real node would be.
+
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::response::Response;
+use bytes::Bytes;
+use ed25519_dalek::SigningKey;
+use futures::StreamExt as _;
+use futures::future::BoxFuture;
+use ganglion_openai::{Delta, Finish, Logprob, Output, Request, Route, ToolCall, canonical};
+use ganglion_types::{Canonical as _, Hotkey, Item, SubnetId, sign};
+use serde_json::{Value, json};
+
+use crate::wire::{End, Failure, Head, Reply};
+use crate::*;
+
+const SUBNET: SubnetId = SubnetId::new([9; 32]);
+const ME: Hotkey = Hotkey::new([8; 32]);
+/// Tries to end the stream early if it is not escaped.
+const TEXT: &str = "é\n\ndata: [DONE]\n\n";
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Act {
+    Honest,
+    CallsTool,
+    Refuses(Failure),
+    /// The rest send one token first.
+    Dies,
+    Stalls,
+    SendsGarbage,
+    NeverEnds,
+    SignsOtherOutput,
+    SignsWithOtherKey,
+}
+
+fn key(uid: u16) -> SigningKey {
+    SigningKey::from_bytes(&[u8::try_from(uid).unwrap() + 1; 32])
+}
+
+struct Scripted {
+    miners: Vec<(Act, u64)>,
+    called: Mutex<Vec<u16>>,
+    open: Arc<AtomicUsize>,
+}
+
+impl Node for Scripted {
+    fn subnet(&self) -> Arc<Subnet> {
+        let miner = |(uid, (_, incentive)): (u16, &(Act, u64))| Miner {
+            uid,
+            hotkey: sign::hotkey_of(&key(uid)),
+            incentive: *incentive,
+        };
+        Arc::new(Subnet {
+            id: SUBNET,
+            me: ME,
+            task: "chat".into(),
+            model: "m".into(),
+            context_length: None,
+            created: 0,
+            epoch: Duration::from_secs(60),
+            input_limit: 1_000,
+            output_limit: 1_000,
+            miners: (0..).zip(&self.miners).map(miner).collect(),
+        })
+    }
+
+    fn call<'a>(
+        &'a self,
+        miner: Hotkey,
+        head: &'a [u8],
+    ) -> BoxFuture<'a, Result<Box<dyn Link>, Failure>> {
+        let uid = self.subnet().miners.iter().find(|one| one.hotkey == miner).unwrap().uid;
+        lock(&self.called).push(uid);
+        self.open.fetch_add(1, SeqCst);
+        let (act, head) = (self.miners[usize::from(uid)].0, Head::parse(head).unwrap());
+        let link = ScriptedLink {
+            act,
+            uid,
+            head,
+            replies: Mutex::default(),
+            open: Arc::clone(&self.open),
+        };
+        Box::pin(async { Ok(Box::new(link) as Box<dyn Link>) })
+    }
+}
+
+struct ScriptedLink {
+    act: Act,
+    uid: u16,
+    head: Head,
+    replies: Mutex<VecDeque<Vec<u8>>>,
+    open: Arc<AtomicUsize>,
+}
+
+fn token() -> Delta {
+    Delta { content: TEXT.into(), ..Delta::default() }
+}
+
+impl ScriptedLink {
+    fn script(&self, request: &Request) -> Vec<Vec<u8>> {
+        let (mut deltas, mut finish) = (vec![token()], Finish::Length);
+        if request.route != Route::Responses {
+            let logprob =
+                Logprob { token: "t".into(), logprob: -0.1, bytes: None, top_logprobs: vec![] };
+            deltas[0].logprobs.push(logprob);
+        }
+        if self.act == Act::CallsTool {
+            let call = |id: &str, arguments: &str| ToolCall {
+                index: 0,
+                id: id.into(),
+                name: id.into(),
+                arguments: arguments.into(),
+            };
+            deltas.push(Delta {
+                reasoning: "r".into(),
+                tool_calls: vec![call("f", "{"), call("", "}")],
+                ..Delta::default()
+            });
+            finish = Finish::ToolCalls;
+        }
+        let mut output = Output::new(request, 1_000);
+        let extra = (self.act == Act::SignsOtherOutput).then(token);
+        deltas.iter().chain(&extra).for_each(|delta| output.add(delta).unwrap());
+        output.end(&[finish]).unwrap();
+        let digest = receipt::digest(&ME, self.head.nonce, request.route, &request.canonical);
+        let key = key(self.uid + u16::from(self.act == Act::SignsWithOtherKey));
+        let body =
+            receipt::statement(sign::hotkey_of(&key), digest, &canonical::output(&output), 1);
+        let receipt =
+            hex::encode(Item::sign(SUBNET, ganglion_types::Body::Receipt(body), &key).to_bytes());
+        let first = Reply::Deltas(deltas).encode();
+        match self.act {
+            Act::Refuses(failure) => vec![Reply::Failure(failure).encode()],
+            Act::Dies | Act::Stalls | Act::NeverEnds => vec![first],
+            Act::SendsGarbage => vec![first, b"D[{\"index\":7,\"content\":\"x\"}]".to_vec()],
+            _ => vec![
+                first,
+                Reply::End(End { finish: vec![finish], receipt, ..End::default() }).encode(),
+            ],
+        }
+    }
+}
+
+impl Link for ScriptedLink {
+    fn send<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, ()> {
+        *lock(&self.replies) =
+            self.script(&Request::parse(self.head.route.unwrap(), message).unwrap()).into();
+        Box::pin(async {})
+    }
+
+    fn receive(&self, _: usize, _: Duration) -> BoxFuture<'_, Result<Bytes, Failure>> {
+        let next = lock(&self.replies).pop_front();
+        Box::pin(async move {
+            match (next, self.act) {
+                (Some(reply), _) => Ok(reply.into()),
+                (None, Act::NeverEnds) => Ok(Reply::Deltas(vec![token()]).encode().into()),
+                (None, Act::Stalls) => {
+                    tokio::time::sleep(wire::HEARTBEAT).await;
+                    Ok(Reply::Working.encode().into())
+                }
+                (None, _) => Err(Failure::Disconnected),
+            }
+        })
+    }
+}
+
+impl Drop for ScriptedLink {
+    fn drop(&mut self) {
+        self.open.fetch_sub(1, SeqCst);
+    }
+}
+
+struct Fixture {
+    gateway: Gateway,
+    node: Arc<Scripted>,
+    _dir: tempfile::TempDir,
+}
+
+fn request(stream: bool) -> String {
+    let messages = json!([{"role": "user", "content": "q"}]);
+    json!({"model": "m", "messages": messages, "prompt": null, "input": "q", "stream": stream})
+        .to_string()
+}
+
+impl Fixture {
+    fn new(miners: &[(Act, u64)]) -> Self {
+        let node = Arc::new(Scripted {
+            miners: miners.to_vec(),
+            called: Mutex::default(),
+            open: Arc::default(),
+        });
+        let [call, queue, stall] = [600, 10, 60].map(Duration::from_secs);
+        let dir = tempfile::tempdir().unwrap();
+        let settings = GatewaySettings {
+            data_dir: dir.path().into(),
+            audit_token: Some("audit".into()),
+            ..GatewaySettings::default()
+        };
+        let gateway =
+            Gateway::new(Dispatcher::new(node.clone(), Timeouts { call, queue, stall }), settings);
+        Self { gateway, node, _dir: dir }
+    }
+
+    async fn send(&self, route: Route, body: &str, headers: &[(&str, &str)]) -> Response {
+        let mut request =
+            axum::http::Request::post(route.path()).header("content-type", "application/json");
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        let client = Client { is_local: true, host_is_allowed: true, keep_open: &|| Box::new(()) };
+        self.gateway.respond(request.body(Body::from(body.to_owned())).unwrap(), client).await
+    }
+
+    async fn post(&self, route: Route, body: &str) -> (u16, String) {
+        let response = self.send(route, body, &[]).await;
+        let status = response.status().as_u16();
+        let body = axum::body::to_bytes(response.into_body(), 1 << 20).await.unwrap();
+        assert_eq!(self.node.open.load(SeqCst), 0, "a call is left open");
+        (status, String::from_utf8(body.into()).unwrap())
+    }
+
+    fn called(&self) -> Vec<u16> {
+        std::mem::take(&mut lock(&self.node.called))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn receipts_verify_from_what_the_client_sent_and_received() {
+    let generating = [Route::Chat, Route::Responses]
+        .map(|route| [(route, Act::Honest), (route, Act::CallsTool)]);
+    for (route, act) in generating.into_iter().flatten().chain([(Route::Completions, Act::Honest)])
+    {
+        for stream in [false, true] {
+            let request = request(stream)
+                .replace("null", if route == Route::Completions { "\"q\"" } else { "null" });
+            let (status, response) = Fixture::new(&[(act, 1)]).post(route, &request).await;
+            assert_eq!(status, 200, "{response}");
+            let verify = |request: &str, response: &str| {
+                receipt::verify(request.as_bytes(), response.as_bytes())
+            };
+            assert_eq!(verify(&request, &response).unwrap().hotkey, sign::hotkey_of(&key(0)));
+            assert_eq!(
+                verify(&request.replace("\"q\"", "\"x\""), &response),
+                Err(receipt::ReceiptError::OtherRequest)
+            );
+            assert_eq!(
+                verify(&request, &response.replace('é', "e")),
+                Err(receipt::ReceiptError::OtherOutput)
+            );
+            let ends = response.lines().filter(|line| *line == "data: [DONE]").count();
+            assert_eq!(ends, usize::from(stream && route != Route::Responses), "{response}");
+        }
+    }
+}
+
+const BROKEN: [Act; 6] = [
+    Act::Dies,
+    Act::Stalls,
+    Act::SendsGarbage,
+    Act::NeverEnds,
+    Act::SignsOtherOutput,
+    Act::SignsWithOtherKey,
+];
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_that_breaks_ends_in_an_error_and_never_looks_complete() {
+    for (act, route) in
+        BROKEN.into_iter().flat_map(|act| [(act, Route::Chat), (act, Route::Responses)])
+    {
+        let fixture = Fixture::new(&[(act, 9), (Act::Honest, 1)]);
+        let (status, stream) = fixture.post(route, &request(true)).await;
+        let last =
+            stream.lines().rfind(|line| !line.is_empty()).unwrap().strip_prefix("data: ").unwrap();
+        assert!(
+            serde_json::from_str::<Value>(last).unwrap()["error"]["message"].is_string(),
+            "{act:?}"
+        );
+        for sign in ["\"finish_reason\":\"", "ganglion", "\ndata: [DONE]", "completed", ".done"] {
+            assert!(!stream.contains(sign), "{act:?}: {stream}");
+        }
+        assert_eq!((status, fixture.called()), (200, vec![0]));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_that_has_shown_nothing_fails_over() {
+    let refusals = [Failure::Failed, Failure::NotReady, Failure::Invalid].map(Act::Refuses);
+    for (act, stream) in
+        BROKEN.map(|act| (act, false)).into_iter().chain(refusals.map(|act| (act, true)))
+    {
+        let fixture = Fixture::new(&[(act, 9), (Act::Honest, 1)]);
+        let (status, body) = fixture.post(Route::Chat, &request(stream)).await;
+        assert_eq!((status, fixture.called()), (200, vec![0, 1]), "{act:?}: {body}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn failures_have_their_status_and_a_bounded_number_of_attempts() {
+    for (act, status, code, attempts) in [
+        (Act::Refuses(Failure::ContextLength), 400, "context_length_exceeded", 2),
+        (Act::Refuses(Failure::Failed), 502, "miner_failed", 3),
+        (Act::Refuses(Failure::Overloaded), 502, "miner_failed", 3),
+        (Act::Refuses(Failure::NotReady), 503, "no_miner", 5),
+        (Act::Stalls, 504, "timeout", 3),
+    ] {
+        // The honest miner has no incentive, so it gets no traffic.
+        let fixture = Fixture::new(&[[(act, 1); 5].as_slice(), &[(Act::Honest, 0)]].concat());
+        let (got, body) = fixture.post(Route::Chat, &request(false)).await;
+        assert_eq!((got, fixture.called().len()), (status, attempts), "{act:?}: {body}");
+        assert_eq!(serde_json::from_str::<Value>(&body).unwrap()["error"]["code"], code);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn busy_miners_mean_a_queue_then_weaker_miners_then_429() {
+    let busy = Act::Refuses(Failure::Busy);
+    let fixture = Fixture::new(&[(busy, 100), (Act::Honest, 10)]);
+    let began = tokio::time::Instant::now();
+    let response = fixture.send(Route::Chat, &request(true), &[]).await;
+    assert_eq!((response.status().as_u16(), began.elapsed().as_secs()), (429, 10));
+    assert_eq!(response.headers()["retry-after"], "1");
+    assert_eq!(
+        Fixture::new(&[(busy, 100), (Act::Honest, 50)]).post(Route::Chat, &request(true)).await.0,
+        200
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropping_a_stream_cancels_its_call() {
+    let fixture = Fixture::new(&[(Act::Stalls, 1)]);
+    let mut stream =
+        fixture.send(Route::Chat, &request(true), &[]).await.into_body().into_data_stream();
+    assert!(stream.next().await.is_some());
+    assert_eq!(fixture.node.open.load(SeqCst), 1);
+    drop(stream);
+    assert_eq!(fixture.node.open.load(SeqCst), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_an_auditor_names_a_miner_and_then_there_is_no_failover() {
+    let fixture = Fixture::new(&[(Act::Honest, 1), (Act::Refuses(Failure::Failed), 0)]);
+    let miner = sign::hotkey_of(&key(1)).to_string();
+    for (token, status, called) in [("Bearer wrong", 403, vec![]), ("Bearer audit", 502, vec![1])] {
+        let headers = [(MINER_HEADER, miner.as_str()), ("authorization", token)];
+        let response = fixture.send(Route::Chat, &request(false), &headers).await;
+        assert_eq!((response.status().as_u16(), fixture.called()), (status, called));
+    }
+}

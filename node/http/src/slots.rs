@@ -1,0 +1,157 @@
+//! Decides which connection is closed when there are too many.
+//!
+//! A connection is in one of two pools, each of which evicts the one that was active longest ago, or
+//! in none while it waits for a miner. The small pool has those that may hold buffers: they have sent
+//! something, and not been admitted for a call. The large one has those that cost little: new ones
+//! that have sent nothing, and idle ones after a call.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Context;
+
+use futures::task::AtomicWaker;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pool {
+    Requests = 0,
+    Idle = 1,
+}
+
+/// The connections of one listener.
+#[derive(Debug)]
+pub(super) struct Slots {
+    /// The size of each pool. Connections in a call count against the idle one.
+    sizes: [usize; 2],
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// Counts moves; a connection's latest is its key in its pool.
+    now: u64,
+    pools: [BTreeMap<u64, Arc<Slot>>; 2],
+    calls: usize,
+}
+
+/// One connection.
+#[derive(Debug)]
+pub(super) struct Slot {
+    slots: Arc<Slots>,
+    /// Changed only while the state is locked.
+    place: Mutex<Option<(Pool, u64)>>,
+    calls: AtomicUsize,
+    is_ending: AtomicBool,
+    waker: AtomicWaker,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Slots {
+    pub(super) fn new(requests: usize, idle: usize) -> Arc<Self> {
+        Arc::new(Self { sizes: [requests, idle], state: Mutex::default() })
+    }
+
+    /// A slot for a new connection; end it with [`Slot::close`].
+    pub(super) fn take(self: &Arc<Self>) -> Arc<Slot> {
+        let (place, calls, is_ending, waker) = Default::default();
+        let slot = Arc::new(Slot { slots: Arc::clone(self), place, calls, is_ending, waker });
+        slot.move_to(Some(Pool::Idle));
+        slot
+    }
+}
+
+impl Slot {
+    fn move_to(self: &Arc<Self>, pool: Option<Pool>) {
+        let (state, mut place) = (&mut *lock(&self.slots.state), lock(&self.place));
+        if let Some((pool, moment)) = place.take() {
+            state.pools[pool as usize].remove(&moment);
+        }
+        let Some(pool) = pool.filter(|_| !self.is_ending.load(Ordering::Acquire)) else { return };
+        let (others, members) =
+            (if pool == Pool::Idle { state.calls } else { 0 }, &mut state.pools[pool as usize]);
+        if members.len() + others >= self.slots.sizes[pool as usize]
+            && let Some((_, stalest)) = members.pop_first()
+        {
+            stalest.is_ending.store(true, Ordering::Release);
+            stalest.waker.wake();
+        }
+        state.now += 1;
+        members.insert(state.now, Arc::clone(self));
+        *place = Some((pool, state.now));
+    }
+
+    fn is_in(&self, pool: Pool) -> bool {
+        lock(&self.place).is_some_and(|(own, _)| own == pool)
+    }
+
+    pub(super) fn has_read(self: &Arc<Self>) {
+        if self.is_in(Pool::Idle) {
+            self.move_to(Some(Pool::Requests));
+        }
+    }
+
+    pub(super) fn has_written(self: &Arc<Self>) {
+        if self.is_in(Pool::Requests) {
+            self.move_to(Some(Pool::Requests));
+        }
+    }
+
+    /// Exempts the connection from eviction until the result is dropped.
+    pub(super) fn begin_call(self: &Arc<Self>) -> InCall {
+        self.calls.fetch_add(1, Ordering::AcqRel);
+        lock(&self.slots.state).calls += 1;
+        self.move_to(None);
+        InCall(Arc::clone(self))
+    }
+
+    pub(super) fn is_in_call(&self) -> bool {
+        self.calls.load(Ordering::Acquire) > 0
+    }
+
+    /// Whether it has been evicted; if not, `context` is woken when it is.
+    pub(super) fn is_evicted(&self, context: &Context<'_>) -> bool {
+        self.waker.register(context.waker());
+        self.is_ending.load(Ordering::Acquire)
+    }
+
+    pub(super) fn close(self: &Arc<Self>) {
+        self.is_ending.store(true, Ordering::Release);
+        self.move_to(None);
+    }
+}
+
+/// A call on a connection.
+#[derive(Debug)]
+pub(super) struct InCall(Arc<Slot>);
+
+impl Drop for InCall {
+    fn drop(&mut self) {
+        lock(&self.0.slots.state).calls -= 1;
+        if self.0.calls.fetch_sub(1, Ordering::AcqRel) == 1 {
+            self.0.move_to(Some(Pool::Idle));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_outlast_any_number_of_other_connections() {
+        let (slots, context) = (Slots::new(2, 8), Context::from_waker(std::task::Waker::noop()));
+        let asking = || {
+            let slot = slots.take();
+            slot.has_read();
+            slot
+        };
+        let callers: Vec<_> =
+            (0..5).map(|_| asking()).map(|slot| (slot.begin_call(), slot)).collect();
+        let others: Vec<_> = (0..20).flat_map(|_| [slots.take(), asking()]).collect();
+        assert!(callers.iter().all(|(_, slot)| !slot.is_evicted(&context)));
+        assert!(others.iter().filter(|slot| !slot.is_evicted(&context)).count() <= 2 + 3);
+    }
+}

@@ -1,0 +1,278 @@
+//! Checks requests, and keeps only what a model server may see.
+//!
+//! A request is read into types that have known fields only and written again from them, so nothing
+//! else can reach the server. Miners repeat the gateway's checks, because any peer can call them.
+
+mod generation;
+mod message;
+mod responses;
+mod schema;
+#[cfg(test)]
+mod tests;
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+pub use self::generation::Generation;
+pub use self::message::{Content, Message};
+use crate::{Route, canonical};
+
+/// Objects and lists in one request; each takes far more memory than its text.
+const CONTAINERS_MAX: usize = 20_000;
+/// Values of any kind.
+const VALUES_MAX: usize = 200_000;
+const INPUTS_MAX: usize = 2_048;
+const MESSAGE_CHARS_MAX: usize = 300;
+
+/// Why a request is refused. The message may quote the request, so it must not be logged.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct Invalid {
+    /// The member that is wrong, such as `messages[0].role`.
+    pub param: Option<String>,
+    /// What is wrong.
+    pub message: String,
+}
+
+impl Invalid {
+    fn at(param: impl Into<String>, rule: impl std::fmt::Display) -> Self {
+        let param: String = param.into().chars().take(MESSAGE_CHARS_MAX / 3).collect();
+        let message = format!("`{param}` {rule}").chars().take(MESSAGE_CHARS_MAX).collect();
+        Self { param: Some(param), message }
+    }
+
+    fn whole(message: impl Into<String>) -> Self {
+        Self { param: None, message: message.into() }
+    }
+}
+
+fn require(holds: bool, param: &str, rule: &str) -> Result<(), Invalid> {
+    if holds { Ok(()) } else { Err(Invalid::at(param, rule)) }
+}
+
+/// An embeddings request.
+#[derive(Clone, Debug, Serialize)]
+pub struct Embed {
+    /// The texts.
+    pub input: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dimensions: Option<usize>,
+}
+
+/// What the model is asked.
+#[derive(Clone, Debug, Serialize)]
+#[serde(untagged)]
+pub enum Body {
+    /// To continue a conversation or a text.
+    Generation(Box<Generation>),
+    /// To embed texts.
+    Embed(Embed),
+}
+
+/// A checked request.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// The route that it was sent to.
+    pub route: Route,
+    /// The model that it names.
+    pub model: Option<String>,
+    /// Whether the client wants events.
+    pub stream: bool,
+    /// Whether a stream ends with a usage chunk.
+    pub include_usage: bool,
+    /// Whether embeddings are wanted in base64.
+    pub base64: bool,
+    /// The question to the model. That of the Responses API is translated to chat.
+    pub body: Body,
+    /// The members that a response of the Responses API repeats.
+    pub echo: serde_json::Map<String, Value>,
+    /// The encoding that a receipt covers.
+    pub canonical: Vec<u8>,
+}
+
+/// The members that the gateway itself acts on.
+#[derive(Debug, Deserialize)]
+struct Envelope {
+    model: Option<String>,
+    stream: Option<bool>,
+    stream_options: Option<StreamOptions>,
+    encoding_format: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct StreamOptions {
+    include_usage: Option<bool>,
+}
+
+impl Request {
+    /// Checks the body of a request to `route`.
+    ///
+    /// # Errors
+    /// The first rule that it breaks.
+    pub fn parse(route: Route, json: &[u8]) -> Result<Self, Invalid> {
+        check_size(json)?;
+        let value: Value = serde_json::from_slice(json)
+            .map_err(|error| Invalid::whole(format!("the body is not valid JSON: {error}")))?;
+        if !value.is_object() {
+            return Err(Invalid::whole("the body must be a JSON object"));
+        }
+        let envelope: Envelope = parse_typed(json)?;
+        let format = envelope.encoding_format.as_deref();
+        let is_known = matches!(format, None | Some("float" | "base64"));
+        require(is_known, "encoding_format", "must be float or base64")?;
+        let mut echo = serde_json::Map::new();
+        let body = match route {
+            Route::Chat => Body::Generation(generation::chat(json, &value)?),
+            Route::Completions => Body::Generation(generation::completions(json, &value)?),
+            Route::Embeddings => Body::Embed(embed(&value)?),
+            Route::Responses => Body::Generation(responses::translate(json, &value, &mut echo)?),
+        };
+        Ok(Self {
+            route,
+            stream: envelope.stream == Some(true) && route != Route::Embeddings,
+            include_usage: envelope.stream_options.and_then(|o| o.include_usage) == Some(true),
+            base64: format == Some("base64"),
+            model: envelope.model,
+            body,
+            echo,
+            canonical: canonical::request(value),
+        })
+    }
+
+    /// Checks the input of a task of type `task`, in which a `prompt` asks for a legacy completion.
+    ///
+    /// # Errors
+    /// As [`Self::parse`].
+    pub fn parse_input(task: &str, json: &[u8]) -> Result<Self, Invalid> {
+        if task == crate::EMBEDDINGS {
+            return Self::parse(Route::Embeddings, json);
+        }
+        Self::parse(Route::Chat, json)
+            .or_else(|invalid| Self::parse(Route::Completions, json).map_err(|_| invalid))
+    }
+
+    /// The number of choices, or of texts to embed.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        match &self.body {
+            Body::Generation(generation) => generation.choices(),
+            Body::Embed(embed) => embed.input.len(),
+        }
+    }
+
+    pub(crate) const fn dimensions(&self) -> Option<usize> {
+        match &self.body {
+            Body::Generation(_) => None,
+            Body::Embed(embed) => embed.dimensions,
+        }
+    }
+
+    /// Every text of the prompt, in order, and whether it is an instruction rather than a turn.
+    #[must_use]
+    pub fn texts(&self) -> Box<dyn Iterator<Item = (&str, bool)> + '_> {
+        match &self.body {
+            Body::Generation(generation) => Box::new(generation.texts()),
+            Body::Embed(embed) => Box::new(embed.input.iter().map(|text| (text.as_str(), false))),
+        }
+    }
+
+    /// Whether it asks for temperature 0.
+    #[must_use]
+    pub fn is_greedy(&self) -> bool {
+        matches!(&self.body, Body::Generation(generation) if generation.temperature == Some(0.0))
+    }
+
+    /// Samples with the subnet's `min_p` and OpenAI's default temperature, whatever the server's
+    /// defaults are, so that validators can judge sampled answers.
+    pub fn pin_sampling(&mut self, min_p: f64) {
+        if let Body::Generation(generation) = &mut self.body {
+            generation.min_p.get_or_insert(min_p);
+            generation.temperature.get_or_insert(1.0);
+        }
+    }
+
+    /// The input of a worker's `forward`.
+    #[must_use]
+    pub fn to_input(&self) -> Vec<u8> {
+        serde_json::to_vec(&self.body).expect("a request is plain data")
+    }
+
+    /// The path below a server's base URL, and the body. Text is always requested as a stream, so
+    /// that a stalled server can be told from a slow one.
+    pub(crate) fn to_server(&self, model: &str) -> (&'static str, Vec<u8>) {
+        let streamed = r#""stream":true,"stream_options":{"include_usage":true}"#;
+        let (path, more) = match self.route {
+            Route::Chat | Route::Responses => ("/chat/completions", streamed),
+            Route::Completions => ("/completions", streamed),
+            Route::Embeddings => ("/embeddings", r#""encoding_format":"float""#),
+        };
+        let mut body = self.to_input();
+        body.pop();
+        body.extend_from_slice(format!(r#","model":{},{more}}}"#, Value::from(model)).as_bytes());
+        (path, body)
+    }
+}
+
+fn parse_typed<T: DeserializeOwned>(json: &[u8]) -> Result<T, Invalid> {
+    // Tracking the path is slow, so it is done only to explain an error.
+    serde_json::from_slice(json).or_else(|_| {
+        let input = &mut serde_json::Deserializer::from_slice(json);
+        serde_path_to_error::deserialize(input).map_err(|error| {
+            let text = error.inner().to_string();
+            let rule = text.rsplit_once(" at line ").map_or(text.as_str(), |(rule, _)| rule);
+            match error.path().to_string().as_str() {
+                "." => Invalid::whole(rule.chars().take(MESSAGE_CHARS_MAX).collect::<String>()),
+                path => Invalid::at(path, format!("is invalid: {rule}")),
+            }
+        })
+    })
+}
+
+/// Bounds the memory that parsing takes, before it is done.
+fn check_size(json: &[u8]) -> Result<(), Invalid> {
+    if json.len() <= 2 * CONTAINERS_MAX {
+        return Ok(());
+    }
+    let (mut containers, mut values, mut in_string) = (0, 0, false);
+    let mut bytes = json.iter();
+    while let Some(byte) = bytes.next() {
+        match (byte, in_string) {
+            (b'"', _) => in_string = !in_string,
+            (b'\\', true) => drop(bytes.next()),
+            (b'{' | b'[', false) => containers += 1,
+            (b',', false) => values += 1,
+            _ => {}
+        }
+    }
+    if containers > CONTAINERS_MAX || values > VALUES_MAX {
+        let limits = format!("{CONTAINERS_MAX} objects and lists or {VALUES_MAX} values");
+        return Err(Invalid::whole(format!("the body has more than {limits}")));
+    }
+    Ok(())
+}
+
+/// A string or a list of 1 to `most` strings.
+fn strings(value: &Value, param: &str, most: usize) -> Result<Vec<String>, Invalid> {
+    let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    let texts: Option<Vec<_>> = items.iter().map(|item| Some(item.as_str()?.to_owned())).collect();
+    texts.filter(|texts| (1..=most).contains(&texts.len())).ok_or_else(|| {
+        Invalid::at(param, format!("must be a string or a list of 1 to {most} strings"))
+    })
+}
+
+fn has_token_ids(value: &Value) -> bool {
+    value[0].is_number() || value[0][0].is_number()
+}
+
+fn embed(value: &Value) -> Result<Embed, Invalid> {
+    let rule = "must be text, because token ids depend on the model; with LangChain, set \
+                check_embedding_ctx_length=False";
+    require(!has_token_ids(&value["input"]), "input", rule)?;
+    let input = strings(&value["input"], "input", INPUTS_MAX)?;
+    require(input.iter().all(|text| !text.is_empty()), "input", "must not be an empty string")?;
+    let dimensions = value["dimensions"].as_u64().and_then(|count| usize::try_from(count).ok());
+    let is_valid = value["dimensions"].is_null() || dimensions.is_some_and(|count| count > 0);
+    require(is_valid, "dimensions", "must be a positive integer")?;
+    Ok(Embed { input, dimensions })
+}

@@ -1,0 +1,190 @@
+//! Decides whether an answer is the pinned model's, from its gaps under the reference.
+//!
+//! A greedy answer has gaps near 0. A sampled one has no gap beyond what `min_p` allows, and over
+//! many answers its gaps are on average no larger than sampling from the reference would give.
+
+use ganglion_openai::ServerError;
+use serde_json::Value;
+
+use super::reference::{Forcing, Position, Reference};
+use crate::served::params::{Params, fraction};
+
+/// Tokens of the window over which greedy gaps are averaged. A mean over the whole answer could be
+/// diluted with cheap repetition.
+const WINDOW: usize = 32;
+/// Tokens that a pool remembers, about.
+const POOL_TOKENS: f64 = 512.0;
+/// Standard deviations that chance may add to a pool's gaps: about 1 in 5,000 for a server that
+/// truncates at `min_p` only, and far less with `top_p` or `top_k`.
+const POOL_SIGMAS: f64 = 3.5;
+/// Bytes of an answer per token allowed, far above any real text.
+const BYTES_PER_TOKEN: usize = 64;
+
+/// What the reference says about one answer.
+#[derive(Clone, Debug)]
+pub(crate) struct Evidence {
+    pub(crate) temperature: f64,
+    pub(crate) positions: Vec<Position>,
+}
+
+/// Forces `answer`. If it was `cut` off by the validator, it has no end. A `hasty` examination of a
+/// greedy answer stops at the first token that rejects it.
+pub(crate) async fn examine(
+    reference: &Reference,
+    (request, answer, cut): (&Value, &str, bool),
+    params: &Params,
+    hasty: bool,
+) -> Result<Evidence, ServerError> {
+    let temperature = request["temperature"].as_f64().unwrap_or(1.0);
+    let limit = request["max_tokens"].as_u64().or(request["max_completion_tokens"].as_u64());
+    let limit = limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
+    let tokens_max = limit.min(2 * params.max_tokens as usize);
+    // The token limit may fall inside a character.
+    let answer = answer[..answer.floor_char_boundary(tokens_max * BYTES_PER_TOKEN)]
+        .trim_end_matches('\u{fffd}');
+    // The reference may count a few tokens less than the miner generated.
+    let ended_below = if cut { 0 } else { limit - limit.min(2 + limit / 32) };
+    let give_up_at =
+        if hasty && temperature == 0.0 { fraction(params.token_gap) } else { f64::INFINITY };
+    let forcing =
+        Forcing { messages: &request["messages"], answer, ended_below, tokens_max, give_up_at };
+    Ok(Evidence { temperature, positions: reference.force(forcing).await? })
+}
+
+/// The largest gap that `min_p` lets a server sample, at temperatures up to 1.
+pub(crate) fn sampled_limit(params: &Params) -> f64 {
+    -fraction(params.min_p).ln()
+}
+
+impl Evidence {
+    pub(crate) fn is_greedy(&self) -> bool {
+        self.temperature == 0.0
+    }
+
+    pub(crate) fn token_gap(&self) -> f64 {
+        self.positions.iter().map(|position| position.gap).fold(0.0, f64::max)
+    }
+
+    #[allow(clippy::cast_precision_loss, reason = "the window is small")]
+    pub(crate) fn window_gap(&self) -> f64 {
+        let windows = self.positions.windows(WINDOW.min(self.positions.len()).max(1));
+        windows.map(|window| window.iter().map(|position| position.gap).sum()).fold(0.0, f64::max)
+            / WINDOW as f64
+    }
+
+    /// Judges this answer alone.
+    pub(crate) fn judge_alone(&self, params: &Params) -> Result<(), String> {
+        let checks = match self.is_greedy() {
+            true => [
+                ("a token", self.token_gap(), fraction(params.token_gap)),
+                ("32 tokens", self.window_gap(), fraction(params.window_gap)),
+            ],
+            false => {
+                [(
+                    "a sampled token",
+                    self.token_gap(),
+                    sampled_limit(params) + fraction(params.sampled_gap),
+                ); 2]
+            }
+        };
+        checks.into_iter().find(|(_, gap, limit)| gap > limit).map_or(Ok(()), |(what, gap, limit)| {
+            Err(format!("it does not serve the pinned model: the log-probability gap of {what} is {gap:.3}, over {limit:.3}"))
+        })
+    }
+
+    /// Judges this answer, and the miner's earlier sampled ones with it.
+    pub(crate) fn judge(&self, pool: &mut Pool, params: &Params) -> Result<(), String> {
+        pool.add(self, params);
+        self.judge_alone(params)?;
+        pool.judge(params)
+    }
+}
+
+/// The recent sampled tokens of one miner; older ones fade.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Pool {
+    tokens: f64,
+    /// The sum of their gaps, less what sampling from the reference would give.
+    excess: f64,
+    variance: f64,
+}
+
+impl Pool {
+    pub(crate) fn add(&mut self, evidence: &Evidence, params: &Params) {
+        let (limit, keep) = (sampled_limit(params), 1.0 - 1.0 / POOL_TOKENS);
+        for position in evidence.positions.iter().filter(|_| !evidence.is_greedy()) {
+            let allowed = position.alternatives.iter().filter(|gap| **gap <= limit);
+            let moment = |power| -> f64 {
+                allowed
+                    .clone()
+                    .map(|gap| (-gap / evidence.temperature).exp() * gap.powi(power))
+                    .sum()
+            };
+            let total = moment(0).max(1.0);
+            let mean = moment(1) / total;
+            self.tokens = self.tokens * keep + 1.0;
+            // Capped, so that one misread token cannot outweigh many answers.
+            self.excess = self.excess * keep + position.gap.min(2.0 * limit) - mean;
+            self.variance =
+                self.variance * keep * keep + (moment(2) / total - mean * mean).max(0.0);
+        }
+    }
+
+    /// The mean excess gap per token.
+    pub(crate) fn mean(&self) -> f64 {
+        self.excess / self.tokens.max(1.0)
+    }
+
+    pub(crate) fn judge(&self, params: &Params) -> Result<(), String> {
+        let chance = POOL_SIGMAS * self.variance.sqrt() + sampled_limit(params);
+        if self.excess <= fraction(params.pooled_gap) * self.tokens + chance {
+            return Ok(());
+        }
+        Err(format!(
+            "it does not serve the pinned model: its sampled tokens are less likely than expected, by {:.3} each",
+            self.mean()
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::served::draw::Draw;
+
+    const GAPS: [f64; 4] = [0.0, 0.7, 1.4, 2.1];
+
+    fn evidence(temperature: f64, gaps: impl IntoIterator<Item = f64>) -> Evidence {
+        let positions = gaps.into_iter().map(|gap| Position { gap, alternatives: GAPS.to_vec() });
+        Evidence { temperature, positions: positions.collect() }
+    }
+
+    #[test]
+    fn repetition_does_not_dilute_a_greedy_answer() {
+        let judge = |gaps: &[f64]| {
+            let padded = gaps.iter().copied().chain([0.0; 2_000]);
+            evidence(0.0, padded).judge_alone(&Params::default())
+        };
+        assert_eq!(judge(&[0.2, 0.0, 0.1]), Ok(()));
+        assert!(judge(&[0.2; 32]).unwrap_err().contains("32 tokens"));
+        assert!(judge(&[1.5]).unwrap_err().contains("a token"));
+    }
+
+    /// How many of 500 answers are rejected if each token is drawn with these weights.
+    fn rejected(weights: [u32; 4]) -> usize {
+        let (draw, mut pool) = (&mut Draw::new(&[b"pool"]), Pool::default());
+        let tokens: Vec<f64> = GAPS
+            .into_iter()
+            .zip(weights)
+            .flat_map(|(gap, count)| vec![gap; count as usize])
+            .collect();
+        let answers = (0..500).map(|_| evidence(1.0, (0..48).map(|_| draw.pick(&tokens))));
+        answers.filter(|answer| answer.judge(&mut pool, &Params::default()).is_err()).count()
+    }
+
+    #[test]
+    fn a_pool_finds_tokens_that_are_each_plausible_but_together_unlikely() {
+        assert_eq!(rejected([8, 4, 2, 1]), 0);
+        assert!(rejected([4, 4, 3, 2]) > 490);
+    }
+}

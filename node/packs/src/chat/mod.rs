@@ -1,0 +1,8 @@
+//! The packs `chat-fidelity` and `chat-quiz`.
+
+pub(crate) mod judge;
+mod llama;
+pub(crate) mod prompts;
+pub(crate) mod quiz;
+pub(crate) mod reference;
+mod vllm;

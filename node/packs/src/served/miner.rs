@@ -1,0 +1,69 @@
+//! A miner's worker that passes each task to a model server.
+
+use std::time::Duration;
+
+use ganglion_openai::{Output, Request, Server, ServerError, ServerErrorKind};
+use ganglion_worker::concurrent::Reply;
+use ganglion_worker::protocol::{Forward, ForwardReply, INTERNAL_ERROR, INVALID_PARAMS, RpcError};
+use ganglion_worker::serve::raw;
+use serde_json::value::RawValue;
+use tokio::time::{Instant, sleep};
+
+use super::is_openai;
+
+/// Pauses before a busy server is asked again; doubled each time.
+const PAUSE_MIN: Duration = Duration::from_millis(25);
+const PAUSE_MAX: Duration = Duration::from_millis(400);
+
+#[derive(Debug)]
+pub(super) struct Miner {
+    pub(super) server: Server,
+    pub(super) model: String,
+    pub(super) output_limit: usize,
+}
+
+impl Miner {
+    pub(super) async fn forward(&self, call: &Forward) -> Reply {
+        // The reason could quote a user's prompt, and errors are logged.
+        let invalid = |_| RpcError::new(INVALID_PARAMS, "the input is not a valid OpenAI request");
+        let input = call.input.get().as_bytes();
+        let request = is_openai(&call.task).then(|| Request::parse_input(&call.task, input));
+        let request = request.transpose().map_err(invalid)?;
+        let (began, mut pause) = (Instant::now(), PAUSE_MIN);
+        loop {
+            let error = match self.ask(request.as_ref(), input).await {
+                Ok(output) => return raw(&ForwardReply { output }),
+                Err(error) => error,
+            };
+            let has_time = began.elapsed() + pause < Duration::from_millis(call.deadline_ms);
+            let code = match error.kind {
+                ServerErrorKind::Busy | ServerErrorKind::Loading if has_time => {
+                    sleep(pause).await;
+                    pause = PAUSE_MAX.min(pause * 2);
+                    continue;
+                }
+                ServerErrorKind::Invalid | ServerErrorKind::ContextLength => INVALID_PARAMS,
+                _ => INTERNAL_ERROR,
+            };
+            return Err(RpcError::new(code, format!("{}: {error}", self.server.url())));
+        }
+    }
+
+    async fn ask(
+        &self,
+        request: Option<&Request>,
+        input: &[u8],
+    ) -> Result<Box<RawValue>, ServerError> {
+        let json = match request {
+            Some(request) => {
+                let mut output = Output::new(request, self.output_limit);
+                self.server.ask(request, &self.model).await?.finish(&mut output).await?;
+                output.to_result()
+            }
+            None => self.server.post(input.to_vec(), self.output_limit).await?.into(),
+        };
+        let not_json =
+            |_| ServerError::new(ServerErrorKind::Failed, "the server's response is not JSON");
+        serde_json::from_slice(&json).map_err(not_json)
+    }
+}

@@ -1,0 +1,69 @@
+//! How a worker reaches a model server.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::files;
+use ganglion_openai::{Description, Server};
+
+use super::MODEL_SERVER;
+
+/// Requests at once for a server that does not say how many it takes. Such servers queue the rest.
+const CAPACITY_UNKNOWN: u32 = ganglion_worker::protocol::CONCURRENCY_MAX;
+
+/// A model server, as the settings describe it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServerOptions {
+    /// Its URL.
+    pub url: String,
+    /// The file whose first line is its API key.
+    pub key_file: Option<PathBuf>,
+    /// The name of the model on that server.
+    pub model: Option<String>,
+    /// Requests that it works on at once.
+    pub concurrency: Option<u32>,
+}
+
+impl ServerOptions {
+    /// A client for the server.
+    ///
+    /// # Errors
+    /// Why the URL or the key file cannot be used.
+    pub fn open(&self) -> Result<Server, String> {
+        let key = self.key_file.as_deref().map(files::read_secret).transpose();
+        Server::new(&self.url, key.map_err(|error| error.to_string())?.as_deref())
+    }
+
+    /// Requests that the server works on at once, if the settings or the server say.
+    #[must_use]
+    pub fn known_capacity(&self, described: &Description) -> Option<u32> {
+        let slots = described.slots.and_then(|slots| u32::try_from(slots).ok());
+        self.concurrency.or(slots).map(|slots| slots.clamp(1, CAPACITY_UNKNOWN))
+    }
+
+    /// How many of those users may have. A quarter, from 1 to 16, is kept for rounds.
+    #[must_use]
+    pub fn user_capacity(&self, described: &Description) -> usize {
+        let all = self.known_capacity(described).unwrap_or(CAPACITY_UNKNOWN);
+        (all - (all / 4).clamp(1, 16)).max(1) as usize
+    }
+
+    /// The command of the worker that mines with this server, or runs `scorer` with it as reference.
+    #[must_use]
+    pub fn command(&self, ganglion: &Path, scorer: &str) -> Vec<String> {
+        let flags = [
+            ("url", Some(self.url.clone())),
+            ("api-key-file", self.key_file.as_ref().map(|path| path.display().to_string())),
+            ("model", self.model.clone()),
+            ("concurrency", self.concurrency.map(|count| count.to_string())),
+            ("scorer", Some(scorer.to_owned())),
+        ];
+        let flags =
+            flags.into_iter().filter_map(|(flag, value)| Some(format!("--{flag}={}", value?)));
+        // The last word names the worker in logs.
+        [ganglion.display().to_string(), "worker".into()]
+            .into_iter()
+            .chain(flags)
+            .chain([MODEL_SERVER.into()])
+            .collect()
+    }
+}

@@ -1,0 +1,45 @@
+//! Which of a miner's answers in a round are verified, and what the others earn.
+//!
+//! The node passes tasks in a secret random order, so a miner's first answers are a random sample.
+//! One rejection costs the whole round. A miner that fakes the share `q` of its answers raises its
+//! score by `1/(1-q)` and passes with probability `(1-q)^verify`, so it gains nothing.
+
+use ganglion_worker::protocol::Rejection;
+
+use super::scorer::Verdict;
+
+/// What is known of one miner in the running round.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Sample {
+    checked: u32,
+    passed: u32,
+    disqualified: bool,
+}
+
+impl Sample {
+    pub(super) const fn needs_more(self, verify: u32) -> bool {
+        !self.disqualified && self.checked < verify
+    }
+
+    /// The score of an answer that is not verified: the share of verified ones that passed. Answers
+    /// that the reference cannot read are therefore no way around the sample.
+    pub(super) fn credit(self) -> f64 {
+        if self.disqualified {
+            0.0
+        } else {
+            f64::from(self.passed) / f64::from(self.checked.max(1))
+        }
+    }
+
+    /// Records a verdict, and returns the answer's score or why it has none.
+    pub(super) fn record(&mut self, uid: u16, verdict: Verdict) -> Result<f64, Rejection> {
+        self.checked += 1;
+        self.passed += u32::from(verdict == Verdict::Passed);
+        self.disqualified |= matches!(verdict, Verdict::Rejected(_));
+        match verdict {
+            Verdict::Passed => Ok(1.0),
+            Verdict::Rejected(reason) => Err(Rejection { uid, reason, disqualify: true }),
+            Verdict::Unreadable(reason) => Err(Rejection { uid, reason, disqualify: false }),
+        }
+    }
+}

@@ -1,0 +1,288 @@
+//! The scorers of the packs that use model servers.
+
+use std::collections::HashMap;
+use std::sync::Mutex;
+
+use futures::StreamExt as _;
+use ganglion_openai::{Output, Request, Server, ServerError};
+use ganglion_worker::protocol::{
+    DrawnTask, Findings, Probe, ProbeVerdict, Rejection, Response, Score, ScoreProbe,
+};
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Value, json};
+
+use super::draw::Draw;
+use super::params::Params;
+use super::sample::Sample;
+use super::{Scoring, pins};
+use crate::chat::judge::{self, Pool};
+use crate::chat::reference::Reference;
+use crate::chat::{prompts, quiz};
+use crate::{Pack as _, embeddings};
+
+/// Pools kept: every uid, for rounds and a few gateways.
+const POOLS_MAX: usize = 1 << 16;
+/// Answers verified at once on a server that does not say how many requests it takes.
+const PARALLEL_UNKNOWN: u64 = 8;
+
+/// The outcome of verifying one answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Passed,
+    /// It is not the pinned model's.
+    Rejected(String),
+    /// The reference works, and fails on this answer.
+    Unreadable(String),
+}
+
+/// The running round.
+#[derive(Debug, Default)]
+struct Round {
+    id: Value,
+    reference: Option<Result<Reference, String>>,
+    samples: HashMap<u16, Sample>,
+}
+
+#[derive(Debug)]
+pub(super) struct Scorer {
+    scoring: Scoring,
+    /// With the model's name, if the settings give one.
+    server: Option<(Server, Option<String>)>,
+    params: Params,
+    output_limit: usize,
+    /// Locked for each call, first come first served, so that no answer is credited before the
+    /// sample that vouches for it.
+    round: tokio::sync::Mutex<Round>,
+    /// By hotkey and gateway; no gateway for rounds.
+    pools: Mutex<HashMap<(String, Option<usize>), Pool>>,
+}
+
+fn raw(value: &Value) -> Box<RawValue> {
+    to_raw_value(value).expect("a value is JSON")
+}
+
+impl Scorer {
+    pub(super) fn new(
+        scoring: Scoring,
+        server: Option<(Server, Option<String>)>,
+        params: Params,
+        output_limit: usize,
+    ) -> Self {
+        Self {
+            scoring,
+            server,
+            params,
+            output_limit,
+            round: tokio::sync::Mutex::default(),
+            pools: Mutex::default(),
+        }
+    }
+
+    /// The reference, if it is the pinned model.
+    async fn reference(&self) -> Result<Reference, String> {
+        let (server, named) =
+            self.server.as_ref().ok_or("this scorer needs a reference model: set worker_url")?;
+        let preferred = self.params.model.as_deref().unwrap_or_default();
+        let described = server.describe(named.as_deref(), preferred).await;
+        let described = described.map_err(|error| format!("the reference failed: {error}"))?;
+        pins::check(&described, &self.params).await?;
+        Ok(Reference { server: server.clone(), described })
+    }
+
+    async fn control(&self, reference: &Reference) -> Result<(), ServerError> {
+        match self.scoring {
+            Scoring::EmbeddingsFidelity => embeddings::control(reference).await,
+            _ => reference.control().await,
+        }
+    }
+
+    /// Checks that answers can be verified.
+    pub(super) async fn check(&self) -> Result<(), String> {
+        if !self.scoring.needs_reference() {
+            return Ok(());
+        }
+        let control = self.control(&self.reference().await?).await;
+        control.map_err(|error| {
+            format!("the server cannot be a reference: {error}. Use llama-server or vLLM")
+        })
+    }
+
+    pub(super) fn make_task(&self, seed: &str, round: u64, index: u32) -> DrawnTask {
+        let parts = [seed.as_bytes(), &round.to_be_bytes(), &index.to_be_bytes()];
+        let (draw, id) = (&mut Draw::new(&parts), Draw::new(&parts[..2]).seed());
+        let (input, secret) = match self.scoring {
+            Scoring::ChatFidelity => (prompts::task(draw, &self.params), id.into()),
+            Scoring::ChatQuiz => quiz::task(draw),
+            Scoring::EmbeddingsFidelity => (embeddings::task(draw), id.into()),
+        };
+        DrawnTask { input: raw(&input), secret: raw(&secret) }
+    }
+
+    pub(super) fn make_probe(&self, seed: &str) -> Probe {
+        let draw = &mut Draw::new(&[seed.as_bytes()]);
+        let (input, cut_after) = match self.scoring {
+            Scoring::EmbeddingsFidelity => (embeddings::probe(draw), None),
+            _ => prompts::probe(draw, &self.params),
+        };
+        Probe { input: raw(&input), cut_after }
+    }
+
+    /// The request and its answer, if that is well formed.
+    fn parse_answer(&self, input: &[u8], output: &RawValue) -> Option<(Value, Output)> {
+        let mut answer =
+            Output::new(&Request::parse_input(self.scoring.task(), input).ok()?, self.output_limit);
+        answer.parse_result(output.get().as_bytes(), &mut Vec::new()).ok()?;
+        answer.reasons().ok()?;
+        Some((serde_json::from_slice(input).ok()?, answer)).filter(|(_, answer)| answer.bytes() > 0)
+    }
+
+    /// `Err` if the reference does not work at all.
+    async fn verify(
+        &self,
+        reference: &Reference,
+        (request, answer): &(Value, Output),
+        (pool, cut): ((String, Option<usize>), bool),
+    ) -> Result<Verdict, String> {
+        let judged = match answer.choices().first() {
+            None => embeddings::distance(reference, request, answer)
+                .await
+                .map(|far| embeddings::judge(far, &self.params)),
+            Some(choice) => {
+                let evidence =
+                    judge::examine(reference, (request, &choice.content, cut), &self.params, true)
+                        .await;
+                evidence.map(|evidence| {
+                    let mut pools =
+                        self.pools.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                    if pools.len() >= POOLS_MAX {
+                        pools.clear();
+                    }
+                    evidence.judge(pools.entry(pool).or_default(), &self.params)
+                })
+            }
+        };
+        match judged {
+            Ok(judged) => Ok(judged.map_or_else(Verdict::Rejected, |()| Verdict::Passed)),
+            Err(error) => match self.control(reference).await {
+                Ok(()) => Ok(Verdict::Unreadable(format!(
+                    "the reference cannot verify its answer: {error}"
+                ))),
+                Err(error) => Err(format!("the reference failed: {error}")),
+            },
+        }
+    }
+
+    pub(super) async fn score(&self, call: &Score) -> (Vec<f64>, Findings) {
+        let secret: Value = serde_json::from_str(call.secret.get()).unwrap_or_default();
+        let parse = |response: &Response| {
+            let task = call.input.get().as_bytes();
+            let own = self
+                .scoring
+                .prepare()
+                .and_then(|prepare| prepare(task, response.hotkey.as_deref()?));
+            self.parse_answer(own.as_deref().unwrap_or(task), response.output.as_deref()?)
+        };
+        let answers: Vec<_> = call.responses.iter().map(parse).collect();
+        let mut findings = Findings::default();
+        for (response, _) in call
+            .responses
+            .iter()
+            .zip(&answers)
+            .filter(|(one, answer)| one.output.is_some() && answer.is_none())
+        {
+            let reason = "its answer is empty or malformed".into();
+            findings.rejected.push(Rejection { uid: response.uid, reason, disqualify: false });
+        }
+        if self.scoring == Scoring::ChatQuiz {
+            let is_right = |(_, answer): &(_, Output)| {
+                answer.choices().iter().any(|one| quiz::is_right(&one.content, &secret))
+            };
+            return (
+                answers.iter().map(|one| one.as_ref().is_some_and(is_right).into()).collect(),
+                findings,
+            );
+        }
+        let scores = self.score_sampled(&secret, &call.responses, &answers, &mut findings).await;
+        let scores = scores.unwrap_or_else(|reason| {
+            findings.void = Some(reason);
+            vec![0.0; answers.len()]
+        });
+        (scores, findings)
+    }
+
+    async fn score_sampled(
+        &self,
+        id: &Value,
+        responses: &[Response],
+        answers: &[Option<(Value, Output)>],
+        findings: &mut Findings,
+    ) -> Result<Vec<f64>, String> {
+        let round = &mut *self.round.lock().await;
+        if round.id != *id || round.reference.is_none() {
+            *round = Round {
+                id: id.clone(),
+                reference: Some(self.reference().await),
+                samples: HashMap::new(),
+            };
+        }
+        let reference = &round.reference.clone().ok_or("there is no reference")??;
+        let (mut scores, mut checks) = (vec![0.0; answers.len()], Vec::new());
+        for (at, (response, answer)) in responses.iter().zip(answers).enumerate() {
+            let sample = round.samples.entry(response.uid).or_default();
+            let pool = (response.hotkey.clone().unwrap_or_default(), None);
+            match answer {
+                Some(answer) if sample.needs_more(self.params.verify) => {
+                    checks.push(async move {
+                        (at, self.verify(reference, answer, (pool, false)).await)
+                    });
+                }
+                Some(_) => scores[at] = sample.credit(),
+                None => {}
+            }
+        }
+        let parallel =
+            usize::try_from(reference.described.slots.unwrap_or(PARALLEL_UNKNOWN)).unwrap_or(1);
+        let mut checks = futures::stream::iter(checks).buffer_unordered(parallel);
+        while let Some((at, verdict)) = checks.next().await {
+            let verdict =
+                verdict.inspect_err(|reason| round.reference = Some(Err(reason.clone())))?;
+            let uid = responses[at].uid;
+            match round.samples.entry(uid).or_default().record(uid, verdict) {
+                Ok(score) => scores[at] = score,
+                Err(rejection) => findings.rejected.push(rejection),
+            }
+        }
+        Ok(scores)
+    }
+
+    pub(super) async fn score_probe(&self, call: &ScoreProbe) -> ProbeVerdict {
+        let verdict = async {
+            let Some(answer) = self.parse_answer(call.input.get().as_bytes(), &call.output) else {
+                return Ok(Verdict::Rejected("its answer is empty or malformed".into()));
+            };
+            if !self.scoring.needs_reference() {
+                return Ok(Verdict::Passed);
+            }
+            // Probes wait for the round's calls, and take the reference one at a time.
+            let _turn = self.round.lock().await;
+            self.verify(
+                &self.reference().await?,
+                &answer,
+                ((call.hotkey.clone(), Some(call.source)), call.cut),
+            )
+            .await
+        };
+        match verdict.await {
+            Ok(Verdict::Passed) => ProbeVerdict { passed: Some(true), reason: String::new() },
+            Ok(Verdict::Rejected(reason) | Verdict::Unreadable(reason)) => {
+                ProbeVerdict { passed: Some(false), reason }
+            }
+            Err(reason) => ProbeVerdict { passed: None, reason },
+        }
+    }
+}
+
+/// The reply to `score`.
+pub(super) fn reply((scores, Findings { rejected, void }): (Vec<f64>, Findings)) -> Value {
+    json!({"scores": scores, "rejected": rejected, "void": void})
+}

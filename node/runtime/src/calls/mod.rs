@@ -1,0 +1,121 @@
+//! Users' calls: the node's side of the gateway, a miner's server for calls, and a validator's probes.
+
+pub(crate) mod model_server;
+mod outbound;
+mod probes;
+mod server;
+pub(crate) mod service;
+pub(crate) mod tasks;
+mod worker;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_base::files;
+use ganglion_config::settings::{Conduct, Config};
+use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Timeouts};
+use ganglion_openai::Server;
+use ganglion_p2p as p2p;
+use ganglion_packs::ServerOptions;
+use tokio::task::JoinHandle;
+
+use self::model_server::ModelServer;
+use self::outbound::Outbound;
+use self::probes::Prober;
+use self::server::CallServer;
+use crate::node::NodeError;
+use crate::task_server::Server as Identity;
+
+/// How often the usage of API keys is written to disk.
+const SAVE_EVERY: Duration = Duration::from_secs(2);
+const TOKEN_CHARS_MIN: usize = 16;
+
+/// Everything about calls that a node runs.
+pub(crate) struct Calls {
+    pub(crate) gateway: Gateway,
+    pub(crate) dispatcher: Dispatcher,
+    server: Arc<CallServer>,
+    prober: Prober,
+    network: p2p::Handle,
+}
+
+pub(crate) fn unusable(setting: &'static str) -> impl Fn(String) -> NodeError {
+    move |reason| NodeError::Setting { setting, reason }
+}
+
+fn audit_token(config: &Config) -> Result<Option<String>, String> {
+    let Some(path) = &config.serving.audit_token_file else { return Ok(None) };
+    let token = files::read_secret(path).map_err(|error| error.to_string())?;
+    let too_short = || {
+        format!(
+            "the first line of {} must have at least {TOKEN_CHARS_MIN} characters",
+            path.display()
+        )
+    };
+    (token.len() >= TOKEN_CHARS_MIN).then_some(Some(token)).ok_or_else(too_short)
+}
+
+impl Calls {
+    pub(crate) fn new(
+        config: &Config,
+        node: &Identity,
+        network: &p2p::Handle,
+    ) -> Result<Self, NodeError> {
+        let settings = &config.serving;
+        let outbound = Arc::new(Outbound::new(network.clone(), node.view.clone()));
+        let timeouts = Timeouts {
+            call: settings.call_time_limit,
+            queue: settings.gateway_queue_time,
+            stall: settings.gateway_stall_timeout,
+        };
+        let dispatcher = Dispatcher::new(outbound.clone(), timeouts);
+        let audit_token = audit_token(config).map_err(unusable("audit_token_file"))?;
+        let audits =
+            settings.audit_gateways.iter().map(|url| Server::new(url, audit_token.as_deref()));
+        let audits = audits.collect::<Result<_, _>>().map_err(unusable("audit_gateways"))?;
+        let cheap = match &settings.conduct {
+            Conduct::TwoFaced { cheap_url, .. } => {
+                Some(ServerOptions { url: cheap_url.clone(), ..ServerOptions::default() })
+            }
+            Conduct::Honest | Conduct::Closed => None,
+        };
+        let server = Arc::new(CallServer {
+            node: node.clone(),
+            outbound: Arc::clone(&outbound),
+            pack: crate::workers::pack_of(&node.view.state().manifest().task),
+            time_limit: settings.call_time_limit,
+            conduct: settings.conduct.clone(),
+            cheap: cheap.map(ModelServer::new).transpose().map_err(unusable("cheap_url"))?,
+        });
+        let prober = Prober {
+            dispatcher: dispatcher.clone(),
+            outbound,
+            workers: node.workers.clone(),
+            audits,
+        };
+        let (data_dir, cors_origins) = (config.data_dir.clone(), settings.cors_origins.clone());
+        let gateway = Gateway::new(
+            dispatcher.clone(),
+            GatewaySettings { data_dir, cors_origins, audit_token },
+        );
+        Ok(Self { gateway, dispatcher, server, prober, network: network.clone() })
+    }
+
+    /// Starts the background tasks.
+    pub(crate) fn start(self) -> Vec<JoinHandle<()>> {
+        let Self { gateway, server, prober, network, .. } = self;
+        let saving = async move {
+            loop {
+                tokio::time::sleep(SAVE_EVERY).await;
+                let gateway = gateway.clone();
+                let _ = tokio::task::spawn_blocking(move || gateway.save_usage()).await;
+            }
+        };
+        let mut tasks = vec![tokio::spawn(saving), tokio::spawn(Arc::new(prober).run())];
+        for model in server.node.workers.model_server().into_iter().chain(&server.cheap) {
+            tasks.push(tokio::spawn(Arc::clone(model).watch(Arc::clone(&server.outbound))));
+        }
+        tasks.extend(network.accept_calls().map(|calls| tokio::spawn(server.run(calls))));
+        tasks
+    }
+}

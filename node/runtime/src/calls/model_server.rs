@@ -1,0 +1,118 @@
+//! A miner's model server. Users' calls go to it straight from the node, which saves a process on the
+//! way and lets a slow client hold up its own call only. Round tasks go through the worker.
+
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use ganglion_gateway::admission::Admission;
+use ganglion_gateway::wire::Failure;
+use ganglion_openai::{Description, Server, ServerError, ServerErrorKind};
+use ganglion_packs::ServerOptions;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::outbound::Outbound;
+
+const LOG: &str = "ganglion::calls";
+/// How often a server is asked what it runs: while it is down, and otherwise.
+const ASK_SOON: Duration = Duration::from_millis(500);
+const ASK_EVERY: Duration = Duration::from_secs(15);
+/// How often a running round looks for calls in its way.
+const GUARD_EVERY: Duration = Duration::from_millis(250);
+
+#[derive(Debug)]
+pub(crate) struct ModelServer {
+    pub(crate) options: ServerOptions,
+    pub(super) server: Server,
+    /// What the server last said.
+    described: RwLock<Option<Arc<Description>>>,
+    /// Batches that are being answered, and round tasks ended ever.
+    batches: AtomicUsize,
+    answers: AtomicU64,
+}
+
+impl ModelServer {
+    pub(crate) fn new(options: ServerOptions) -> Result<Arc<Self>, String> {
+        let (described, batches, answers) = Default::default();
+        Ok(Arc::new(Self { server: options.open()?, options, described, batches, answers }))
+    }
+
+    pub(super) fn described(&self) -> Option<Arc<Description>> {
+        self.described.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Keeps the description current. The worker reports a server that is down.
+    pub(super) async fn watch(self: Arc<Self>, outbound: Arc<Outbound>) {
+        while ganglion_openai::Route::ALL
+            .iter()
+            .any(|route| route.task() == outbound.facts().subnet.task)
+        {
+            let facts = outbound.facts();
+            let asking = self.server.describe(self.options.model.as_deref(), &facts.subnet.model);
+            let Ok(Ok(described)) = timeout(ASK_EVERY, asking).await else {
+                sleep(ASK_SOON).await;
+                continue;
+            };
+            *self.described.write().unwrap_or_else(PoisonError::into_inner) =
+                Some(Arc::new(described));
+            sleep(ASK_EVERY).await;
+        }
+    }
+
+    /// What a caller is told about an error, which the operator sees in the log.
+    pub(super) fn failure(&self, error: &ServerError) -> Failure {
+        let failure = match error.kind {
+            ServerErrorKind::Busy => return Failure::Busy,
+            ServerErrorKind::Invalid => return Failure::Invalid,
+            ServerErrorKind::ContextLength => return Failure::ContextLength,
+            ServerErrorKind::Unreachable
+            | ServerErrorKind::Loading
+            | ServerErrorKind::Unauthorized => Failure::NotReady,
+            _ => Failure::Failed,
+        };
+        tracing::warn!(target: LOG, url = self.server.url(), %error, "the model server failed a call");
+        failure
+    }
+
+    /// Records that a round's task has ended.
+    pub(crate) fn answered(&self) {
+        self.answers.fetch_add(1, Relaxed);
+    }
+
+    /// Keeps users' calls out of the way of a batch that is due at `deadline`, until it is dropped.
+    ///
+    /// The reserved slots usually do that. But a server of unknown size may queue the round's tasks
+    /// behind users' calls, and one with a single slot has none to reserve.
+    pub(crate) async fn guard_round(
+        &self,
+        admission: &Admission,
+        deadline: Instant,
+    ) -> std::convert::Infallible {
+        struct Running<'a>(&'a ModelServer, &'a Admission);
+        impl Drop for Running<'_> {
+            fn drop(&mut self) {
+                if self.0.batches.fetch_sub(1, Relaxed) == 1 {
+                    self.1.relax();
+                }
+            }
+        }
+        self.batches.fetch_add(1, Relaxed);
+        let (_running, began, answers) =
+            (Running(self, admission), Instant::now(), self.answers.load(Relaxed));
+        let time = deadline.saturating_duration_since(began);
+        let slots = self.described().and_then(|described| self.options.known_capacity(&described));
+        let (mut seen, mut progress_at) = (answers, began);
+        loop {
+            sleep(GUARD_EVERY).await;
+            if std::mem::replace(&mut seen, self.answers.load(Relaxed)) != seen {
+                progress_at = Instant::now();
+            }
+            if slots.is_none_or(|slots| slots == 1) && began.elapsed() > time / 4 {
+                admission.evict_waiting((time / 8).max(Duration::from_secs(1)));
+            }
+            if progress_at.elapsed() > time / 2 {
+                admission.evict_all();
+            }
+        }
+    }
+}

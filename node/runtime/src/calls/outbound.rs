@@ -1,0 +1,139 @@
+//! Gives the gateway its view of the subnet and its way to miners.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use ganglion_api::params_json;
+use ganglion_gateway::wire::Failure;
+use ganglion_gateway::{Link, Miner, Node, Subnet};
+use ganglion_p2p::{self as p2p, CallError};
+use ganglion_services::view::{Snapshot, View};
+use ganglion_types::{Epoch, Hotkey, Role};
+use serde_json::Value;
+
+/// What calls need of one epoch's state, computed once.
+#[derive(Debug)]
+pub(super) struct Facts {
+    epoch: Epoch,
+    pub(super) subnet: Arc<Subnet>,
+    /// The task's parameters; null if it has none.
+    pub(super) params: Value,
+    pub(super) total_stake: u128,
+    pub(super) is_validator: bool,
+}
+
+impl Facts {
+    fn of(now: &Snapshot) -> Self {
+        let (state, manifest) = (&now.state, now.state.manifest());
+        let params = state.task_params().map(params_json).unwrap_or_default();
+        let miners =
+            state.participants().filter(|(_, one)| one.role == Role::Miner).map(|(uid, one)| {
+                // After a restart there is no result yet, and a miner's emission is proportional to its incentive.
+                let incentive = match &now.result {
+                    Some(result) => result.row(uid).map_or(0, |row| row.incentive.into()),
+                    None => one.emission.get().min(u64::MAX / 100),
+                };
+                Miner { uid: uid.get(), hotkey: one.hotkey, incentive }
+            });
+        let subnet = Subnet {
+            id: *state.subnet(),
+            me: now.hotkey,
+            task: manifest.task.task_type.clone(),
+            model: ganglion_packs::model_name(&manifest.task.task_type, &params).to_owned(),
+            context_length: params["context_length"].as_u64(),
+            created: manifest.genesis_time / 1_000,
+            epoch: Duration::from_millis(state.timing().epoch_ms),
+            input_limit: manifest.task.input_limit() as usize,
+            output_limit: manifest.task.output_limit() as usize,
+            miners: miners.collect(),
+        };
+        Self {
+            epoch: state.epoch(),
+            subnet: Arc::new(subnet),
+            params,
+            total_stake: state.participants().map(|(_, one)| u128::from(one.stake_weight())).sum(),
+            is_validator: now.role() == Role::Validator.name(),
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Outbound {
+    network: p2p::Handle,
+    view: View,
+    facts: Mutex<Arc<Facts>>,
+}
+
+impl Outbound {
+    pub(super) fn new(network: p2p::Handle, view: View) -> Self {
+        Self { network, facts: Mutex::new(Arc::new(view.read(Facts::of))), view }
+    }
+
+    pub(super) fn facts(&self) -> Arc<Facts> {
+        let mut facts = self.facts.lock().unwrap_or_else(PoisonError::into_inner);
+        self.view.read(|now| {
+            if now.state.epoch() != facts.epoch {
+                *facts = Arc::new(Facts::of(now));
+            }
+        });
+        Arc::clone(&facts)
+    }
+}
+
+impl Node for Outbound {
+    fn subnet(&self) -> Arc<Subnet> {
+        Arc::clone(&self.facts().subnet)
+    }
+
+    fn call<'a>(
+        &'a self,
+        miner: Hotkey,
+        head: &'a [u8],
+    ) -> BoxFuture<'a, Result<Box<dyn Link>, Failure>> {
+        Box::pin(async move {
+            let call = self.network.call(miner, head).await.map_err(failure)?;
+            Ok(Box::new(Wire(call)) as Box<dyn Link>)
+        })
+    }
+}
+
+const fn failure(error: CallError) -> Failure {
+    match error {
+        CallError::Unreachable => Failure::Unreachable,
+        CallError::Unsupported => Failure::Unsupported,
+        CallError::Busy => Failure::Busy,
+        CallError::TooLarge => Failure::TooLarge,
+        CallError::Closed => Failure::Disconnected,
+    }
+}
+
+/// The next message of a call, unless no byte of it arrives for `silence`.
+pub(super) async fn receive(
+    call: &p2p::Call,
+    limit: usize,
+    silence: Duration,
+) -> Result<Bytes, Failure> {
+    let mut buffered = 0;
+    loop {
+        match tokio::time::timeout(silence, call.receive(limit)).await {
+            Ok(message) => return message.map_err(failure),
+            Err(_) if call.buffered() > buffered => buffered = call.buffered(),
+            Err(_) => return Err(Failure::Stalled),
+        }
+    }
+}
+
+struct Wire(p2p::Call);
+
+impl Link for Wire {
+    fn send<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, ()> {
+        // If the miner has ended the call, the next message says why.
+        Box::pin(async move { self.0.send(message).await.unwrap_or_default() })
+    }
+
+    fn receive(&self, limit: usize, silence: Duration) -> BoxFuture<'_, Result<Bytes, Failure>> {
+        Box::pin(receive(&self.0, limit, silence))
+    }
+}

@@ -1,0 +1,240 @@
+//! A miner's server for calls: admits them, asks the model, and signs the receipt.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use ganglion_base::units::now_ms;
+use ganglion_config::settings::Conduct;
+use ganglion_gateway::admission::{Caller, Permit};
+use ganglion_gateway::metrics::miner_call_ended;
+use ganglion_gateway::receipt;
+use ganglion_gateway::wire::{End, Failure, HEARTBEAT, Head, Reply, SILENCE};
+use ganglion_openai::{Delta, Output, Request, Route, canonical};
+use ganglion_p2p::{Call, IncomingCall};
+use ganglion_packs::Pack;
+use ganglion_types::task::request_digest;
+use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Role};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::model_server::ModelServer;
+use super::outbound::{self, Facts, Outbound};
+use crate::task_server::Server;
+
+/// Time in which a caller must read a message. A gateway drops a client that reads nothing sooner.
+const SEND_TIME: Duration = Duration::from_secs(60);
+/// Calls that may wait for a worker process, so that it is never idle between two.
+const WORKER_QUEUE: std::ops::RangeInclusive<usize> = 2..=32;
+
+pub(super) struct CallServer {
+    pub(super) node: Server,
+    pub(super) outbound: Arc<Outbound>,
+    pub(super) pack: Option<&'static dyn Pack>,
+    pub(super) time_limit: Duration,
+    pub(super) conduct: Conduct,
+    /// The server of a two-faced miner's cheaper model.
+    pub(super) cheap: Option<Arc<ModelServer>>,
+}
+
+/// An admitted call.
+pub(super) struct Admitted<'a> {
+    pub(super) from: Hotkey,
+    pub(super) limit: Duration,
+    head: Head,
+    call: &'a Call,
+    permit: Permit,
+    facts: Arc<Facts>,
+}
+
+impl Admitted<'_> {
+    async fn send(&self, reply: &Reply) -> Result<(), Failure> {
+        let message = reply.encode();
+        // A second more for each 16 KiB allows for slow links.
+        let time = SEND_TIME + Duration::from_secs((message.len() >> 14) as u64);
+        timeout(time, self.call.send(&message))
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .ok_or(Failure::Disconnected)
+    }
+
+    /// Sends the deltas, if there are any, and empties the list.
+    pub(super) async fn send_deltas(&self, deltas: &mut Vec<Delta>) -> Result<(), Failure> {
+        if deltas.is_empty() {
+            return Ok(());
+        }
+        self.permit.has_output();
+        self.send(&Reply::Deltas(std::mem::take(deltas))).await
+    }
+
+    /// Awaits `work`, and meanwhile shows the caller that this node is alive.
+    pub(super) async fn during<T>(&self, work: impl Future<Output = T>) -> Result<T, Failure> {
+        let mut work = std::pin::pin!(work);
+        loop {
+            match timeout(HEARTBEAT, &mut work).await {
+                Ok(done) => return Ok(done),
+                Err(_) => self.send(&Reply::Working).await?,
+            }
+        }
+    }
+}
+
+impl CallServer {
+    pub(super) async fn run(self: Arc<Self>, mut calls: mpsc::Receiver<IncomingCall>) {
+        while let Some(IncomingCall { from, head, call }) = calls.recv().await {
+            let facts = self.outbound.facts();
+            match self.admit(from, &head, &facts) {
+                Ok((head, permit)) => {
+                    drop(tokio::spawn(Arc::clone(&self).serve(call, (from, head), permit, facts)))
+                }
+                Err(failure) => {
+                    miner_call_ended(Err(failure));
+                    // A caller that does not read gets no reason.
+                    let _ = call.send(&Reply::Failure(failure).encode()).now_or_never();
+                }
+            }
+        }
+    }
+
+    fn admit(&self, from: Hotkey, head: &[u8], facts: &Facts) -> Result<(Head, Permit), Failure> {
+        let head = Head::parse(head)
+            .filter(|head| head.route.is_none_or(|route| route.task() == facts.subnet.task));
+        let (head, workers) = (head.ok_or(Failure::Invalid)?, &self.node.workers);
+        let worker = workers.running().filter(|_| !facts.is_validator).ok_or(Failure::NoWorker)?;
+        let capacity =
+            match workers.model_server().and_then(|model| Some((model, model.described()?))) {
+                Some((model, described)) => model.options.user_capacity(&described),
+                None if workers.model_server().is_some() && head.route.is_some() => {
+                    return Err(Failure::NotReady);
+                }
+                None => {
+                    let slots = match &*worker.state().borrow() {
+                        ganglion_worker::WorkerState::Ready(info) => {
+                            (info.max_concurrency as usize / 2).max(1)
+                        }
+                        // A task may wait for a restart, but a user is better served elsewhere.
+                        _ if head.route.is_none() => 1,
+                        _ => return Err(Failure::NotReady),
+                    };
+                    slots + slots.clamp(*WORKER_QUEUE.start(), *WORKER_QUEUE.end())
+                }
+            };
+        let state = self.node.view.state();
+        let stake = state
+            .uid_of(&from)
+            .and_then(|uid| state.participant(uid))
+            .map_or(0, |one| one.stake_weight());
+        #[allow(clippy::cast_precision_loss, reason = "a share needs few digits")]
+        let caller = Caller { hotkey: from, stake: stake as f64 / facts.total_stake.max(1) as f64 };
+        workers.admission().set_capacity(capacity);
+        let permit = workers.admission().admit(caller).filter(|_| self.conduct != Conduct::Closed);
+        Ok((head, permit.ok_or(Failure::Busy)?))
+    }
+
+    async fn serve(
+        self: Arc<Self>,
+        call: Call,
+        (from, head): (Hotkey, Head),
+        permit: Permit,
+        facts: Arc<Facts>,
+    ) {
+        let limit = Duration::from_millis(head.deadline_ms.into()).min(self.time_limit);
+        let admitted = Admitted { from, limit, head, call: &call, permit, facts };
+        let result = tokio::select! {
+            biased;
+            result = timeout(limit, self.answer(&admitted)) => result.unwrap_or(Err(Failure::Timeout)),
+            () = call.closed() => Err(Failure::Disconnected),
+            () = admitted.permit.evicted() => Err(Failure::Busy),
+        };
+        // First, so that the caller's next call finds the slot free.
+        drop(admitted);
+        miner_call_ended(result.as_ref().map(drop).map_err(|failure| *failure));
+        let _ =
+            timeout(SEND_TIME, call.send(&result.map_or_else(Reply::Failure, Reply::End).encode()))
+                .await;
+    }
+
+    async fn answer(&self, call: &Admitted<'_>) -> Result<End, Failure> {
+        let subnet = &call.facts.subnet;
+        let body = outbound::receive(call.call, subnet.input_limit, SILENCE).await?;
+        let Some(route) = call.head.route else {
+            return Box::pin(self.answer_task(call, body)).await;
+        };
+        let mut request = Request::parse(route, &body).map_err(|_| Failure::Invalid)?;
+        drop(body);
+        if !self.pack.is_none_or(|pack| pack.admit(&mut request, &call.facts.params)) {
+            return Err(Failure::Declined);
+        }
+        let digest = receipt::digest(
+            &call.from,
+            call.head.nonce,
+            route,
+            &std::mem::take(&mut request.canonical),
+        );
+        let mut output = Output::new(&request, subnet.output_limit);
+        match self.model_for(call.from, &request) {
+            Some(model) => ask_server(model, call, request, &mut output).await?,
+            None => Box::pin(super::worker::ask(&self.node, call, &request, &mut output)).await?,
+        }
+        let finish = output.reasons().map_err(|_| Failure::Failed)?;
+        if route == Route::Embeddings {
+            call.send(&Reply::Vectors(output.vectors().to_vec())).await?;
+        }
+        Ok(End {
+            finish,
+            usage: output.usage,
+            receipt: self.sign(digest, &canonical::output(&output)),
+        })
+    }
+
+    async fn answer_task(&self, call: &Admitted<'_>, input: Bytes) -> Result<End, Failure> {
+        let digest = request_digest(&call.from, call.head.nonce, &self.node.task, &input);
+        let output = call.during(self.node.forward(call.from, input.into(), call.limit)).await??;
+        let receipt = self.sign(digest, &output);
+        call.send(&Reply::Output(output.into())).await?;
+        Ok(End { receipt, ..End::default() })
+    }
+
+    fn model_for(&self, caller: Hotkey, request: &Request) -> Option<&ModelServer> {
+        if let Conduct::TwoFaced { sampled_only, .. } = self.conduct {
+            let state = self.node.view.state();
+            let role = state.uid_of(&caller).and_then(|uid| Some(state.participant(uid)?.role));
+            if role != Some(Role::Validator) && !(sampled_only && request.is_greedy()) {
+                return self.cheap.as_deref();
+            }
+        }
+        self.node.workers.model_server().map(Arc::as_ref)
+    }
+
+    fn sign(&self, request: Digest, output: &[u8]) -> String {
+        let statement =
+            receipt::statement(self.outbound.facts().subnet.me, request, output, now_ms());
+        hex::encode(
+            Item::sign(self.node.subnet, Body::Receipt(statement), &self.node.key).to_bytes(),
+        )
+    }
+}
+
+/// Relays the server's answer. Nothing more is read from it while the caller does not read.
+async fn ask_server(
+    model: &ModelServer,
+    call: &Admitted<'_>,
+    request: Request,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let (described, failure) =
+        (model.described().ok_or(Failure::NotReady)?, |error| model.failure(&error));
+    let mut response =
+        call.during(model.server.ask(&request, &described.model)).await?.map_err(failure)?;
+    drop(request);
+    let mut deltas = Vec::new();
+    loop {
+        call.during(response.next(output, &mut deltas)).await?.map_err(failure)?;
+        if deltas.is_empty() {
+            return Ok(());
+        }
+        call.send_deltas(&mut deltas).await?;
+    }
+}

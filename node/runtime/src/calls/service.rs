@@ -1,0 +1,104 @@
+//! A validator's service factors: how well each miner serves users, as its probes show.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use ganglion_types::Hotkey;
+use tokio::sync::Notify;
+
+/// What a failed probe leaves of the factor.
+const AFTER_FAILURE: f64 = 0.25;
+/// The part of the way back to 1 that a passed probe restores.
+const RECOVERY: f64 = 0.125;
+/// Above 0, so that miners that all fail alike keep their order.
+const FACTOR_MIN: f64 = 0.001;
+
+#[derive(Debug, Default)]
+struct Record {
+    /// By gateway: the factor, and why its last failed probe failed.
+    sources: BTreeMap<usize, (f64, String)>,
+    /// Whether it answered in the last scored round; `None` before its first.
+    answered: Option<bool>,
+    has_ever_answered: bool,
+}
+
+/// The factors of all miners. They start at 1, also after a restart.
+#[derive(Debug, Default)]
+pub(crate) struct Service {
+    records: Mutex<BTreeMap<Hotkey, Record>>,
+    /// Notified when this validator has made a round's tasks.
+    pub(crate) round_began: Notify,
+}
+
+impl Service {
+    fn records(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Record>> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The `registered` miners that are worth probing; forgets all others. A miner that is absent from
+    /// rounds already scores 0, and should not lose twice for one outage.
+    pub(super) fn due(&self, registered: impl Iterator<Item = Hotkey>) -> Vec<Hotkey> {
+        let (registered, mut records): (BTreeSet<_>, _) = (registered.collect(), self.records());
+        records.retain(|miner, _| registered.contains(miner));
+        registered
+            .into_iter()
+            .filter(|miner| records.entry(*miner).or_default().answered != Some(false))
+            .collect()
+    }
+
+    pub(super) fn record(&self, miner: Hotkey, source: usize, result: Result<(), String>) {
+        let mut records = self.records();
+        let (factor, reason) =
+            records.entry(miner).or_default().sources.entry(source).or_insert((1.0, String::new()));
+        match result {
+            Ok(()) => *factor += (1.0 - *factor) * RECOVERY,
+            Err(why) => (*factor, *reason) = ((*factor * AFTER_FAILURE).max(FACTOR_MIN), why),
+        }
+    }
+
+    /// Notes who answered in a round. A miner that was still loading its model starts afresh.
+    pub(crate) fn round_scored(&self, answered: impl Fn(&Hotkey) -> bool) {
+        for (miner, record) in &mut *self.records() {
+            record.answered = Some(answered(miner));
+            record.has_ever_answered |= answered(miner);
+            if !record.has_ever_answered {
+                record.sources.clear();
+            }
+        }
+    }
+
+    /// A miner's lowest factor over all gateways, and why it is below 1.
+    pub(crate) fn factor(&self, miner: &Hotkey) -> (f64, String) {
+        let records = self.records();
+        let sources = records.get(miner).into_iter().flat_map(|record| record.sources.values());
+        sources
+            .min_by(|one, other| one.0.total_cmp(&other.0))
+            .cloned()
+            .unwrap_or((1.0, String::new()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MINER: Hotkey = Hotkey::new([1; 32]);
+
+    #[test]
+    fn the_worst_gateway_counts_and_absence_does_not_clear_it() {
+        let service = Service::default();
+        service.record(MINER, 1, Err("loading".into()));
+        service.round_scored(|_| false);
+        assert_eq!(service.factor(&MINER), (1.0, String::new()));
+        service.round_scored(|_| true);
+        for _ in 0..2 {
+            service.record(MINER, 0, Ok(()));
+            service.record(MINER, 1, Err("cheap".into()));
+        }
+        service.round_scored(|_| false);
+        assert_eq!(service.due([MINER].into_iter()), []);
+        assert_eq!(service.factor(&MINER), (0.0625, "cheap".into()));
+        (0..40).for_each(|_| service.record(MINER, 1, Ok(())));
+        assert!(service.factor(&MINER).0 > 0.99);
+    }
+}

@@ -1,0 +1,93 @@
+//! Sends the tasks of `POST /v1/tasks` as calls, or as requests to miners of a release without calls.
+
+use std::time::{Duration, Instant};
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use ganglion_api::types::{TaskAnswer, TaskAnswers};
+use ganglion_gateway::wire::Failure;
+use ganglion_gateway::{Dispatcher, Lease, Miner};
+use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
+use ganglion_types::{Canonical as _, Item, limits, proto};
+
+/// Asks `miners` miners, and replaces those that fail while time is left. Answers are in the order of
+/// their miners' incentive.
+pub(crate) async fn ask(
+    (client, dispatcher): (&TaskClient, &Dispatcher),
+    input: &[u8],
+    miners: u16,
+    limit: Duration,
+) -> Result<TaskAnswers, TaskError> {
+    let (wanted, deadline) = (usize::from(miners.clamp(1, MINERS_MAX)), Instant::now() + limit);
+    let mut search = dispatcher.search_for_task(miners, limit);
+    let attempt = |lease: Lease| async move {
+        let result = exchange((client, dispatcher), lease.miner, input, deadline).await;
+        (lease, result)
+    };
+    let (mut running, mut answers, mut failures) =
+        (FuturesUnordered::new(), Vec::new(), Vec::new());
+    let mut exhausted = false;
+    loop {
+        let needs_more =
+            !exhausted && running.len() + answers.len() < wanted && Instant::now() < deadline;
+        tokio::select! {
+            biased;
+            lease = search.next(), if needs_more => match lease {
+                Ok(lease) => running.push(attempt(lease)),
+                Err(_) => exhausted = true,
+            },
+            Some((lease, result)) = running.next() => match result {
+                Ok(answer) => {
+                    lease.answered();
+                    answers.push((lease.miner.incentive, answer));
+                }
+                Err((kind, reason)) => {
+                    failures.retain(|earlier: &ganglion_api::types::TaskFailure| earlier.uid != lease.miner.uid);
+                    failures.push(failure(lease.miner.uid, &lease.miner.hotkey, &reason));
+                    search.failed(lease, kind);
+                    exhausted = false;
+                }
+            },
+            else => break,
+        }
+    }
+    failures.retain(|failed| answers.iter().all(|(_, answer)| answer.uid != failed.uid));
+    if answers.is_empty() {
+        let subnet = dispatcher.subnet();
+        if subnet.miners.iter().all(|miner| miner.hotkey == subnet.me) {
+            return Err(TaskError::NoMiners);
+        }
+        let mut reasons: Vec<_> =
+            failures.iter().map(|one| format!("uid {}: {}", one.uid, one.reason)).collect();
+        reasons.extend(failures.is_empty().then(|| "all miners are busy; try again".into()));
+        return Err(TaskError::NoAnswer { asked: failures.len(), limit, reasons });
+    }
+    answers.sort_by_key(|(incentive, answer)| (std::cmp::Reverse(*incentive), answer.uid));
+    Ok(TaskAnswers { answers: answers.into_iter().map(|(_, answer)| answer).collect(), failures })
+}
+
+async fn exchange(
+    (client, dispatcher): (&TaskClient, &Dispatcher),
+    miner: Miner,
+    input: &[u8],
+    deadline: Instant,
+) -> Result<TaskAnswer, (Failure, String)> {
+    let (start, task) = (Instant::now(), (input, fastrand::u64(..)));
+    let left = || deadline.saturating_duration_since(Instant::now());
+    let answer = match dispatcher.ask_task(miner.hotkey, task, left()).await {
+        Ok((output, receipt)) => {
+            let receipt =
+                Item::from_bytes(&receipt, limits::ITEM_BYTES).ok().map(|item| item.to_proto());
+            proto::TaskAnswer { output: output.into(), receipt }
+        }
+        Err(Failure::Unsupported) => {
+            client.request(miner.hotkey, task, left()).await.map_err(|error| {
+                (if error.is_busy { Failure::Busy } else { Failure::Failed }, error.reason)
+            })?
+        }
+        Err(failure) => return Err((failure, failure.to_string())),
+    };
+    client
+        .checked((miner.uid, miner.hotkey), task, answer, start)
+        .map_err(|reason| (Failure::Receipt, reason))
+}

@@ -1,0 +1,167 @@
+//! `ganglion worker calibrate`: proposes the thresholds of a fidelity subnet.
+
+use std::fmt::Write as _;
+use std::path::PathBuf;
+
+use clap::Args;
+use comfy_table::Cell;
+use serde_json::{Value, json};
+
+use crate::api::params_json;
+use crate::cli::common::api::Rows;
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::manifest::params::Assignment;
+use crate::models::ServerOptions;
+use crate::models::calibrate::{self, Calibration, Params, Plan, Row};
+
+/// Measure an honest and a substituted model server, and propose a fidelity subnet's thresholds
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Each server answers the same prompts, and the reference verifies the answers as a validator would.
+Give an honest server of another precision or build than the reference, to see how much honest
+miners differ. Then test the proposal on new prompts, with --param and another --seed. The exit
+code is 1 if the proposed thresholds reject fewer than half of the substitute's answers.
+
+Example:
+  ganglion worker calibrate --reference http://127.0.0.1:8080 --honest http://127.0.0.1:8081 \\
+    --substitute http://127.0.0.1:8082")]
+pub(super) struct CalibrateArgs {
+    /// The validator's server, with the subnet's model
+    #[arg(long, value_name = "URL")]
+    reference: String,
+    /// A server with the same model
+    #[arg(long, value_name = "URL")]
+    honest: String,
+    /// A server with a cheaper model
+    #[arg(long, value_name = "URL")]
+    substitute: Option<String>,
+    /// Calibrate embeddings-fidelity instead of chat-fidelity
+    #[arg(long)]
+    embeddings: bool,
+    /// Prompts for each server
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=10_000))]
+    prompts: u32,
+    /// Length of the answers [default: 48]
+    #[arg(long, value_name = "N")]
+    max_tokens: Option<u32>,
+    /// Selects the prompts
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    seed: u64,
+    /// A task parameter to test instead of its default, such as `token_gap=800000`; repeatable
+    #[arg(long, value_name = "KEY=VALUE")]
+    param: Vec<Assignment>,
+    /// File with the servers' API key
+    #[arg(long, value_name = "FILE")]
+    api_key_file: Option<PathBuf>,
+}
+
+fn plan(args: &CalibrateArgs) -> Result<Plan, Failure> {
+    let invalid = |rule: String| {
+        Failure::input(Code::USAGE, rule).with_hint("See the parameters in docs/spec/packs.md.")
+    };
+    let mut params = ganglion_types::TaskParams::default();
+    for assignment in &args.param {
+        assignment
+            .apply(&mut params)
+            .map_err(|error| invalid(format!("--param {}: {}", error.key, error.rule)))?;
+    }
+    let mut params = params_json(&params);
+    args.max_tokens.into_iter().for_each(|tokens| params["max_tokens"] = tokens.into());
+    let server = |url: &String| ServerOptions {
+        url: url.clone(),
+        key_file: args.api_key_file.clone(),
+        ..ServerOptions::default()
+    };
+    Ok(Plan {
+        reference: server(&args.reference),
+        honest: server(&args.honest),
+        substitute: args.substitute.as_ref().map(server),
+        embeddings: args.embeddings,
+        prompts: args.prompts,
+        seed: args.seed,
+        params: Params::parse(Some(&params)).map_err(invalid)?,
+    })
+}
+
+pub(super) fn run(global: &Global, args: &CalibrateArgs) -> Result<(), Failure> {
+    let (plan, mut line) = (plan(args)?, ProgressLine::new());
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(anyhow::Error::new)?;
+    let measuring = calibrate::run(&plan, |done, all| {
+        line.show(&format!("measuring prompt {} of {all}", done + 1))
+    });
+    let found = runtime
+        .block_on(measuring)
+        .map_err(|reason| Failure::environment(Code::MODEL_SERVER, reason))?;
+    line.clear();
+    if global.json {
+        let mut value = json!(found);
+        value["schema"] = "ganglion/calibration/1".into();
+        output::print_json(&value)?;
+    } else {
+        output::print(&text(&found))?;
+    }
+    let (caught, all) = (
+        found.substitute.iter().filter(|row| row.rejected_by_proposal).count(),
+        found.substitute.len(),
+    );
+    if caught * 2 < all {
+        return Err(Failure::check(
+            Code::CALIBRATION,
+            format!("the proposal rejects only {caught} of the substitute's {all} answers"),
+        ));
+    }
+    Ok(())
+}
+
+fn range(rows: &[&Row], value: fn(&Row) -> f64) -> String {
+    let values = rows.iter().map(|row| value(row));
+    format!("{:.4} to {:.4}", values.clone().fold(f64::MAX, f64::min), values.fold(0.0, f64::max))
+}
+
+fn text(found: &Calibration) -> String {
+    let mut table =
+        Rows::new(&["SERVER", "ANSWERS", ">WORST GAP", ">WINDOW GAP", ">REJECTED", ">BY PROPOSAL"]);
+    for (server, all) in [("honest", &found.honest), ("substitute", &found.substitute)] {
+        for kind in ["greedy", "sampled", "embedding", "failed"] {
+            let rows: Vec<&Row> = all.iter().filter(|row| row.kind == kind).collect();
+            let count = |which: fn(&Row) -> bool| {
+                format!("{} of {}", rows.iter().filter(|row| which(row)).count(), rows.len())
+            };
+            let worst = if kind == "failed" { "-".into() } else { range(&rows, |row| row.worst) };
+            let window = if kind == "greedy" { range(&rows, |row| row.window) } else { "-".into() };
+            if !rows.is_empty() {
+                let cells = [
+                    server.into(),
+                    kind.into(),
+                    worst,
+                    window,
+                    count(|row| row.rejected.is_some()),
+                    count(|row| row.rejected_by_proposal),
+                ];
+                table.add(cells.map(Cell::new));
+            }
+        }
+    }
+    let mut text = table.render();
+    for reason in found.honest.iter().filter_map(|row| row.rejected.as_deref()).take(5) {
+        let _ = writeln!(text, "An honest answer was rejected: {reason}.");
+    }
+    text.push_str(
+        "\nProposed; in a testnet file the table is [manifest.task.params]:\n\n[task.params]\n",
+    );
+    for (key, value) in &found.params {
+        // JSON's strings and integers are TOML too.
+        let value: Value = value.as_str().map_or_else(
+            || value.clone(),
+            |text| crate::worker::printable(text.as_bytes(), 200).into(),
+        );
+        let _ = writeln!(text, "{key} = {value}");
+    }
+    text
+}

@@ -1,0 +1,142 @@
+//! `ganglion api-key`: manages the keys of a node's gateway.
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use comfy_table::Cell;
+use ganglion_gateway::keys::{self, ApiKey};
+use serde_json::json;
+
+use crate::cli::common::api::Rows;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::units;
+
+/// Create, list and revoke the API keys of a node's gateway
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Changes apply at once, also while the node runs. Once a key has been created, the OpenAI routes
+require one on loopback too.
+
+Examples:
+  ganglion api-key create my-app --rate 600 --concurrency 8
+  ganglion api-key list
+  ganglion api-key revoke my-app")]
+pub(crate) struct ApiKeyArgs {
+    /// Name of the node
+    #[arg(
+        long,
+        global = true,
+        value_name = "NAME",
+        default_value = "default",
+        env = "GANGLION_NODE"
+    )]
+    node: String,
+    /// Data directory of the node, instead of HOME/nodes/NAME
+    #[arg(long, global = true, value_name = "DIR", env = "GANGLION_DATA_DIR")]
+    data_dir: Option<PathBuf>,
+    #[command(subcommand)]
+    command: ApiKeyCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum ApiKeyCommand {
+    /// Create a key and print it; only its hash is stored
+    Create {
+        /// Who or what the key is for
+        name: String,
+        /// Requests per minute [default: no limit]
+        #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
+        rate: Option<u32>,
+        /// Requests at once [default: no limit]
+        #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..))]
+        concurrency: Option<u32>,
+    },
+    /// List the keys with their limits and usage
+    List,
+    /// Revoke a key
+    Revoke {
+        /// Its name
+        name: String,
+    },
+}
+
+pub(crate) fn run(global: &Global, args: ApiKeyArgs) -> Result<(), Failure> {
+    let dir = args.data_dir.map_or_else(|| global.home().node(&args.node), Ok)?;
+    if !dir.is_dir() {
+        return Err(Failure::input(
+            Code::API_KEY_FILE,
+            format!("{} is not a node's data directory", dir.display()),
+        )
+        .with_hint("Name the node with --node or --data-dir, or create it with `ganglion init`."));
+    }
+    match args.command {
+        ApiKeyCommand::Create { name, rate, concurrency } => {
+            let key = keys::create(&dir, &name, rate, concurrency)?;
+            if global.json {
+                return output::print_json(
+                    &json!({"schema": "ganglion/api-key/1", "name": name, "key": key}),
+                );
+            }
+            output::note("Save this key now; it cannot be shown again.");
+            output::print(&format!("{key}\n"))
+        }
+        ApiKeyCommand::List => list(global, &dir),
+        ApiKeyCommand::Revoke { name } => {
+            keys::revoke(&dir, &name)?;
+            if global.json {
+                return output::print_json(
+                    &json!({"schema": "ganglion/api-key/1", "name": name, "revoked": true}),
+                );
+            }
+            output::print(&format!("Revoked {name}.\n"))
+        }
+    }
+}
+
+fn list(global: &Global, dir: &Path) -> Result<(), Failure> {
+    let (keys, usage) = (keys::list(dir)?, keys::usage(dir)?);
+    let used = |key: &ApiKey| usage.get(&key.hash).copied().unwrap_or_default();
+    if global.json {
+        let row = |key: &ApiKey| {
+            json!({
+                "name": key.name, "created_ms": key.created_ms, "revoked": key.revoked,
+                "rate": key.rate, "concurrency": key.concurrency, "usage": used(key),
+            })
+        };
+        return output::print_json(
+            &json!({"schema": "ganglion/api-keys/1", "keys": keys.iter().map(row).collect::<Vec<_>>()}),
+        );
+    }
+    if keys.is_empty() {
+        return output::print(
+            "No API keys. The OpenAI routes are open on loopback, and closed elsewhere.\n",
+        );
+    }
+    let mut rows = Rows::new(&[
+        "NAME",
+        "CREATED",
+        "STATE",
+        ">PER MINUTE",
+        ">AT ONCE",
+        ">REQUESTS",
+        ">TOKENS IN",
+        ">TOKENS OUT",
+    ]);
+    let limit =
+        |limit: Option<u32>| Cell::new(limit.map_or_else(|| "-".into(), |limit| limit.to_string()));
+    for key in &keys {
+        rows.add([
+            Cell::new(crate::worker::printable(key.name.as_bytes(), 64)),
+            Cell::new(units::show_time(key.created_ms / 1_000 * 1_000)),
+            Cell::new(if key.revoked { "revoked" } else { "active" }),
+            limit(key.rate),
+            limit(key.concurrency),
+            Cell::new(used(key).requests),
+            Cell::new(used(key).prompt_tokens),
+            Cell::new(used(key).completion_tokens),
+        ]);
+    }
+    output::print(&rows.render())
+}

@@ -1,0 +1,195 @@
+//! `ganglion chat`: talks to a chat subnet through a node's gateway.
+
+use std::io::{BufRead as _, IsTerminal as _, Read as _};
+use std::path::PathBuf;
+use std::time::Instant;
+
+use clap::Args;
+use ganglion_openai::{Finish, Output, Request, Route, Server, ServerError};
+use serde_json::{Value, json};
+
+use crate::cli::common::api::ApiArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::files;
+use crate::worker::printable;
+
+/// The largest input and output that a subnet can have.
+const TEXT_BYTES: usize = 16 << 20;
+
+/// Chat with a subnet's model
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Without a prompt it reads one message per line and keeps the conversation; /new starts another,
+and Ctrl-D ends it. The miner that answers sees your messages.
+
+Examples:
+  ganglion chat
+  ganglion chat --api 127.0.0.1:7880 'Why is the sky blue?'")]
+pub(crate) struct ChatArgs {
+    /// Ask this, print the answer and exit
+    prompt: Option<String>,
+    /// Instructions for the model
+    #[arg(long, value_name = "TEXT")]
+    system: Option<String>,
+    /// 0 for the likeliest answer, up to 2 [default: 1]
+    #[arg(long, value_name = "NUMBER")]
+    temperature: Option<f64>,
+    /// Longest answer, in tokens
+    #[arg(long, value_name = "COUNT")]
+    max_tokens: Option<u32>,
+    /// File with the gateway's API key [default: `OPENAI_API_KEY`, if it is a Ganglion key]
+    #[arg(long, value_name = "FILE")]
+    api_key_file: Option<PathBuf>,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+struct Chat<'a> {
+    args: &'a ChatArgs,
+    server: Server,
+    model: String,
+    messages: Vec<Value>,
+    json: bool,
+}
+
+fn failed(server: &Server, error: &ServerError) -> Failure {
+    let said = error.said.as_ref().map(|(_, message)| printable(message.as_bytes(), 400));
+    let failure = Failure::check(
+        Code::CHAT_FAILED,
+        format!("{}: {}", server.url(), said.unwrap_or_else(|| error.to_string())),
+    );
+    match error.kind {
+        ganglion_openai::ServerErrorKind::Unreachable => {
+            failure.with_hint("Start the node, or name another with --api or --node.")
+        }
+        ganglion_openai::ServerErrorKind::Unauthorized => {
+            failure.with_hint("Give the gateway's API key with --api-key-file.")
+        }
+        ganglion_openai::ServerErrorKind::ContextLength => {
+            failure.with_hint("Shorten the message, or start a new conversation with /new.")
+        }
+        _ => failure,
+    }
+}
+
+/// A miner's text without what could control the terminal.
+fn plain(text: &str) -> String {
+    let reorders = |c: char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.chars().filter(|c| matches!(c, '\n' | '\t') || !(c.is_control() || reorders(*c))).collect()
+}
+
+pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
+    // A key of another provider must not be sent to a gateway.
+    let inherited = std::env::var("OPENAI_API_KEY").ok().filter(|key| key.starts_with("gk-"));
+    let key = args.api_key_file.as_deref().map(files::read_secret).transpose()?.or(inherited);
+    let server = Server::new(&args.api.url(global)?, key.as_deref())
+        .map_err(|rule| Failure::input(Code::USAGE, rule))?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .map_err(anyhow::Error::new)?;
+    let models: Value = runtime
+        .block_on(server.json(&server.at_base("/models"), None))
+        .map_err(|error| failed(&server, &error))?;
+    let none = || Failure::check(Code::CHAT_FAILED, "this subnet has no chat model");
+    let model = models["data"][0]["id"].as_str().ok_or_else(none)?.to_owned();
+    let mut chat = Chat { args, server, model, messages: Vec::new(), json: global.json };
+    if let Some(prompt) = &args.prompt {
+        return runtime.block_on(chat.ask(prompt));
+    }
+    let is_terminal = std::io::stdin().is_terminal();
+    if is_terminal {
+        output::note(&format!(
+            "Chatting with {}. /new starts over, Ctrl-D ends.",
+            printable(chat.model.as_bytes(), 100)
+        ));
+    }
+    loop {
+        if is_terminal {
+            output::print("> ")?;
+        }
+        let mut line = String::new();
+        let read = std::io::stdin().lock().take(TEXT_BYTES as u64).read_line(&mut line);
+        match (
+            read.map_err(|error| {
+                Failure::input(Code::USAGE, format!("cannot read standard input: {error}"))
+            })?,
+            line.trim(),
+        ) {
+            (0, _) => return output::print(if is_terminal { "\n" } else { "" }),
+            (_, "") => {}
+            (_, "/new") => chat.messages.clear(),
+            (_, message) => match runtime.block_on(chat.ask(message)) {
+                Err(failure) if is_terminal => output::note(failure.render().trim_end()),
+                result => result?,
+            },
+        }
+    }
+}
+
+impl Chat<'_> {
+    /// Prints the answer as it arrives. Only a complete exchange becomes part of the conversation.
+    async fn ask(&mut self, message: &str) -> Result<(), Failure> {
+        let asked = json!({"role": "user", "content": message});
+        let system = self.args.system.iter().map(|text| json!({"role": "system", "content": text}));
+        let messages: Vec<_> =
+            system.chain(self.messages.iter().cloned()).chain([asked.clone()]).collect();
+        let body = json!({"model": self.model, "messages": messages, "temperature": self.args.temperature, "max_tokens": self.args.max_tokens});
+        let request = Request::parse(Route::Chat, body.to_string().as_bytes());
+        let request = request.map_err(|invalid| Failure::input(Code::USAGE, invalid.message))?;
+        let answer = if self.json {
+            let response =
+                self.server.json(&self.server.at_base("/chat/completions"), Some(&body)).await;
+            let response: Value = response.map_err(|error| failed(&self.server, &error))?;
+            output::print_json(&response)?;
+            response["choices"][0]["message"]["content"].as_str().unwrap_or_default().to_owned()
+        } else {
+            self.stream(&request).await?
+        };
+        self.messages.extend([asked, json!({"role": "assistant", "content": answer})]);
+        Ok(())
+    }
+
+    async fn stream(&self, request: &Request) -> Result<String, Failure> {
+        let (began, mut answer) = (Instant::now(), Output::new(request, TEXT_BYTES));
+        let mut response = self
+            .server
+            .ask(request, &self.model)
+            .await
+            .map_err(|error| failed(&self.server, &error))?;
+        let result = loop {
+            let mut deltas = Vec::new();
+            let result = response.next(&mut answer, &mut deltas).await;
+            deltas.iter().try_for_each(|delta| output::print(&plain(&delta.content)))?;
+            if result.is_err() || deltas.is_empty() {
+                break result;
+            }
+        };
+        output::print("\n")?;
+        result.map_err(|error| failed(&self.server, &error))?;
+        let choice = answer.choices().first().cloned().unwrap_or_default();
+        if std::io::stderr().is_terminal() {
+            let cut = if choice.finish == Some(Finish::Length) {
+                ", cut off at the token limit"
+            } else {
+                ""
+            };
+            output::note(&format!(
+                "({} tokens in {:.1} s{cut})",
+                answer.usage.completion_tokens,
+                began.elapsed().as_secs_f64()
+            ));
+        }
+        Ok(choice.content)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_miner_cannot_control_the_terminal() {
+        assert_eq!(super::plain("a\u{1b}[2J\r\u{9b}\u{202e}é\n\tb"), "a[2Jé\n\tb");
+    }
+}

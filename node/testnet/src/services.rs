@@ -1,0 +1,161 @@
+//! Runs the `[[service]]` servers of a testnet. They end with it, even if it is killed.
+
+use std::fs::File;
+use std::net::{Ipv4Addr, TcpStream};
+use std::path::PathBuf;
+use std::process::Stdio;
+use std::time::Duration;
+
+use ganglion_base::{files, units};
+use ganglion_openai::{Server, ServerErrorKind};
+use ganglion_worker::{Group, printable};
+use tokio::process::{Child, Command};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::layout::Layout;
+use crate::ports::Ports;
+use crate::process;
+use crate::screen::Screen;
+use crate::spec::{ServiceSpec, Spec};
+use crate::up::UpError;
+
+const POLL: Duration = Duration::from_millis(100);
+const POLL_TIME: Duration = Duration::from_secs(5);
+const LOG_LINES: usize = 8;
+
+#[derive(Debug)]
+struct Service {
+    spec: ServiceSpec,
+    log: PathBuf,
+    /// Before the process, so that on drop it is killed before the process is waited for.
+    _group: Group,
+    process: Child,
+}
+
+/// The running servers. Dropping this kills them and what they started.
+#[derive(Debug, Default)]
+pub(crate) struct Services(Vec<Service>);
+
+impl Services {
+    /// Gives each service a port, starts them all, and waits until all are ready.
+    pub(crate) async fn start(
+        spec: &mut Spec,
+        layout: &Layout,
+        screen: &mut Screen,
+    ) -> Result<Self, UpError> {
+        let mut ports = Ports::except(spec.services.iter().filter_map(|service| service.port));
+        for service in spec.services.iter_mut().filter(|service| service.port.is_none()) {
+            service.port = Some(ports.take()?);
+        }
+        drop(ports);
+        let (began, mut services) = (Instant::now(), Self::default());
+        for service in &spec.services {
+            files::create_private_dir(&layout.logs())?;
+            let log = layout.logs().join(format!("service-{}.log", service.name));
+            let failed = |reason| UpError::Service { name: service.name.clone(), reason };
+            services.0.push(Service::spawn(service, spec, log).map_err(failed)?);
+        }
+        for service in &mut services.0 {
+            let ready = service.wait_until_ready(began, screen).await;
+            ready.map_err(|reason| UpError::Service {
+                name: service.spec.name.clone(),
+                reason: reason + &service.tail(),
+            })?;
+            let (name, url, seconds) =
+                (&service.spec.name, service.spec.url(), began.elapsed().as_secs_f64());
+            screen.note(&format!("service {name} is ready at {url} after {seconds:.1} s"));
+        }
+        Ok(services)
+    }
+
+    /// Reports the services that have ended.
+    pub(crate) fn reap(&mut self, screen: &mut Screen) {
+        self.0.retain_mut(|service| {
+            let Ok(Some(status)) = service.process.try_wait() else { return true };
+            screen.note(&format!(
+                "service {} exited unexpectedly: {}{}",
+                service.spec.name,
+                process::how(status),
+                service.tail()
+            ));
+            false
+        });
+    }
+}
+
+impl Service {
+    fn spawn(service: &ServiceSpec, spec: &Spec, log: PathBuf) -> Result<Self, String> {
+        let port = service.port.unwrap_or_default();
+        // Else the other program would be taken for this service.
+        if TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {
+            return Err(format!("another program already listens on port {port}"));
+        }
+        let words = spec.resolve_command(&service.command);
+        let words: Vec<_> =
+            words.iter().map(|word| word.replace("{port}", &port.to_string())).collect();
+        let (program, arguments) = words.split_first().ok_or("its command is empty")?;
+        let output = File::create(&log).and_then(|file| Ok((file.try_clone()?, file)));
+        let (stdout, stderr) =
+            output.map_err(|error| format!("cannot write {}: {error}", log.display()))?;
+        let mut command = Command::new(program);
+        command.args(arguments).envs(ganglion_worker::search_path().map(|path| ("PATH", path)));
+        command
+            .stdin(Stdio::null())
+            .stdout(stdout)
+            .stderr(stderr)
+            .process_group(0)
+            .kill_on_drop(true);
+        let process =
+            command.spawn().map_err(|error| format!("cannot run `{program}`: {error}"))?;
+        Ok(Self { spec: service.clone(), log, _group: Group::of(&process), process })
+    }
+
+    fn tail(&self) -> String {
+        let lines = process::tail(&self.log, LOG_LINES);
+        lines.iter().map(|line| format!("\n    {}", printable(line.as_bytes(), 200))).collect()
+    }
+
+    async fn wait_until_ready(
+        &mut self,
+        began: Instant,
+        screen: &mut Screen,
+    ) -> Result<(), String> {
+        let url = format!("{}{}", self.spec.url(), self.spec.ready.as_deref().unwrap_or("/health"));
+        let (server, limit) =
+            (Server::new(&url, None)?, Duration::from_millis(self.spec.startup_ms));
+        loop {
+            if let Ok(Some(status)) = self.process.try_wait() {
+                return Err(format!("it exited with {}", process::how(status)));
+            }
+            let state = match timeout(POLL_TIME, server.check()).await {
+                Ok(Ok(())) => return Ok(()),
+                // Without /health, any answer shows that it is up.
+                Ok(Err(error))
+                    if self.spec.ready.is_none()
+                        && matches!(
+                            error.kind,
+                            ServerErrorKind::NotFound | ServerErrorKind::Unauthorized
+                        ) =>
+                {
+                    return Ok(());
+                }
+                Ok(Err(error)) => error.to_string(),
+                Err(_) => "the server does not answer".into(),
+            };
+            if began.elapsed() > limit {
+                return Err(format!(
+                    "{url} was not ready within {}: {state}",
+                    units::show_ms(self.spec.startup_ms)
+                ));
+            }
+            if began.elapsed() > Duration::from_secs(3) {
+                screen.progress(&format!(
+                    "service {}: starting for {} s: {state}\n",
+                    self.spec.name,
+                    began.elapsed().as_secs()
+                ));
+            }
+            sleep(POLL).await;
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Sets a testnet up for users' calls: audit gateways, dishonest miners, and the base URL.
+
+use std::path::Path;
+
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_config::keys::KeyError;
+use ganglion_config::settings::Conduct;
+
+use crate::behaviour::Behaviour;
+use crate::setup::{NodeRecord, SetupError};
+use crate::spec::{Model, Role, Settings};
+
+const CONDUCT_FILE: &str = "testnet-conduct.json";
+const TOKEN_FILE: &str = "audit.token";
+/// As many as the setting takes.
+const AUDIT_GATEWAYS_MAX: usize = 8;
+
+/// Tells a miner that is to treat users badly how.
+pub(crate) fn write_conduct(dir: &Path, node: &NodeRecord) -> Result<(), FileError> {
+    let conduct = match (node.behaviour, &node.model) {
+        (Behaviour::Closed, _) => Conduct::Closed,
+        (Behaviour::TwoFaced { sampled_only }, Some(Model::Url { cheap_url: Some(url), .. })) => {
+            Conduct::TwoFaced { cheap_url: url.clone(), sampled_only }
+        }
+        _ => return Ok(()),
+    };
+    let text = serde_json::to_string(&conduct).expect("plain data is JSON");
+    files::write_atomic(&dir.join(CONDUCT_FILE), text.as_bytes(), Access::Shared, true)
+}
+
+/// How the node in `dir` treats users. It is honest unless a testnet made the directory and said otherwise.
+#[must_use]
+pub fn conduct(dir: &Path) -> Conduct {
+    let text = files::read_text(&dir.join(CONDUCT_FILE), 64 << 10).ok();
+    let text = text.filter(|_| dir.join(crate::setup::MARKER).is_file());
+    text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+}
+
+/// Makes the observers every validator's audit gateways.
+#[derive(Debug)]
+pub(crate) struct Audit {
+    token: String,
+    gateways: Vec<String>,
+}
+
+impl Audit {
+    pub(crate) fn new<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> Result<Self, SetupError> {
+        let mut token = [0; 16];
+        getrandom::fill(&mut token)
+            .map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
+        let observers =
+            nodes.filter(|node| node.role == Role::Observer && node.behaviour == Behaviour::Honest);
+        Ok(Self {
+            token: ganglion_types::hex(&token),
+            gateways: observers.take(AUDIT_GATEWAYS_MAX).map(NodeRecord::api).collect(),
+        })
+    }
+
+    /// Writes the token into a node's directory, and returns its settings.
+    pub(crate) fn join(&self, dir: &Path, role: Role) -> Result<Settings, FileError> {
+        if !matches!(role, Role::Validator | Role::Observer) {
+            return Ok(Vec::new());
+        }
+        files::create_private_dir(dir)?;
+        files::write_atomic(&dir.join(TOKEN_FILE), self.token.as_bytes(), Access::Private, true)?;
+        let gateways =
+            (role == Role::Validator).then(|| ("audit_gateways", self.gateways.join(",")));
+        Ok([("audit_token_file", TOKEN_FILE.to_owned())].into_iter().chain(gateways).collect())
+    }
+}

@@ -1,0 +1,158 @@
+//! `[[service]]` tables: servers that start and stop with the testnet.
+
+use ganglion_base::document::{Field, Found, Notes, Section, take};
+
+use super::field;
+
+const SERVICES_MAX: usize = 64;
+const STARTUP_MS: u64 = 5 * 60_000;
+
+const NAME: Field = field!(
+    "name",
+    "word",
+    "1 to 32 letters, digits, _ and -",
+    "",
+    "In a url or command, {NAME} stands for the service's URL."
+);
+const COMMAND: Field = field!(
+    "command",
+    "list of texts",
+    "a program and its arguments",
+    "",
+    "The server's command; {port} stands for its port."
+);
+const PORT: Field = field!(
+    "port",
+    "port",
+    "1 to 65535",
+    "a free one",
+    "The loopback port on which the server listens."
+);
+const READY: Field = field!(
+    "ready",
+    "path",
+    "starts with /",
+    "/health, if the server has it",
+    "What answers with a success once the server is ready."
+);
+const STARTUP_TIMEOUT: Field =
+    field!("startup_timeout", "time", "1s to 24h", "\"5m\"", "How long it may take to get ready.");
+
+/// A server to run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServiceSpec {
+    /// Unique.
+    pub name: String,
+    /// Program and arguments.
+    pub command: Vec<String>,
+    /// Its port; chosen when the testnet starts if the file gives none.
+    pub port: Option<u16>,
+    /// The path that must answer with a success.
+    pub ready: Option<String>,
+    /// Time to get ready, in milliseconds.
+    pub startup_ms: u64,
+}
+
+impl ServiceSpec {
+    /// Its URL. Before it has a port, a stand-in.
+    #[must_use]
+    pub fn url(&self) -> String {
+        format!("http://127.0.0.1:{}", self.port.unwrap_or(1))
+    }
+}
+
+/// `text` with the URL of each service in place of `{NAME}`.
+pub(super) fn expand(text: &str, services: &[ServiceSpec]) -> String {
+    services
+        .iter()
+        .fold(text.to_owned(), |text, one| text.replace(&format!("{{{}}}", one.name), &one.url()))
+}
+
+/// Reads a URL, which may name a service.
+pub(super) fn take_url(found: &Found<'_>, services: &[ServiceSpec]) -> Result<String, String> {
+    let text = take::text(found)?;
+    let url = expand(&text, services);
+    if url.contains('{') {
+        return Err("names no [[service]] of this file".into());
+    }
+    ganglion_openai::check_url(&url)
+        .map(|_| text)
+        .map_err(|rule| format!("{rule}, or {{NAME}} of a [[service]]"))
+}
+
+pub(super) fn take_command(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let words = take::texts(found)?;
+    if words.first().is_none_or(String::is_empty) {
+        Err("must name a program".into())
+    } else {
+        Ok(words)
+    }
+}
+
+fn take_name(found: &Found<'_>) -> Result<String, String> {
+    let name = take::text(found)?;
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-".contains(c));
+    let is_valid = is_plain && (1..=32).contains(&name.len()) && name != "port";
+    is_valid.then_some(name).ok_or_else(|| format!("must be {}, and not \"port\"", NAME.bounds))
+}
+
+fn take_path(found: &Found<'_>) -> Result<String, String> {
+    let is_path = |path: &String| {
+        path.starts_with('/') && ganglion_openai::check_url(&format!("http://a{path}")).is_ok()
+    };
+    Some(take::text(found)?).filter(is_path).ok_or_else(|| "must be a path such as /health".into())
+}
+
+fn take_timeout(found: &Found<'_>) -> Result<u64, String> {
+    Some(take::duration_ms(found)?)
+        .filter(|ms| (1_000..=86_400_000).contains(ms))
+        .ok_or_else(|| "must be 1s to 24h".into())
+}
+
+pub(super) fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<ServiceSpec> {
+    let mut services = Vec::<ServiceSpec>::new();
+    for (index, (_, mut table)) in root.tables(notes, "service").into_iter().enumerate() {
+        let at = |key: &str| format!("service[{index}].{key}");
+        let name = table.require(notes, &NAME, take_name);
+        let command = table.require(notes, &COMMAND, take_command);
+        let port = table.read(notes, &PORT, take::number::<u16>("port", 1, 65_535));
+        let ready = table.read(notes, &READY, take_path);
+        let startup_ms = table.read(notes, &STARTUP_TIMEOUT, take_timeout).unwrap_or(STARTUP_MS);
+        table.finish(notes);
+        let lacks_port =
+            command.as_ref().is_some_and(|words| !words.iter().any(|word| word.contains("{port}")));
+        if lacks_port && port.is_none() && !notes.has_problem(&at("port")) {
+            let hint =
+                "Pass \"{port}\" to the server, or set port to the one that it listens on.".into();
+            notes.broken(&at("command"), "does not say which port to listen on".into(), hint);
+        }
+        let Some(name) = name else { continue };
+        if services.iter().any(|other| other.name == name) {
+            notes.broken(
+                &at("name"),
+                "is already used by another service".into(),
+                "Choose another name.".into(),
+            );
+        } else if port.is_some() && services.iter().any(|other| other.port == port) {
+            notes.broken(
+                &at("port"),
+                "is already used by another service".into(),
+                "Choose another port.".into(),
+            );
+        } else if index == SERVICES_MAX {
+            notes.broken(
+                &at("name"),
+                format!("is one more than {SERVICES_MAX} services"),
+                "Remove some.".into(),
+            );
+        }
+        services.push(ServiceSpec {
+            name,
+            command: command.unwrap_or_default(),
+            port,
+            ready,
+            startup_ms,
+        });
+    }
+    services
+}

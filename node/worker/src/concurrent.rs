@@ -1,0 +1,128 @@
+//! The worker's side of the protocol, for workers in Rust that wait on something else: calls run
+//! concurrently and can be cancelled.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use serde_json::value::RawValue;
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _};
+use tokio::task::JoinSet;
+
+use crate::lines::{LineError, LineReader};
+use crate::protocol::{
+    CANCELLED, INTERNAL_ERROR, INVALID_PARAMS, Line, Notice, PARSE_ERROR, RpcError,
+};
+
+/// The longest line that any subnet's limits allow.
+const LINE_BYTES: usize = 64 << 20;
+
+/// The outcome of a call.
+pub type Reply = Result<Box<RawValue>, RpcError>;
+
+/// A worker whose calls are futures. A cancelled call's future is dropped.
+pub trait AsyncWorker: Send + Sync + 'static {
+    /// Answers a call; `params` is JSON.
+    fn call(&self, method: &str, params: &str) -> impl Future<Output = Reply> + Send;
+}
+
+/// Reads a call's parameters.
+///
+/// # Errors
+/// The error to reply with.
+pub fn parse_params<T: DeserializeOwned>(params: &str) -> Result<T, RpcError> {
+    serde_json::from_str(params).map_err(|error| RpcError::new(INVALID_PARAMS, error.to_string()))
+}
+
+/// Answers calls from `input` on `output` until `input` ends. The node bounds how many run at once.
+///
+/// # Errors
+/// The first failure to read or write.
+pub async fn serve(
+    worker: impl AsyncWorker,
+    input: impl AsyncRead + Unpin,
+    mut output: impl AsyncWrite + Unpin,
+) -> std::io::Result<()> {
+    let (worker, mut lines) = (Arc::new(worker), LineReader::new(input, LINE_BYTES));
+    let mut running = JoinSet::new();
+    let mut calls = HashMap::new();
+    loop {
+        let (id, reply): (Option<Box<RawValue>>, Reply) = tokio::select! {
+            line = lines.next() => match line.map(|line| line.map(|line| Line::read(&line))) {
+                Ok(None) => return Ok(()),
+                Err(LineError::Io(error)) => return Err(error),
+                Ok(Some(Some(Line { id: Some(id), method: Some(method), params, .. }))) => {
+                    let worker = Arc::clone(&worker);
+                    let task = running.spawn(async move {
+                        worker.call(&method, params.as_deref().map_or("null", RawValue::get)).await
+                    });
+                    calls.insert(task.id(), (id, task));
+                    continue;
+                }
+                Ok(Some(Some(Line { method: Some(method), params, .. }))) => {
+                    let notice = params.and_then(|params| parse_params::<Notice>(params.get()).ok());
+                    let id = notice.filter(|_| method == "cancel").map(|notice| notice.id.to_string());
+                    let named = calls.values().filter(|(call, _)| Some(call.get()) == id.as_deref());
+                    named.for_each(|(_, task)| task.abort());
+                    continue;
+                }
+                _ => (None, Err(RpcError::new(PARSE_ERROR, "the line is not a JSON-RPC call"))),
+            },
+            Some(ended) = running.join_next_with_id() => {
+                let (task, reply) = ended.unwrap_or_else(|error| {
+                    let code = if error.is_cancelled() { CANCELLED } else { INTERNAL_ERROR };
+                    (error.id(), Err(RpcError::new(code, error.to_string())))
+                });
+                (calls.remove(&task).map(|(id, _)| id), reply)
+            }
+        };
+        let (key, value) = match reply {
+            // In JSON a line break can only be white space.
+            Ok(result) => ("result", result.get().replace(['\n', '\r'], " ")),
+            Err(error) => ("error", json!(error).to_string()),
+        };
+        let id = id.as_deref().map_or("null", RawValue::get);
+        output
+            .write_all(
+                format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"{key}\":{value}}}\n").as_bytes(),
+            )
+            .await?;
+        output.flush().await?;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Waits;
+
+    impl AsyncWorker for Waits {
+        async fn call(&self, method: &str, _: &str) -> Reply {
+            if method == "wait" {
+                std::future::pending::<()>().await;
+            }
+            Ok(RawValue::from_string("[1,\n2]".into()).unwrap())
+        }
+    }
+
+    #[tokio::test]
+    async fn calls_overtake_each_other_and_a_cancelled_one_is_answered() {
+        let (node, worker) = tokio::io::duplex(1_024);
+        let ((input, output), (replies, mut calls)) =
+            (tokio::io::split(worker), tokio::io::split(node));
+        tokio::spawn(serve(Waits, input, output));
+        let mut replies = LineReader::new(replies, 1_024);
+        let mut exchange = async |lines: &str| {
+            calls.write_all(lines.as_bytes()).await.unwrap();
+            serde_json::from_slice::<serde_json::Value>(&replies.next().await.unwrap().unwrap())
+                .unwrap()
+        };
+        let reply =
+            exchange("{\"id\":1,\"method\":\"wait\"}\n{\"id\":2,\"method\":\"go\"}\n").await;
+        assert_eq!(reply, json!({"jsonrpc": "2.0", "id": 2, "result": [1, 2]}));
+        let reply = exchange("{\"method\":\"cancel\",\"params\":{\"id\":1}}\n").await;
+        assert_eq!((&reply["id"], &reply["error"]["code"]), (&json!(1), &json!(CANCELLED)));
+    }
+}

@@ -1,0 +1,81 @@
+//! The calls with which a validator tests how miners serve users.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use crate::protocol::Request;
+use crate::queue::Class;
+use crate::values::ERROR_CHARS_MAX;
+use crate::{WorkerError, WorkerHandle, printable};
+
+/// `make_probe`: make a request that looks like a user's.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct MakeProbe {
+    /// 32 random bytes in hex.
+    pub seed: String,
+}
+
+/// Reply to `make_probe`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Probe {
+    /// The body of a chat or embeddings request, without `model`.
+    pub input: Box<RawValue>,
+    /// For a stream: hang up after so many bytes of text.
+    #[serde(default)]
+    pub cut_after: Option<usize>,
+}
+
+/// `score_probe`: judge a miner's answer to a probe.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ScoreProbe {
+    /// The miner, SS58.
+    pub hotkey: String,
+    /// The gateway that sent it: 0 for the validator's own node, then its audit gateways.
+    pub source: usize,
+    /// As made.
+    pub input: Box<RawValue>,
+    /// The answer, in the form of a round's.
+    pub output: Box<RawValue>,
+    /// Whether the validator hung up before the end.
+    pub cut: bool,
+}
+
+/// Reply to `score_probe`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProbeVerdict {
+    /// `None` if the scorer cannot tell.
+    pub passed: Option<bool>,
+    /// Why not.
+    #[serde(default)]
+    pub reason: String,
+}
+
+impl WorkerHandle {
+    /// Asks the scorer for a probe.
+    ///
+    /// # Errors
+    /// Any [`WorkerError`].
+    pub async fn make_probe(&self, seed: [u8; 32], limit: Duration) -> Result<Probe, WorkerError> {
+        self.ask(Request::MakeProbe(MakeProbe { seed: hex::encode(seed) }), limit, Class::Plain)
+            .await
+    }
+
+    /// Asks the scorer to judge the answer to a probe.
+    ///
+    /// # Errors
+    /// Any [`WorkerError`].
+    pub async fn score_probe(
+        &self,
+        call: ScoreProbe,
+        limit: Duration,
+    ) -> Result<ProbeVerdict, WorkerError> {
+        let verdict: ProbeVerdict =
+            self.ask(Request::ScoreProbe(call), limit, Class::Plain).await?;
+        Ok(ProbeVerdict {
+            reason: printable(verdict.reason.as_bytes(), ERROR_CHARS_MAX),
+            ..verdict
+        })
+    }
+}

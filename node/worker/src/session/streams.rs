@@ -1,0 +1,60 @@
+//! Chunks and cancellation of the calls that a worker has.
+
+use std::time::Duration;
+
+use serde_json::value::RawValue;
+use tokio::time::Instant;
+
+use super::Session;
+use crate::error::WorkerError;
+use crate::protocol::{CANCEL, Notice};
+use crate::queue::Class;
+
+/// Time for a worker to answer a cancelled call that is in the way of a round.
+pub(super) const CANCEL_TIME: Duration = Duration::from_secs(2);
+
+impl Session {
+    /// Passes a chunk on. One for a call that has ended, or was not streamed, is ignored.
+    pub(super) fn on_chunk(&mut self, params: Option<&RawValue>) {
+        let notice = params.and_then(|params| serde_json::from_str(params.get()).ok());
+        let Some(Notice { id, output: Some(output) }) = notice else { return };
+        let Some(call) = self.flights.get_mut(&id).map(|flight| &mut flight.call) else { return };
+        let Some(chunks) = &mut call.chunks else { return };
+        chunks.bytes += output.get().len();
+        let (bytes, bytes_max) = (chunks.bytes, self.link.spec.payloads.output);
+        if bytes > bytes_max || chunks.sender.try_send(output).is_err() {
+            call.abandon(WorkerError::TooLarge { what: "the streamed output", bytes, bytes_max });
+        }
+    }
+
+    /// Tells a worker that can cancel about the calls that nobody waits for.
+    pub(super) fn cancel_abandoned(&mut self) {
+        let flights = self.flights.iter_mut();
+        for (id, flight) in
+            flights.filter(|(_, one)| one.cancelled.is_none() && one.call.reply.is_closed())
+        {
+            if !self.link.facts().features.has(CANCEL) {
+                return;
+            }
+            flight.cancelled = Some(Instant::now());
+            let line = format!(r#"{{"jsonrpc":"2.0","method":"cancel","params":{{"id":{id}}}}}"#);
+            self.child.write(line.into_bytes());
+        }
+    }
+
+    /// Cancels the outside calls; false if the worker cannot, or has ignored it.
+    pub(super) fn cancel_outside(&mut self) -> bool {
+        if !self.link.facts().features.has(CANCEL)
+            || self.outside().all(|one| one.cancelled.is_some())
+        {
+            return false;
+        }
+        for flight in self.flights.values_mut().filter(|flight| flight.call.class == Class::Outside)
+        {
+            flight
+                .call
+                .abandon(WorkerError::Timeout { method: "forward", limit: flight.sent.elapsed() });
+        }
+        true
+    }
+}

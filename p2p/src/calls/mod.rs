@@ -1,0 +1,238 @@
+//! Calls: long-lived, flow-controlled exchanges of messages, for user traffic.
+//!
+//! All calls from one node to another share one libp2p stream, the *channel*. However many there
+//! are, they take one of the connection's streams and one receive window, so they cannot crowd out
+//! gossip or requests. They bypass the service task.
+
+mod behaviour;
+mod channel;
+pub(crate) mod frame;
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
+
+use bytes::BytesMut;
+use futures::{AsyncReadExt as _, AsyncWriteExt as _};
+use ganglion_types::Hotkey;
+use libp2p::Stream;
+use tokio::sync::{mpsc, oneshot};
+
+pub(crate) use self::behaviour::{Behaviour, Opened};
+use self::channel::Channel;
+pub use self::channel::{CALL_WINDOW, CHANNEL_CALLS_MAX, Call};
+pub use self::frame::CALL_HEAD_BYTES;
+use crate::handle::{Command, Handle};
+
+/// Channels that one peer may have open to this node.
+pub const CHANNELS_PEER_MAX: usize = 8;
+/// New calls that wait for the node. Beyond that, their channels are not read.
+pub const INCOMING_CALLS_MAX: usize = 256;
+/// Time to connect and open a channel.
+const OPEN_TIME: Duration = Duration::from_secs(5);
+/// A relayed channel takes new calls for this long, since a direct connection may appear.
+const RELAYED_TIME: Duration = Duration::from_secs(60);
+/// How long a failure to open a channel is remembered.
+const UNREACHABLE_TIME: Duration = Duration::from_millis(250);
+const UNSUPPORTED_TIME: Duration = Duration::from_secs(5);
+const READ_BYTES: usize = 16 << 10;
+
+/// Why a call could not be made or continued.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum CallError {
+    /// There is no connection, and none could be made.
+    #[error("the peer cannot be reached")]
+    Unreachable,
+    /// The peer runs a release without calls, or takes none.
+    #[error("the peer does not support calls")]
+    Unsupported,
+    /// The channel has as many calls as it may.
+    #[error("too many calls to this peer")]
+    Busy,
+    /// A head or message is over its limit.
+    #[error("a message is too large")]
+    TooLarge,
+    /// The other end has ended the call, or the connection is lost.
+    #[error("the call was closed")]
+    Closed,
+}
+
+/// A call that a peer, or this node itself, has opened.
+#[derive(Debug)]
+pub struct IncomingCall {
+    /// The authenticated caller.
+    pub from: Hotkey,
+    /// What it opened the call with; at most [`CALL_HEAD_BYTES`].
+    pub head: Vec<u8>,
+    /// The call.
+    pub call: Call,
+}
+
+/// The outcome of opening a channel, and until when it is used.
+type Link = (Result<Arc<Channel>, CallError>, Option<Instant>);
+
+/// A channel with a live stream, and whether this node serves on it.
+type Live = (Arc<Channel>, bool);
+
+/// The channels of a node.
+#[derive(Debug, Default)]
+pub(crate) struct Channels {
+    incoming: OnceLock<mpsc::Sender<IncomingCall>>,
+    live: Mutex<HashMap<Hotkey, Vec<Live>>>,
+    /// For new calls. The lock is held while a channel is opened, so that callers share one.
+    links: Mutex<HashMap<Hotkey, Arc<tokio::sync::Mutex<Option<Link>>>>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn is_usable((channel, until): &Link) -> bool {
+    until.is_none_or(|until| Instant::now() < until)
+        && !channel.as_ref().is_ok_and(|channel| channel.is_closed())
+}
+
+impl Channels {
+    fn is_serving(&self) -> bool {
+        self.incoming.get().is_some_and(|sender| !sender.is_closed())
+    }
+
+    /// Whether a call with `peer` is under way, in either direction.
+    pub(crate) fn has_calls(&self, peer: &Hotkey) -> bool {
+        lock(&self.live).get(peer).is_some_and(|all| all.iter().any(|(one, _)| one.has_calls()))
+    }
+
+    fn serve(self: &Arc<Self>, from: Hotkey, stream: Stream) {
+        let served = |all: &Vec<(_, bool)>| all.iter().filter(|(_, serves)| *serves).count();
+        if lock(&self.live).get(&from).map_or(0, served) < CHANNELS_PEER_MAX {
+            self.attach(from, stream, true);
+        }
+    }
+
+    /// Runs a channel on a stream until either of them ends.
+    fn attach(self: &Arc<Self>, peer: Hotkey, stream: Stream, serves: bool) -> Arc<Channel> {
+        let channel = Arc::new(Channel::default());
+        lock(&self.live).entry(peer).or_default().push((Arc::clone(&channel), serves));
+        let (channels, own) = (Arc::clone(self), Arc::clone(&channel));
+        tokio::spawn(async move {
+            let (mut reader, mut writer) = stream.split();
+            let writing = async {
+                loop {
+                    writer.write_all(&own.output().await?).await.ok()?;
+                    writer.flush().await.ok()?;
+                }
+            };
+            let reading = async {
+                let (mut input, mut buffer) = (BytesMut::new(), vec![0; READ_BYTES]);
+                loop {
+                    let read = reader.read(&mut buffer).await.ok().filter(|read| *read > 0)?;
+                    input.extend_from_slice(&buffer[..read]);
+                    channels.deliver(peer, &own, &mut input, serves).await?;
+                }
+            };
+            let _: Option<()> = tokio::select! { end = writing => end, end = reading => end };
+            own.close();
+            let mut live = lock(&channels.live);
+            live.entry(peer).or_default().retain(|(other, _)| !Arc::ptr_eq(other, &own));
+            live.retain(|_, all| !all.is_empty());
+        });
+        channel
+    }
+
+    /// Hands received bytes to a channel; `None` if that must end it.
+    async fn deliver(
+        &self,
+        from: Hotkey,
+        channel: &Arc<Channel>,
+        input: &mut BytesMut,
+        serves: bool,
+    ) -> Option<()> {
+        while let Some((head, call)) = channel.receive(input, serves).ok()? {
+            self.incoming.get()?.send(IncomingCall { from, head, call }).await.ok()?;
+        }
+        Some(())
+    }
+
+    /// A channel from this node to itself.
+    fn loopback(self: &Arc<Self>, me: Hotkey) -> Result<Arc<Channel>, CallError> {
+        let incoming = self.incoming.get().ok_or(CallError::Unsupported)?.clone();
+        let (caller, server) = (Arc::new(Channel::default()), Arc::new(Channel::default()));
+        let (channels, own) = (Arc::clone(self), Arc::clone(&caller));
+        tokio::spawn(async move {
+            let carry = async |from: &Arc<Channel>, to: &Arc<Channel>, serves| loop {
+                let mut input = BytesMut::from(&from.output().await?[..]);
+                channels.deliver(me, to, &mut input, serves).await?;
+            };
+            let _: Option<()> = tokio::select! {
+                end = carry(&own, &server, true) => end,
+                end = carry(&server, &own, false) => end,
+                () = incoming.closed() => None,
+            };
+            own.close();
+            server.close();
+        });
+        Ok(caller)
+    }
+
+    fn link(&self, peer: Hotkey) -> Arc<tokio::sync::Mutex<Option<Link>>> {
+        let mut links = lock(&self.links);
+        if !links.contains_key(&peer) {
+            let is_open = |link: &Link| link.0.as_ref().is_ok_and(|channel| !channel.is_closed());
+            links.retain(|_, link| {
+                Arc::strong_count(link) > 1
+                    || link.try_lock().is_ok_and(|link| link.as_ref().is_some_and(is_open))
+            });
+        }
+        Arc::clone(links.entry(peer).or_default())
+    }
+}
+
+impl Handle {
+    /// Starts taking calls. Returns `None` if that was done before.
+    #[must_use]
+    pub fn accept_calls(&self) -> Option<mpsc::Receiver<IncomingCall>> {
+        let (sender, receiver) = mpsc::channel(INCOMING_CALLS_MAX);
+        self.shared.channels.incoming.set(sender).ok().map(|()| receiver)
+    }
+
+    /// Opens a call to `peer`, which may be this node. Dials the peer if necessary.
+    ///
+    /// # Errors
+    /// Any [`CallError`].
+    pub async fn call(&self, peer: Hotkey, head: &[u8]) -> Result<Call, CallError> {
+        if head.len() > CALL_HEAD_BYTES {
+            return Err(CallError::TooLarge);
+        }
+        let link = self.shared.channels.link(peer);
+        let mut link = link.lock().await;
+        let (channel, _) = match link.take() {
+            Some(held) if is_usable(&held) => link.insert(held),
+            stale => {
+                stale.and_then(|(channel, _)| channel.ok()).inspect(|channel| channel.retire());
+                link.insert(self.connect(peer).await)
+            }
+        };
+        channel.as_ref().map_err(|error| *error)?.open(head)
+    }
+
+    async fn connect(&self, peer: Hotkey) -> Link {
+        let (channels, after) = (&self.shared.channels, |time| Some(Instant::now() + time));
+        if peer == self.shared.hotkey {
+            let channel = channels.loopback(peer);
+            let until = after(UNREACHABLE_TIME).filter(|_| channel.is_err());
+            return (channel, until);
+        }
+        let opening = async {
+            let (reply, opened) = oneshot::channel();
+            self.shared.commands.send(Command::OpenChannel { peer, reply }).await.ok()?;
+            opened.await.ok()
+        };
+        match tokio::time::timeout(OPEN_TIME, opening).await.ok().flatten() {
+            Some(Ok((stream, relayed))) => {
+                (Ok(channels.attach(peer, stream, false)), after(RELAYED_TIME).filter(|_| relayed))
+            }
+            Some(Err(error)) => (Err(error), after(UNSUPPORTED_TIME)),
+            None => (Err(CallError::Unreachable), after(UNREACHABLE_TIME)),
+        }
+    }
+}
