@@ -111,6 +111,7 @@ step_operators() {
     need dockerd docker.io
     need docker-compose docker-compose
     need yamllint yamllint
+    need caddy caddy
     need shellcheck shellcheck
     run shellcheck .ci/run .ci/rustdoc .ci/*.sh
     need_binary

@@ -38,7 +38,9 @@ else
   (cd "$root" && cargo build --release --locked --bin ganglion)
   binary=$(absolute "$root" "${CARGO_TARGET_DIR:-target}")/release/ganglion
 fi
-[ -f "$binary" ] && [ -x "$binary" ] || fail "$binary is not an executable; set GANGLION_BINARY to one"
+if [ ! -f "$binary" ] || [ ! -x "$binary" ]; then
+  fail "$binary is not an executable; set GANGLION_BINARY to one"
+fi
 
 built=$(mktemp -d)
 trap 'rm -rf "$built"' EXIT

@@ -278,6 +278,47 @@ pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
 }
 
 const TEXTS: &[(&str, &str)] = &[
+    (
+        "call_channel",
+        "\x01\x00\x00\x00\x01\x00\x00\x00\x01h\x02\x00\x00\x00\x01\x00\x00\x00\x06\x00\x00\x00\x02ab\x03\x00\x00\x00\x01\x00\x00\x00\x04\x00\x00\x01\x00\x04\x00\x00\x00\x01\x00\x00\x00\x00",
+    ),
+    ("call_message", r#"{"route":"chat","nonce":1,"deadline_ms":9}"#),
+    (
+        "call_message",
+        r#"D[{"index":1,"content":"a","tool_calls":[{"index":0,"id":"i","name":"f","arguments":"{"}],"logprobs":[{"token":"a","logprob":-1.5,"bytes":[97]}]}]"#,
+    ),
+    ("call_message", r#"V["AACAPw=="]"#),
+    ("call_message", r#"E{"finish":["stop"],"usage":{"prompt_tokens":1},"receipt":"00"}"#),
+    ("call_message", r#"F"busy""#),
+    (
+        "openai_request",
+        r##"{"messages":[{"role":"user","content":[{"type":"text","text":"a"}]}],"n":2,"stop":"x","logit_bias":{"1":2},"tools":[{"type":"function","function":{"name":"f","parameters":{"$ref":"#"}}}],"tool_choice":{"function":{"name":"f"}}}"##,
+    ),
+    (
+        "openai_request",
+        r#"{"prompt":["a","b"],"input":["a"],"logprobs":1,"dimensions":3,"temperature":0.5}"#,
+    ),
+    (
+        "openai_request",
+        r#"{"input":[{"role":"user","content":"a"},{"type":"function_call","call_id":"c","name":"f","arguments":""}],"text":{"format":{"type":"json_schema","schema":{}}}}"#,
+    ),
+    (
+        "model_reply",
+        "data: {\"choices\":[{\"index\":1,\"delta\":{\"content\":\"a\",\"tool_calls\":[{\"function\":{\"name\":\"f\"}}]},\"logprobs\":{\"tokens\":[\"a\"],\"token_logprobs\":[-1]},\"finish_reason\":\"stop\"}],\"usage\":{\"completion_tokens\":1}}\n\ndata: \"b\"\n\n",
+    ),
+    ("model_reply", r#"{"data":[{"index":0,"embedding":[0.5,1]}]}"#),
+    (
+        "gateway_response",
+        "data: {\"object\":\"chat.completion.chunk\",\"choices\":[{\"index\":0,\"delta\":{\"content\":\"a\",\"tool_calls\":[{\"index\":0,\"id\":\"i\"}]},\"finish_reason\":\"stop\"}],\"ganglion\":{\"uid\":0}}\n\ndata: [DONE]\n\n",
+    ),
+    (
+        "gateway_response",
+        r#"{"object":"response","status":"completed","output":[{"type":"message","content":[{"text":"a"}]}],"ganglion":{}}"#,
+    ),
+    (
+        "api_keys",
+        r#"{"version":1,"keys":[{"name":"a","hash":"00","created_ms":1,"rate":1,"concurrency":null,"revoked":false}]}"#,
+    ),
     ("address", "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"),
     ("address", "12.500000001"),
     ("address", "1:abababababababababababababababababababababababababababababababab"),

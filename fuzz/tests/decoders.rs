@@ -16,6 +16,8 @@ const CRATES: &[&str] = &[
     "chain",
     "node",
     "node/base",
+    "node/openai",
+    "node/gateway",
     "node/packs",
     "node/worker",
     "node/testnet",

@@ -59,3 +59,9 @@ pub fn address(text: &str) -> bool {
             && matches!(circuit::read(&address), Form::Direct(..) | Form::Circuit { .. })
     })
 }
+
+/// Feeds a peer's bytes to the serving end of a call channel, and returns the bytes of all the messages that its calls receive.
+#[must_use]
+pub fn call_channel(bytes: &[u8]) -> usize {
+    crate::calls::fuzz(bytes)
+}

@@ -92,7 +92,16 @@ fn kind_of(name: &str) -> Option<&'static str> {
         "state" | "state.journal" => "tables",
         "snapshots" => "snapshots",
         "certificates.log" => "certificate log",
-        "node.toml" | "subnet.toml" | "api.addr" | "api.token" | "testnet-node" => "settings",
+        "node.toml"
+        | "subnet.toml"
+        | "api.addr"
+        | "api.token"
+        | "testnet-node"
+        | "testnet-conduct.json"
+        | "audit.token"
+        | "api-keys.json"
+        | "api-keys.lock"
+        | "api-key-usage.json" => "settings",
         "anchors" => "anchors",
         "worker" => "worker",
         "log" => "log",

@@ -1,6 +1,7 @@
 //! The fuzz targets, grouped by the source of their input.
 
 mod anchor;
+mod calls;
 mod canonical;
 pub(crate) mod chain;
 mod disk;
@@ -123,6 +124,13 @@ pub const TARGETS: &[Target] = &[
     target!("worker_answer", "a worker's stdout", text::worker_answer, 16 * MIB),
     target!("task_values", "inputs of tasks, answers of miners", text::task_values, 16 * MIB),
     target!("worker_call", "a worker's stdin", text::worker_call, 16 * MIB),
+    // Calls.
+    target!("call_channel", "a call stream of a peer", calls::call_channel, DECODER),
+    target!("call_message", "a call of a gateway or a miner", calls::call_message, DECODER),
+    target!("openai_request", "the OpenAI routes, and calls", calls::openai_request, 16 * MIB),
+    target!("model_reply", "a model server, a worker's output", calls::model_reply, 16 * MIB),
+    target!("gateway_response", "a saved response", calls::gateway_response, 16 * MIB),
+    target!("api_keys", "api-keys.json, api-key-usage.json", calls::api_keys, DECODER),
     // What is made of it.
     target!("yuma", "any state of a subnet, two implementations", yuma::agrees, 16 * MIB),
     target!("execute", "any items in a cut", ledger::execute, 64 * MIB),

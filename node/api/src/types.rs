@@ -466,7 +466,7 @@ pub struct TaskCall {
     /// How many of the best miners to ask, 1 to 16; 1 by default.
     #[serde(default)]
     pub miners: Option<u16>,
-    /// Milliseconds to wait, 100 to 60000; 5000 by default.
+    /// Milliseconds to wait, 100 to 600000; 5000 by default.
     #[serde(default)]
     pub timeout_ms: Option<u64>,
 }

@@ -101,7 +101,15 @@ pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
 /// # Errors
 /// As [`read_text`].
 pub fn read_secret(path: &Path) -> Result<String, FileError> {
-    Ok(read_text(path, 16 * 1024)?.lines().next().unwrap_or_default().trim().to_owned())
+    let text = read_text(path, 16 * 1024)?;
+    Ok(text
+        .trim_start_matches('\u{feff}')
+        .trim()
+        .lines()
+        .next()
+        .unwrap_or_default()
+        .trim()
+        .to_owned())
 }
 
 /// Reads a file of at most `limit` bytes.

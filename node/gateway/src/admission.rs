@@ -3,6 +3,9 @@
 //! Each caller is entitled to a share of the capacity by its stake, and callers without stake share
 //! a reserve. Idle capacity is lent to anybody. A caller that is refused within its share leaves a
 //! *claim*, and the slots that come free are not lent out while claims wait for them.
+//!
+//! A flood must not make a miner fail its probes. So a caller with stake and no running call may
+//! overdraw the capacity by one, and a borrowed slot is taken back from a long call.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -20,6 +23,10 @@ use crate::metrics::{Counted, MINER_ACTIVE, MINER_CAPACITY};
 const UNSTAKED_SHARE: f64 = 0.2;
 /// How long a claim lasts. A waiting gateway renews it ten times a second.
 const CLAIM_TIME: Duration = Duration::from_millis(500);
+/// A borrowed slot is safe for this long.
+const LOAN_TIME: Duration = Duration::from_secs(60);
+/// Calls without output that may stay in front of a round that is held up.
+const WAITING_MAX: usize = 16;
 const CLAIMS_MAX: usize = 1_024;
 
 /// Who calls.
@@ -33,8 +40,11 @@ pub struct Caller {
 
 #[derive(Debug)]
 struct Running {
+    caller: Caller,
     since: Instant,
     has_output: bool,
+    /// Whether it asks for several choices, each of which takes one of the server's slots.
+    is_wide: bool,
     evict: Arc<Notify>,
 }
 
@@ -47,7 +57,7 @@ struct Claim {
 #[derive(Debug, Default)]
 struct State {
     capacity: usize,
-    /// Whether calls are taken only while none waits for its first output.
+    /// Whether calls are taken only while few wait for their first output.
     congested: bool,
     last_id: u64,
     running: BTreeMap<u64, Running>,
@@ -81,10 +91,20 @@ impl State {
         }
     }
 
+    /// Evicts the oldest call, if it is old and its caller holds several beyond its share.
+    fn recall_loan(&self, now: Instant) {
+        let borrows =
+            |caller: &Caller| !self.is_within_share(caller) && self.held[&caller.hotkey].0 > 1;
+        let mut old = self.running.values().take_while(|call| now > call.since + LOAN_TIME);
+        old.find(|call| borrows(&call.caller)).inspect(|call| call.evict.notify_one());
+    }
+
     /// Whether a slot is left for `caller` after the claims before it; else renews its claim.
     fn has_slot_for(&mut self, caller: Caller, now: Instant) -> bool {
         self.claims.retain(|claim| now < claim.until);
-        let free = self.capacity.saturating_sub(self.running.len());
+        let holds_none = !self.held.contains_key(&caller.hotkey);
+        let overdraft = usize::from(holds_none && caller.stake > 0.0 && self.capacity > 0);
+        let free = (self.capacity + overdraft).saturating_sub(self.running.len());
         if free > 0 && self.claims.is_empty() {
             return true;
         }
@@ -98,6 +118,9 @@ impl State {
         if free > 0 && ahead.count() < free {
             own.map(|own| self.claims.remove(own));
             return true;
+        }
+        if holds_none && own.is_some() && free == 0 {
+            self.recall_loan(now);
         }
         let claim = Claim { caller, until: now + CLAIM_TIME };
         match own {
@@ -125,40 +148,48 @@ impl Admission {
     #[must_use]
     pub fn admit(&self, caller: Caller) -> Option<Permit> {
         let (now, mut state) = (Instant::now(), lock(&self.0));
-        let is_held_up = state.congested && state.running.values().any(|call| !call.has_output);
+        let is_held_up = state.congested
+            && state.running.values().filter(|call| !call.has_output).count() >= WAITING_MAX;
         if is_held_up || !state.has_slot_for(caller, now) {
             return None;
         }
         state.last_id += 1;
         let (id, evict) = (state.last_id, Arc::<Notify>::default());
-        state
-            .running
-            .insert(id, Running { since: now, has_output: false, evict: Arc::clone(&evict) });
+        state.running.insert(
+            id,
+            Running {
+                caller,
+                since: now,
+                has_output: false,
+                is_wide: false,
+                evict: Arc::clone(&evict),
+            },
+        );
         state.held.entry(caller.hotkey).or_insert((0, caller.stake > 0.0)).0 += 1;
         let _counted = Counted::new(MINER_ACTIVE);
         Some(Permit { admission: self.clone(), id, caller: caller.hotkey, evict, _counted })
     }
 
-    /// Evicts the calls that have waited longer than `patience` for their first output. They are
-    /// queued in the model server, in front of the round's tasks, and their gateways fail over. If
-    /// there were any, the server's queue is kept short until [`Self::relax`].
+    /// Evicts all but a few of the calls that have waited longer than `patience` for their first
+    /// output. They are queued in the model server, in front of the round's tasks, and their gateways
+    /// fail over. If there were any, the server's queue is kept short until [`Self::relax`].
     pub fn evict_waiting(&self, patience: Duration) {
         let state = &mut *lock(&self.0);
-        for call in state
+        let waiting = state
             .running
             .values()
-            .filter(|call| !call.has_output && call.since.elapsed() > patience)
-        {
+            .filter(|call| !call.has_output && call.since.elapsed() > patience);
+        for call in waiting.skip(WAITING_MAX) {
             call.evict.notify_one();
             state.congested = true;
         }
     }
 
-    /// Evicts every call.
-    pub fn evict_all(&self) {
-        let mut state = lock(&self.0);
-        state.running.values().for_each(|call| call.evict.notify_one());
-        state.congested = true;
+    /// Evicts the calls older than `patience`; if `only_wide`, just those that take several slots.
+    pub fn evict_running(&self, patience: Duration, only_wide: bool) {
+        let state = lock(&self.0);
+        let old = state.running.values().filter(|call| call.since.elapsed() > patience);
+        old.filter(|call| call.is_wide || !only_wide).for_each(|call| call.evict.notify_one());
     }
 
     /// Takes calls up to the capacity again.
@@ -183,7 +214,12 @@ impl Permit {
         lock(&self.admission.0).running.entry(self.id).and_modify(|call| call.has_output = true);
     }
 
-    /// Waits until the call must give way to a round.
+    /// Records that the call takes several of the server's slots.
+    pub fn is_wide(&self) {
+        lock(&self.admission.0).running.entry(self.id).and_modify(|call| call.is_wide = true);
+    }
+
+    /// Waits until the call must give way to a round or to another caller.
     pub async fn evicted(&self) {
         self.evict.notified().await;
     }
@@ -249,9 +285,24 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_flood_of_long_calls_does_not_keep_probes_out() {
+        let admission = with_capacity(3);
+        let flood: Vec<_> = std::iter::from_fn(|| admission.admit(caller(1, 0.0))).collect();
+        assert!(admission.admit(caller(2, 0.1)).is_some(), "a validator overdraws");
+        let is_recalled = || {
+            assert!((0..2).all(|_| admission.admit(caller(3, 0.0)).is_none()));
+            flood[0].evicted().now_or_never().is_some()
+        };
+        assert!(!is_recalled());
+        tokio::time::advance(LOAN_TIME * 2).await;
+        assert!(is_recalled());
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn a_round_evicts_only_calls_without_output() {
-        let admission = with_capacity(9);
+        let admission = with_capacity(99);
         let admit = || admission.admit(caller(1, 0.0));
+        let front: Vec<_> = (0..WAITING_MAX).map(|_| admit().unwrap()).collect();
         let (streaming, queued) = (admit().unwrap(), admit().unwrap());
         streaming.has_output();
         tokio::time::advance(Duration::from_secs(2)).await;
@@ -260,7 +311,7 @@ mod tests {
             queued.evicted().now_or_never().is_some()
                 && streaming.evicted().now_or_never().is_none()
         );
-        assert!(admit().is_none());
+        assert!(admit().is_none() && front[0].evicted().now_or_never().is_none());
         admission.relax();
         assert!(admit().is_some());
     }

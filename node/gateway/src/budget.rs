@@ -3,31 +3,33 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Bytes that the calls of one gateway may hold.
+/// Bytes that the calls of one gateway or miner may hold.
 const BUDGET_BYTES: usize = 192 << 20;
 /// Each call may hold this much outside the budget, so that large calls cannot lock out small ones.
-const FREE_BYTES: usize = 32 << 10;
+pub const FREE_BYTES: usize = 32 << 10;
 
 /// The bytes in use.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Budget(Arc<AtomicUsize>);
+pub struct Budget(Arc<AtomicUsize>);
 
 /// Bytes that are counted until this is dropped.
 #[derive(Debug)]
-pub(crate) struct Held {
+pub struct Held {
     budget: Budget,
     bytes: usize,
 }
 
 impl Budget {
-    pub(crate) fn hold(&self) -> Held {
+    /// An amount of zero.
+    #[must_use]
+    pub fn hold(&self) -> Held {
         Held { budget: self.clone(), bytes: 0 }
     }
 }
 
 impl Held {
     /// Raises the amount to `bytes`; false if that exceeds the budget.
-    pub(crate) fn grow_to(&mut self, bytes: usize) -> bool {
+    pub fn grow_to(&mut self, bytes: usize) -> bool {
         let Some(more @ 1..) = bytes.checked_sub(FREE_BYTES + self.bytes) else { return true };
         self.bytes += more;
         self.budget.0.fetch_add(more, Ordering::Relaxed) + more <= BUDGET_BYTES

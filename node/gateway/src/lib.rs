@@ -8,7 +8,7 @@
 //! tests script the miners. `docs/spec/gateway.md` has the rules.
 
 pub mod admission;
-mod budget;
+pub mod budget;
 mod dispatch;
 mod http;
 pub mod keys;

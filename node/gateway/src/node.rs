@@ -7,6 +7,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use ganglion_types::{Hotkey, SubnetId};
 
+use crate::budget::Budget;
 use crate::wire::Failure;
 
 /// The subnet after its last certified epoch.
@@ -63,7 +64,11 @@ pub trait Link: Send + Sync {
     /// Sends a message, or returns early if the miner has ended the call.
     fn send<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, ()>;
 
-    /// The next message, of at most `limit` bytes. Fails with [`Failure::Stalled`] if no byte arrives
-    /// for `silence`. Cancel safe.
-    fn receive(&self, limit: usize, silence: Duration) -> BoxFuture<'_, Result<Bytes, Failure>>;
+    /// The next message, of at most `limit` bytes. Its memory is taken from `budget` while it arrives.
+    /// Fails if the miner is silent for [`crate::wire::SILENCE`]. Cancel safe.
+    fn receive<'a>(
+        &'a self,
+        limit: usize,
+        budget: &'a Budget,
+    ) -> BoxFuture<'a, Result<Bytes, Failure>>;
 }

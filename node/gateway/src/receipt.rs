@@ -93,6 +93,9 @@ pub struct Verified {
 /// # Errors
 /// The first thing that does not hold.
 pub fn verify(request: &[u8], response: &[u8]) -> Result<Verified, ReceiptError> {
+    // Some editors and shells put a byte order mark in front of a saved file.
+    let [request, response] =
+        [request, response].map(|file| file.strip_prefix(b"\xef\xbb\xbf").unwrap_or(file));
     let request = serde_json::from_slice(request).map_err(|_| ReceiptError::Request)?;
     let received = canonical::parse_response(response).map_err(ReceiptError::Response)?;
     let fields = serde_json::from_value(received.receipt).ok().and_then(|signed: Signed| {

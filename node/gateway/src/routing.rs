@@ -36,6 +36,8 @@ pub(crate) struct Wish {
     pub(crate) near: u64,
     /// A hash of the prompt's start.
     pub(crate) prefix: Option<u64>,
+    /// Whether the call names its miner. It then goes before the calls that could go elsewhere.
+    pub(crate) is_probe: bool,
 }
 
 #[derive(Debug, Default)]
@@ -48,6 +50,8 @@ struct Stats {
     limit: Option<Limit>,
     failures: u32,
     avoid_until: Option<Instant>,
+    /// Until when its next free slot is kept for a waiting probe.
+    reserved_until: Option<Instant>,
 }
 
 /// What a miner's "busy" has shown about its capacity.
@@ -104,6 +108,9 @@ impl Router {
             // A miner that was idle or is new gets no burst to catch up.
             stats.turn = stats.turn.max(floor);
             stats.limit.take_if(|limit| now > limit.since + LIMIT_TIME);
+            if wish.is_probe {
+                stats.reserved_until = (!stats.has_room(now)).then_some(now + 2 * RETRY_BUSY);
+            }
         }
         let mut open: Vec<_> =
             candidates.iter().map(|one| (one, &state.stats[&one.hotkey])).collect();
@@ -112,7 +119,9 @@ impl Router {
         }
         let best = open.iter().map(|(miner, _)| miner.incentive).max()?;
         open.retain(|(miner, stats)| {
-            miner.incentive * 100 >= best * wish.near && stats.has_room(now)
+            miner.incentive * 100 >= best * wish.near
+                && stats.has_room(now)
+                && stats.reserved_until.is_none_or(|until| now >= until)
         });
         let least = open.iter().map(|(_, stats)| stats.in_flight).min()?;
         let fastest =
@@ -121,7 +130,10 @@ impl Router {
         let known =
             wish.prefix.and_then(|prefix| state.prefixes.iter().find_map(|all| all.get(&prefix)));
         let preferred = open.iter().find(|(miner, stats)| {
-            Some(&miner.hotkey) == known && within(stats, 3) && stats.failures == 0
+            Some(&miner.hotkey) == known
+                && within(stats, 3)
+                && stats.failures == 0
+                && stats.turn < state.turn + PENALTY / 2.0
         });
         let next = open.iter().filter(|(_, stats)| within(stats, 1));
         let next = next.min_by(|(_, one), (_, other)| one.turn.total_cmp(&other.turn));
@@ -197,10 +209,7 @@ impl Lease {
         let now = Instant::now();
         self.refused = failure == Failure::Busy;
         let is_down = failure.is_unavailable()
-            || matches!(
-                failure,
-                Failure::Disconnected | Failure::Stalled | Failure::Protocol | Failure::Receipt
-            );
+            || matches!(failure, Failure::Disconnected | Failure::Protocol | Failure::Receipt);
         self.update(|stats| {
             if failure == Failure::Busy {
                 let calls = stats.in_flight.saturating_sub(1);
@@ -231,7 +240,7 @@ impl Drop for Lease {
 mod tests {
     use super::*;
 
-    const ANY: Wish = Wish { near: 80, prefix: None };
+    const ANY: Wish = Wish { near: 80, prefix: None, is_probe: false };
 
     fn miners(incentives: &[u64]) -> Vec<Miner> {
         let miner = |(uid, incentive): (u8, &u64)| Miner {
@@ -270,6 +279,17 @@ mod tests {
         assert!((0..10).all(|_| pick().miner == first));
         let held: Vec<_> = (0..30).map(|_| pick()).collect();
         assert!(held.iter().filter(|lease| lease.miner == first).count() < 15);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_waiting_probe_gets_the_next_slot() {
+        let (router, miners) = (Arc::<Router>::default(), miners(&[1]));
+        let pick = |is_probe| router.pick(&miners, Wish { is_probe, ..ANY });
+        let running = pick(false).unwrap();
+        pick(true).unwrap().failed(Failure::Busy);
+        assert!(pick(true).is_none());
+        drop(running);
+        assert!(pick(false).is_none() && pick(true).is_some() && pick(false).is_some());
     }
 
     #[tokio::test(start_paused = true)]

@@ -28,6 +28,8 @@ enum Act {
     Honest,
     CallsTool,
     Refuses(Failure),
+    /// Is busy for the first call, and stalls in later ones.
+    BusyThenStalls,
     /// The rest send one token first.
     Dies,
     Stalls,
@@ -77,6 +79,11 @@ impl Node for Scripted {
         lock(&self.called).push(uid);
         self.open.fetch_add(1, SeqCst);
         let (act, head) = (self.miners[usize::from(uid)].0, Head::parse(head).unwrap());
+        let act = match (act, lock(&self.called).len()) {
+            (Act::BusyThenStalls, 1) => Act::Refuses(Failure::Busy),
+            (Act::BusyThenStalls, _) => Act::Stalls,
+            _ => act,
+        };
         let link = ScriptedLink {
             act,
             uid,
@@ -152,7 +159,11 @@ impl Link for ScriptedLink {
         Box::pin(async {})
     }
 
-    fn receive(&self, _: usize, _: Duration) -> BoxFuture<'_, Result<Bytes, Failure>> {
+    fn receive<'a>(
+        &'a self,
+        _: usize,
+        _: &'a budget::Budget,
+    ) -> BoxFuture<'a, Result<Bytes, Failure>> {
         let next = lock(&self.replies).pop_front();
         Box::pin(async move {
             match (next, self.act) {
@@ -326,6 +337,15 @@ async fn busy_miners_mean_a_queue_then_weaker_miners_then_429() {
     assert_eq!(
         Fixture::new(&[(busy, 100), (Act::Honest, 50)]).post(Route::Chat, &request(true)).await.0,
         200
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_that_has_queued_can_still_fail_over() {
+    let fixture = Fixture::new(&[(Act::BusyThenStalls, 9), (Act::Honest, 1)]);
+    assert_eq!(
+        (fixture.post(Route::Chat, &request(false)).await.0, fixture.called()),
+        (200, vec![0, 0, 1])
     );
 }
 

@@ -271,9 +271,9 @@ mod tests {
         ask(&mut idle).await.unwrap();
         ask(&mut old).await.unwrap();
         let mut new = TcpStream::connect(address).await.unwrap();
+        ask(&mut new).await.unwrap();
         assert_eq!(timeout(LONG / 2, is_ended(&mut idle)).await, Ok(true));
         ask(&mut old).await.unwrap();
-        ask(&mut new).await.unwrap();
     }
 
     #[tokio::test]

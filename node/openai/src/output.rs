@@ -34,10 +34,17 @@ pub struct Delta {
 }
 
 impl Delta {
+    /// Whether it has nothing but more of the answer.
+    #[must_use]
+    pub fn is_text(&self) -> bool {
+        self.bytes() == self.content.len()
+    }
+
     /// About the memory that it adds to an output; 0 if it adds nothing.
     #[must_use]
     pub fn bytes(&self) -> usize {
-        let call = |call: &ToolCall| call.id.len() + call.name.len() + call.arguments.len();
+        let call =
+            |call: &ToolCall| ENTRY_BYTES + call.id.len() + call.name.len() + call.arguments.len();
         self.content.len()
             + self.reasoning.len()
             + self.refusal.len()
@@ -221,16 +228,16 @@ pub enum OutputError {
     /// The server reported an error in place of more output.
     #[error("the server reported an error in its output")]
     Failed,
-    /// The embeddings do not have the requested `dimensions`.
-    #[error("the model does not support the requested dimensions")]
-    Dimensions,
+    /// The output does not have the requested `dimensions`, or as many choices.
+    #[error("the model ignores the requested dimensions or number of choices")]
+    Unsupported,
 }
 
 /// The output of one request. Everything in it fits the request and can be shown on its route.
 #[derive(Clone, Debug)]
 pub struct Output {
     pub(crate) route: Route,
-    /// Choices at most, or the exact number of vectors.
+    /// The number of choices or vectors.
     pub(crate) count: usize,
     dimensions: Option<usize>,
     limit: usize,
@@ -308,7 +315,7 @@ impl Output {
                     && delta.tool_calls.is_empty()
             }
         };
-        if !fits || delta.bytes() == 0 {
+        if !fits || delta.bytes() == 0 || delta.tool_calls.len() > TOOL_CALLS_MAX {
             return Err(OutputError::Malformed);
         }
         self.grow(delta.bytes())?;
@@ -346,7 +353,7 @@ impl Output {
             return Err(OutputError::Malformed);
         }
         if self.dimensions.is_some_and(|wanted| wanted != length) {
-            return Err(OutputError::Dimensions);
+            return Err(OutputError::Unsupported);
         }
         // As they are sent: base64 in a JSON list.
         self.grow(vectors.len() * ((length * 4).div_ceil(3) * 4 + 3))?;
@@ -372,10 +379,14 @@ impl Output {
     /// Why each choice ended.
     ///
     /// # Errors
-    /// [`OutputError::Incomplete`] if one has not, or there is no output.
+    /// [`OutputError::Incomplete`] if one has not, or there is no output;
+    /// [`OutputError::Unsupported`] if there are fewer than requested.
     pub fn reasons(&self) -> Result<Vec<Finish>, OutputError> {
         let reasons: Option<Vec<_>> = self.choices.iter().map(|choice| choice.finish).collect();
         let is_empty = self.choices.is_empty() && self.vectors.is_empty();
-        reasons.filter(|_| !is_empty).ok_or(OutputError::Incomplete)
+        let reasons = reasons.filter(|_| !is_empty).ok_or(OutputError::Incomplete)?;
+        (reasons.len() + self.vectors.len() == self.count)
+            .then_some(reasons)
+            .ok_or(OutputError::Unsupported)
     }
 }

@@ -28,9 +28,10 @@ struct Embedding {
 struct ReplyChoice {
     index: Option<usize>,
     delta: Option<ReplyMessage>,
-    message: Option<ReplyMessage>,
+    // Boxed, because chunks rarely have them and are moved often.
+    message: Option<Box<ReplyMessage>>,
     text: Option<String>,
-    logprobs: Option<Logprobs>,
+    logprobs: Option<Box<Logprobs>>,
     finish_reason: Option<String>,
 }
 
@@ -83,7 +84,9 @@ impl Logprobs {
 }
 
 fn parse<'a, T: Deserialize<'a>>(json: &'a [u8]) -> Result<T, OutputError> {
-    serde_json::from_slice(json).map_err(|_| OutputError::Malformed)
+    // Checking the whole text once is faster than checking each string.
+    let json = std::str::from_utf8(json).map_err(|_| OutputError::Malformed)?;
+    serde_json::from_str(json).map_err(|_| OutputError::Malformed)
 }
 
 fn finish(reason: Option<&str>) -> Result<Option<Finish>, OutputError> {
@@ -141,6 +144,8 @@ impl Output {
                 *choice = ReplyChoice { index, finish_reason, ..ReplyChoice::default() };
             }
         }
+        // The result repeats the usage of its chunks.
+        self.usage = reply.usage.take().unwrap_or(self.usage);
         self.absorb(reply, deltas)?;
         for choice in self.choices.iter_mut().filter(|choice| choice.finish.is_none()) {
             choice.finish = Some(choice.consistent(Finish::Stop));
@@ -176,6 +181,10 @@ impl Output {
         }
         if let Some(mut data) = reply.data {
             data.sort_by_key(|item| item.index);
+            if data.iter().enumerate().any(|(at, item)| item.index.is_some_and(|index| index != at))
+            {
+                return Err(OutputError::Malformed);
+            }
             self.set_vectors(data.into_iter().map(|item| item.embedding).collect())?;
         }
         for (position, mut choice) in reply.choices.into_iter().flatten().enumerate() {
@@ -202,11 +211,12 @@ impl Output {
 
     /// What a choice adds, without what the route cannot show.
     fn delta(&mut self, index: usize, choice: ReplyChoice) -> Result<Delta, OutputError> {
-        let message = choice.delta.or(choice.message).unwrap_or_default();
+        let message =
+            choice.delta.or_else(|| choice.message.map(|message| *message)).unwrap_or_default();
         let mut delta = Delta {
             index,
             content: message.content.or(choice.text).unwrap_or_default(),
-            logprobs: choice.logprobs.map(Logprobs::into_list).unwrap_or_default(),
+            logprobs: choice.logprobs.map(|logprobs| logprobs.into_list()).unwrap_or_default(),
             ..Delta::default()
         };
         let refusal = message.refusal.unwrap_or_default();
@@ -233,7 +243,8 @@ impl Output {
                 count += 1;
                 call.id = id.filter(|id| !id.is_empty()).unwrap_or_else(|| format!("call_{count}"));
             }
-            delta.tool_calls.push(call);
+            let is_empty = call.id.is_empty() && call.name.is_empty() && call.arguments.is_empty();
+            delta.tool_calls.extend((!is_empty).then_some(call));
         }
         Ok(delta)
     }
@@ -301,6 +312,8 @@ mod tests {
         };
         let output = read(output(Route::Completions, r#","n":2"#), &[&end(1), &end(0)]).unwrap();
         assert_eq!(output.usage, Usage { prompt_tokens: 5, completion_tokens: 4 });
+        let one = read(self::output(Route::Completions, r#","n":2"#), &[&end(0)]);
+        assert_eq!(one.err(), Some(OutputError::Unsupported));
     }
 
     #[test]
@@ -330,7 +343,7 @@ mod tests {
         let embed = |more, first| read(output(Route::Embeddings, more), &[&reply(first)]);
         let output = embed("", "[0.5]").unwrap();
         assert_eq!(output.vectors().iter().map(Vector::values).collect::<Vec<_>>(), [[0.5], [1.0]]);
-        assert_eq!(embed(r#","dimensions":2"#, "[0.5]").err(), Some(OutputError::Dimensions));
+        assert_eq!(embed(r#","dimensions":2"#, "[0.5]").err(), Some(OutputError::Unsupported));
         for bad in ["[]", "[1,2]", "[1e99]", "\"AAA=\""] {
             assert_eq!(embed("", bad).err(), Some(OutputError::Malformed), "{bad}");
         }

@@ -60,6 +60,12 @@ pub fn write(out: &mut Vec<u8>, name: Option<&str>, value: &impl Serialize) {
         out.extend_from_slice(format!("event: {name}\n").as_bytes());
     }
     out.extend_from_slice(b"data: ");
+    write_json(out, value);
+    out.extend_from_slice(b"\n\n");
+}
+
+/// Appends JSON in which no client finds the end of a line.
+pub fn write_json(out: &mut Vec<u8>, value: &impl Serialize) {
     let start = out.len();
     serde_json::to_writer(&mut *out, value).expect("events are plain data");
     if !out[start..].is_ascii() {
@@ -68,7 +74,6 @@ pub fn write(out: &mut Vec<u8>, name: Option<&str>, value: &impl Serialize) {
         let text = text.replace('\u{85}', "\\u0085").replace('\u{2028}', "\\u2028");
         out.extend_from_slice(text.replace('\u{2029}', "\\u2029").as_bytes());
     }
-    out.extend_from_slice(b"\n\n");
 }
 
 #[cfg(test)]

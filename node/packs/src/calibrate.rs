@@ -54,6 +54,10 @@ pub struct Row {
     pub worst: f64,
     /// The largest mean gap of 32 tokens.
     pub window: f64,
+    /// The answer.
+    pub text: String,
+    /// The gap of each of its tokens.
+    pub gaps: Vec<f64>,
     /// Why it is rejected under the given parameters.
     pub rejected: Option<String>,
     /// Whether it is rejected under the proposed ones.
@@ -199,10 +203,18 @@ fn rows(all: &[Measured], params: &Params, proposal: &Params) -> Vec<Row> {
             Measured::Failed(_) => ("failed", 0.0, 0.0),
         };
         let rejected_by_proposal = judge(one, &mut pools[1], proposal).is_some();
+        let (text, gaps) = match one {
+            Measured::Text(one) => {
+                (one.text.clone(), one.positions.iter().map(|at| at.gap).collect())
+            }
+            _ => Default::default(),
+        };
         Row {
             kind,
             worst,
             window,
+            text,
+            gaps,
             rejected: judge(one, &mut pools[0], params),
             rejected_by_proposal,
         }

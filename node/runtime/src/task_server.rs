@@ -193,19 +193,18 @@ impl Server {
         limit: Duration,
     ) -> Result<Vec<u8>, Failure> {
         let worker = self.workers.running().ok_or(Failure::NoWorker)?;
-        if let Some(pack) =
-            pack_of(&self.view.state().manifest().task).filter(|pack| pack.prepare().is_some())
+        let pack =
+            pack_of(&self.view.state().manifest().task).filter(|pack| pack.prepare().is_some());
+        if let Some(pack) = pack
+            && let Ok(mut request) = Request::parse_input(&self.task, &input)
+            && !pack.admit(&mut request, &serde_json::Value::Null)
         {
-            let mut request =
-                Request::parse_input(&self.task, &input).map_err(|_| Failure::Invalid)?;
-            pack.admit(&mut request, &serde_json::Value::Null)
-                .then_some(())
-                .ok_or(Failure::Declined)?;
+            return Err(Failure::Declined);
         }
         worker
             .forward_outside(input, Some(self.caller(from)), limit)
             .await
-            .map_err(|error| failure(from, &error))
+            .map_err(|error| failure(from, &error, &error.detail()))
     }
 
     async fn answer(self, from: Hotkey, call: proto::TaskRequest, _permit: Permit) -> Response {
@@ -243,8 +242,8 @@ impl Server {
 }
 
 /// Logs a worker's error, and returns what the caller is told: never the worker's own words, which may
-/// show paths or secrets.
-pub(crate) fn failure(caller: Hotkey, error: &WorkerError) -> Failure {
+/// show paths or secrets. They may also quote a prompt, so the caller chooses what is `logged`.
+pub(crate) fn failure(caller: Hotkey, error: &WorkerError, logged: &str) -> Failure {
     let failure = match error {
         WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => Failure::Invalid,
         WorkerError::Refused { error, .. } if error.code == DECLINED => Failure::Declined,
@@ -260,7 +259,7 @@ pub(crate) fn failure(caller: Hotkey, error: &WorkerError) -> Failure {
         }
         WorkerError::TooLarge { .. } => Failure::TooLarge,
     };
-    tracing::info!(target: LOG, %caller, error = error.detail(), "an outside task failed");
+    tracing::info!(target: LOG, %caller, error = logged, "an outside task failed");
     failure
 }
 
@@ -285,7 +284,9 @@ mod tests {
         ] {
             assert!(error.detail().contains("hunter2"));
             assert!(
-                !failure(Hotkey::new([0; 32]), &error).to_string().contains("hunter2"),
+                !failure(Hotkey::new([0; 32]), &error, &error.detail())
+                    .to_string()
+                    .contains("hunter2"),
                 "{error:?}"
             );
         }

@@ -500,7 +500,7 @@ fn tasks_go_to_miners_within_their_bounds() {
         json!({"input": 1, "miners": 0}),
         json!({"input": 1, "miners": 17}),
         json!({"input": 1, "timeout_ms": 99}),
-        json!({"input": 1, "timeout_ms": 60_001}),
+        json!({"input": 1, "timeout_ms": 600_001}),
         json!({"miners": 1}),
     ] {
         assert_eq!(ask(bad.clone()).unwrap_err().status(), Some(400), "{bad}");
@@ -515,35 +515,32 @@ fn tasks_go_to_miners_within_their_bounds() {
 }
 
 #[test]
-fn more_than_sixteen_task_calls_at_a_time_are_told_to_try_again() {
+fn task_calls_beyond_the_limit_are_told_to_try_again() {
     let world = World::new(&[50], 2);
     world.miners.hold.store(true, std::sync::atomic::Ordering::SeqCst);
-    let body = json!({"input": 1, "timeout_ms": 60_000});
+    // Each counts as four of the 1,024. Together they are as many as other requests have connections.
+    let body = format!(r#"{{"input": 1, "timeout_ms": 600000{}}}"#, " ".repeat(3 << 16));
     std::thread::scope(|scope| {
         let mut calls = Vec::new();
-        for _ in 0..16 {
-            let (client, body) = (world.client(), &body);
-            calls.push(scope.spawn(move || {
-                client.post_value("/v1/tasks", body, Some(Duration::from_secs(60)))
-            }));
+        for _ in 0..256 {
+            calls.push(scope.spawn(|| post(&world, "/v1/tasks", "application/json", &body).0));
             // Each is under way before the next begins.
             world.block_on(async {
                 let arrived = world.miners.waiting.notified();
                 tokio::time::timeout(Duration::from_secs(20), arrived).await.expect("it arrives");
             });
         }
-        let (status, head, answer) =
-            post(&world, "/v1/tasks", "application/json", &body.to_string());
+        let (status, head, answer) = post(&world, "/v1/tasks", "application/json", &body);
         assert!(head.contains("retry-after: 1"), "{head}");
         refusal((status, head, answer), 503, "unavailable");
         // Other requests have places of their own.
         assert_eq!(get(&world, "/v1/status").0, 200);
-        for _ in 0..16 {
+        for _ in 0..256 {
             world.miners.go.notify_one();
             world.miners.go.notify_waiters();
         }
         for call in calls {
-            assert!(call.join().unwrap().is_ok());
+            assert_eq!(call.join().unwrap(), 200);
         }
     });
 }

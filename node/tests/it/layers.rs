@@ -54,6 +54,7 @@ const LAYERS: &[Layer] = &[
         ours: &["ganglion-types"],
         others: &[
             "blake3",
+            "bytes",
             "ed25519-dalek",
             "fastrand",
             "futures",
@@ -109,8 +110,28 @@ const LAYERS: &[Layer] = &[
         build: &[],
     },
     Layer {
+        name: "ganglion-openai",
+        ours: &[],
+        others: &[
+            "base64",
+            "bytes",
+            "http-body-util",
+            "hyper",
+            "hyper-rustls",
+            "hyper-util",
+            "memchr",
+            "rustls",
+            "serde",
+            "serde_json",
+            "serde_path_to_error",
+            "thiserror",
+            "tokio",
+        ],
+        build: &[],
+    },
+    Layer {
         name: "ganglion-packs",
-        ours: &["ganglion-base", "ganglion-types", "ganglion-worker"],
+        ours: &["ganglion-base", "ganglion-openai", "ganglion-types", "ganglion-worker"],
         others: &[
             "blake3",
             "flate2",
@@ -118,6 +139,8 @@ const LAYERS: &[Layer] = &[
             "hex",
             "serde",
             "serde_json",
+            "serde_path_to_error",
+            "sha2",
             "smartcore",
             "thiserror",
             "tokio",
@@ -128,6 +151,7 @@ const LAYERS: &[Layer] = &[
         name: "ganglion-config",
         ours: &[
             "ganglion-base",
+            "ganglion-openai",
             "ganglion-p2p",
             "ganglion-persist",
             "ganglion-subnet",
@@ -174,6 +198,27 @@ const LAYERS: &[Layer] = &[
         build: &[],
     },
     Layer {
+        name: "ganglion-gateway",
+        ours: &["ganglion-base", "ganglion-openai", "ganglion-types"],
+        others: &[
+            "axum",
+            "blake3",
+            "bytes",
+            "fastrand",
+            "futures",
+            "getrandom",
+            "hex",
+            "metrics",
+            "percent-encoding",
+            "serde",
+            "serde_json",
+            "thiserror",
+            "tokio",
+            "tracing",
+        ],
+        build: &[],
+    },
+    Layer {
         name: "ganglion-services",
         ours: &[
             "ganglion-api",
@@ -181,6 +226,7 @@ const LAYERS: &[Layer] = &[
             "ganglion-chain",
             "ganglion-config",
             "ganglion-consensus",
+            "ganglion-gateway",
             "ganglion-p2p",
             "ganglion-persist",
             "ganglion-storage",
@@ -216,6 +262,7 @@ const LAYERS: &[Layer] = &[
             "ganglion-base",
             "ganglion-config",
             "ganglion-consensus",
+            "ganglion-gateway",
             "ganglion-persist",
             "ganglion-services",
             "ganglion-storage",
@@ -228,6 +275,7 @@ const LAYERS: &[Layer] = &[
             "futures",
             "hex",
             "metrics-exporter-prometheus",
+            "rustix",
             "serde",
             "serde_json",
             "tokio",
@@ -245,7 +293,9 @@ const LAYERS: &[Layer] = &[
             "ganglion-chain",
             "ganglion-config",
             "ganglion-consensus",
+            "ganglion-gateway",
             "ganglion-http",
+            "ganglion-openai",
             "ganglion-p2p",
             "ganglion-packs",
             "ganglion-persist",
@@ -257,11 +307,16 @@ const LAYERS: &[Layer] = &[
         ],
         others: &[
             "blake3",
+            "bytes",
             "ed25519-dalek",
+            "fastrand",
             "fs4",
             "futures",
+            "getrandom",
+            "hex",
             "metrics",
             "metrics-exporter-prometheus",
+            "serde_json",
             "tempfile",
             "thiserror",
             "tokio",
@@ -275,6 +330,7 @@ const LAYERS: &[Layer] = &[
             "ganglion-api",
             "ganglion-base",
             "ganglion-config",
+            "ganglion-openai",
             "ganglion-packs",
             "ganglion-runtime",
             "ganglion-storage",
@@ -306,7 +362,9 @@ const LAYERS: &[Layer] = &[
             "ganglion-chain",
             "ganglion-config",
             "ganglion-consensus",
+            "ganglion-gateway",
             "ganglion-http",
+            "ganglion-openai",
             "ganglion-p2p",
             "ganglion-packs",
             "ganglion-persist",
@@ -391,6 +449,8 @@ const LAYERS: &[Layer] = &[
             "ganglion",
             "ganglion-chain",
             "ganglion-consensus",
+            "ganglion-gateway",
+            "ganglion-openai",
             "ganglion-p2p",
             "ganglion-persist",
             "ganglion-storage",
@@ -422,7 +482,9 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
             "ganglion",
             "ganglion-chain",
             "ganglion-fuzz",
+            "ganglion-gateway",
             "ganglion-http",
+            "ganglion-openai",
             "ganglion-p2p",
             "ganglion-packs",
             "ganglion-runtime",
@@ -445,8 +507,11 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
             "ganglion-chain",
             "ganglion-config",
             "ganglion-fuzz",
+            "ganglion-gateway",
             "ganglion-http",
+            "ganglion-openai",
             "ganglion-packs",
+            "ganglion-runtime",
             "ganglion-services",
             "ganglion-sim",
             "ganglion-soak",
@@ -456,7 +521,15 @@ const OUTSIDE: [(&str, &[&str]); 7] = [
     ),
     (
         "getrandom",
-        &["ganglion", "ganglion-api", "ganglion-config", "ganglion-services", "ganglion-testnet"],
+        &[
+            "ganglion",
+            "ganglion-api",
+            "ganglion-config",
+            "ganglion-gateway",
+            "ganglion-runtime",
+            "ganglion-services",
+            "ganglion-testnet",
+        ],
     ),
 ];
 
@@ -630,7 +703,7 @@ fn crates_depend_only_on_earlier_layers() {
 
 /// A worker or an API client builds without the node.
 #[test]
-fn workers_packs_and_api_need_neither_network_nor_store_nor_bft_core() {
+fn workers_packs_api_and_gateway_need_neither_network_nor_store_nor_bft_core() {
     let tree = |package: &str| {
         let output = Command::new(env!("CARGO"))
             .args(["tree", "--offline", "--edges", "normal", "--prefix", "none", "-p", package])
@@ -641,7 +714,9 @@ fn workers_packs_and_api_need_neither_network_nor_store_nor_bft_core() {
         String::from_utf8_lossy(&output.stdout).into_owned()
     };
     let node = tree("ganglion-runtime");
-    let light = ["ganglion-worker", "ganglion-packs", "ganglion-api"].map(tree).concat();
+    let light = ["ganglion-worker", "ganglion-packs", "ganglion-api", "ganglion-gateway"]
+        .map(tree)
+        .concat();
     for heavy in ["libp2p ", "sled ", "arc-malachitebft-core-consensus "] {
         assert!(node.contains(heavy) && !light.contains(heavy), "{heavy}");
     }

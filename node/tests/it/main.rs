@@ -33,6 +33,7 @@ mod reference;
 mod release;
 mod resuming;
 mod run;
+mod served;
 mod snapshots;
 mod syncing;
 mod taking_part;

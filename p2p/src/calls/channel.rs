@@ -45,6 +45,8 @@ struct Slot {
     window: usize,
     /// Bytes that this end may still send.
     credit: usize,
+    /// Whether a message has been sent in part.
+    is_torn: bool,
     closed_by_peer: bool,
     waker: Option<Waker>,
 }
@@ -52,7 +54,18 @@ struct Slot {
 impl Slot {
     fn new() -> Self {
         let (window, credit) = (CALL_WINDOW, CALL_WINDOW);
-        Self { inbox: BytesMut::new(), window, credit, closed_by_peer: false, waker: None }
+        Self {
+            inbox: BytesMut::new(),
+            window,
+            credit,
+            is_torn: false,
+            closed_by_peer: false,
+            waker: None,
+        }
+    }
+
+    fn next_length(&self) -> usize {
+        self.inbox.get(..PREFIX).map_or(0, |mut prefix| prefix.get_u32() as usize)
     }
 
     fn wake(&mut self) {
@@ -194,15 +207,42 @@ pub struct Call {
 }
 
 impl Call {
-    /// Sends a message, waiting while the other end does not read. Not cancel safe.
+    /// Sends a message, waiting while the other end does not read. If it is cancelled, later sends fail.
     ///
     /// # Errors
     /// [`CallError::Closed`]; what the other end sent before can still be received.
     pub async fn send(&self, message: &[u8]) -> Result<(), CallError> {
         let length = u32::try_from(message.len()).map_err(|_| CallError::TooLarge)?;
         let (first, rest) = message.split_at(message.len().min(PAYLOAD_BYTES - PREFIX));
+        if self.set_torn(true) {
+            return Err(CallError::Closed);
+        }
         self.write(&[&length.to_be_bytes(), first].concat()).await?;
-        self.write(rest).await
+        self.write(rest).await?;
+        self.set_torn(false);
+        Ok(())
+    }
+
+    /// Returns the earlier value.
+    fn set_torn(&self, is_torn: bool) -> bool {
+        let mut state = self.channel.state();
+        state
+            .calls
+            .get_mut(&self.id)
+            .is_none_or(|slot| std::mem::replace(&mut slot.is_torn, is_torn))
+    }
+
+    /// Sends a short first message, such as a refusal, and ends the call. Never waits.
+    pub fn refuse(self, message: &[u8]) {
+        let length =
+            u32::try_from(message.len()).ok().filter(|_| message.len() <= frame::CALL_HEAD_BYTES);
+        if let Some(length) = length {
+            self.channel.state().push(
+                Kind::Data,
+                self.id,
+                &[&length.to_be_bytes(), message].concat(),
+            );
+        }
     }
 
     async fn write(&self, mut bytes: &[u8]) -> Result<(), CallError> {
@@ -235,7 +275,7 @@ impl Call {
         poll_fn(|context| {
             let state = &mut *self.channel.state();
             let slot = state.calls.get_mut(&self.id).ok_or(CallError::Closed)?;
-            let length = slot.inbox.get(..PREFIX).map_or(0, |mut prefix| prefix.get_u32() as usize);
+            let length = slot.next_length();
             if length > limit {
                 return Poll::Ready(Err(CallError::TooLarge));
             }
@@ -260,10 +300,14 @@ impl Call {
         .await
     }
 
-    /// Bytes that have arrived and are not received yet. Shows whether a long message advances.
+    /// The bytes of the next message that have arrived, and its length; 0 until that is known.
     #[must_use]
-    pub fn buffered(&self) -> usize {
-        self.channel.state().calls.get(&self.id).map_or(0, |slot| slot.inbox.len())
+    pub fn progress(&self) -> (usize, usize) {
+        self.channel
+            .state()
+            .calls
+            .get(&self.id)
+            .map_or((0, 0), |slot| (slot.inbox.len(), slot.next_length()))
     }
 
     /// Waits until the other end has ended the call, or the connection is lost.

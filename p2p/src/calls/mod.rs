@@ -6,7 +6,7 @@
 
 mod behaviour;
 mod channel;
-pub(crate) mod frame;
+mod frame;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -235,4 +235,17 @@ impl Handle {
             None => (Err(CallError::Unreachable), after(UNREACHABLE_TIME)),
         }
     }
+}
+
+#[cfg(feature = "fuzzing")]
+pub(crate) fn fuzz(bytes: &[u8]) -> usize {
+    use futures::FutureExt as _;
+    let (channel, mut input) = (Arc::new(Channel::default()), BytesMut::from(bytes));
+    let calls: Vec<_> = std::iter::from_fn(|| channel.receive(&mut input, true).ok()?).collect();
+    let messages = |(_, call): &(_, Call)| {
+        std::iter::from_fn(|| call.receive(1 << 20).now_or_never()?.ok())
+            .map(|message| message.len())
+            .sum::<usize>()
+    };
+    calls.iter().map(messages).sum()
 }

@@ -1,5 +1,6 @@
 //! The network of this crate over real TCP connections on 127.0.0.1.
 
+mod calls;
 mod gossip;
 mod hostile;
 mod mesh;

@@ -54,9 +54,10 @@ fn every_code_is_one_of_some_error() {
     let mut sources = String::new();
     let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     read(&node.join("src"), &mut sources);
-    for name in
-        ["base", "config", "api", "services", "http", "runtime", "testnet", "packs", "worker"]
-    {
+    for name in [
+        "base", "config", "api", "gateway", "services", "http", "runtime", "testnet", "packs",
+        "worker",
+    ] {
         read(&node.join(name).join("src"), &mut sources);
     }
     for code in Code::all() {

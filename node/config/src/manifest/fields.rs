@@ -147,7 +147,7 @@ pub(super) const TYPE: Field = field!(
     "name",
     "1 to 64 characters from a-z, 0-9 and -",
     "\"digits\"",
-    "Type of task that miners solve. Built in: digits (images of handwritten digits).",
+    "Type of task that miners solve. Built in: digits (images of handwritten digits), chat and embeddings.",
     ""
 );
 pub(super) const SCORER: Field = field!(

@@ -47,7 +47,8 @@ pub(super) const WORKER_CONCURRENCY: Setting = setting!(
     "auto, or 1 to 1024",
     "\"auto\"",
     "Requests that the server at worker_url works on at once; a quarter, from 1 to 16, is kept for \
-     rounds. auto asks llama-server for its slots, and assumes 1024 for other servers."
+     rounds. auto asks llama-server for its slots, and assumes 1024 for other OpenAI-compatible \
+     servers and 32 for the rest."
 );
 pub(super) const CALL_TIME_LIMIT: Setting = setting!(
     "call_time_limit",

@@ -8,7 +8,7 @@ use ganglion_types::{Digest, Hotkey, SubnetId};
 use tokio::time::{Instant, timeout_at};
 
 use super::Dispatcher;
-use crate::budget::Held;
+use crate::budget::{Budget, Held};
 use crate::receipt::{self, Signed};
 use crate::routing::Lease;
 use crate::wire::{End, Failure, Head, Reply, SILENCE};
@@ -21,6 +21,7 @@ const MESSAGE_BYTES_MIN: usize = 64 << 10;
 /// An open call whose request has been sent.
 pub(super) struct Exchange {
     link: Box<dyn Link>,
+    budget: Budget,
     limit: usize,
     deadline: Instant,
     /// How long the model may go without output.
@@ -41,8 +42,14 @@ impl Exchange {
         // A second more for each 64 KiB allows for slow links.
         let sending = SILENCE + Duration::from_secs((body.len() >> 16) as u64);
         let sent = timeout_at(deadline.min(now + sending), link.send(body)).await;
-        sent.map_err(|_| Failure::Stalled)?;
-        Ok(Self { link, limit: MESSAGE_BYTES_MIN + limit * MESSAGE_FACTOR, deadline, stall })
+        sent.map_err(|_| Failure::Disconnected)?;
+        Ok(Self {
+            link,
+            budget: dispatcher.budget.clone(),
+            limit: MESSAGE_BYTES_MIN + limit * MESSAGE_FACTOR,
+            deadline,
+            stall,
+        })
     }
 
     /// The next message that is neither a heartbeat nor a failure.
@@ -52,7 +59,7 @@ impl Exchange {
             let now = Instant::now();
             let until = stalled_at.min(self.deadline);
             let late = if until == self.deadline { Failure::Timeout } else { Failure::Stalled };
-            let message = self.link.receive(self.limit, SILENCE);
+            let message = self.link.receive(self.limit, &self.budget);
             let message =
                 timeout_at(until, message).await.ok().filter(|_| now < until).ok_or(late)??;
             match Reply::parse(&message).ok_or(Failure::Protocol)? {

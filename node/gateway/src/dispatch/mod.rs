@@ -99,7 +99,7 @@ impl Dispatcher {
         let (subnet, deadline) = (self.subnet(), Instant::now() + self.timeouts.call);
         // A probe must find out within an epoch that its miner is always busy.
         let queue_time = self.timeouts.queue.min(named.map_or(Duration::MAX, |_| subnet.epoch / 8));
-        let wish = Wish { near: NEAR, prefix: self.prefix(request) };
+        let wish = Wish { near: NEAR, prefix: self.prefix(request), is_probe: named.is_some() };
         let plan = Plan { wish, exhaustive: false, queue_time };
         let mut search = Search::new(&self.router, &subnet, plan, |one| {
             named.is_none_or(|key| key == one.hotkey)
@@ -163,7 +163,8 @@ impl Dispatcher {
     #[must_use]
     pub fn search_for_task(&self, miners: u16, limit: Duration) -> Search {
         let subnet = self.subnet();
-        let wish = Wish { near: if miners > 1 { 100 } else { NEAR }, prefix: None };
+        let wish =
+            Wish { near: if miners > 1 { 100 } else { NEAR }, prefix: None, is_probe: false };
         let plan = Plan { wish, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
         Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me)
     }

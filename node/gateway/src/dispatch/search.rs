@@ -107,9 +107,15 @@ impl Search {
     /// Records a failed attempt. A busy miner may be tried again.
     pub fn failed(&mut self, mut lease: Lease, failure: Failure) {
         lease.failed(failure);
+        if failure == Failure::Stalled {
+            lease.penalize();
+        }
         if failure == Failure::Busy {
             self.candidates.push(lease.miner);
+            self.waiting_since.get_or_insert_with(Instant::now);
         } else {
+            // The time that the miner had the call was no waiting.
+            self.waiting_since = None;
             self.failures.push((lease.miner.hotkey, failure));
         }
     }

@@ -96,13 +96,14 @@ impl Started {
         let events = futures::stream::unfold(Some(Box::new((self, ticket))), |state| async {
             let mut state = state?;
             let (Self { answer, renderer, .. }, ticket) = &mut *state;
-            let mut out = Vec::with_capacity(1_024);
+            let mut out = Vec::with_capacity(512);
             match answer.next().await {
                 Ok(deltas) if deltas.is_empty() => {
                     renderer.end(answer, &mut out);
                     ticket.completed(answer.output.usage);
                 }
                 Ok(deltas) => {
+                    out.reserve(deltas.len() * 256);
                     deltas.iter().for_each(|delta| renderer.delta(delta, &mut out));
                     return Some((Ok::<_, Infallible>(out), Some(state)));
                 }

@@ -137,7 +137,9 @@ impl From<Failure> for ApiError {
                 "the model rejected the request; it may not support one of its options".into(),
             ),
             Failure::ContextLength => {
-                let message = "the input exceeds the model's maximum context length; shorten it";
+                // LangChain looks for the code in the message.
+                let message =
+                    "context_length_exceeded: the input exceeds the model's maximum context length";
                 (StatusCode::BAD_REQUEST, "context_length_exceeded", message.into())
             }
             Failure::Timeout | Failure::Stalled => {

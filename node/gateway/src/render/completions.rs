@@ -15,6 +15,8 @@ pub(crate) struct Completions {
     include_usage: bool,
     /// What has been sent of each choice.
     sent: Vec<Sent>,
+    /// What stands before and after the text in a chunk of the first choice that has only text.
+    template: Option<(Vec<u8>, Vec<u8>)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,7 +27,7 @@ struct Sent {
     offset: usize,
 }
 
-/// A response or a chunk. Chunks are most of a gateway's work, so they are written without a [`Value`].
+/// A response or a chunk.
 #[derive(Debug, Serialize)]
 struct Envelope<'a, C> {
     id: &'a str,
@@ -101,6 +103,7 @@ impl Completions {
             meta,
             is_chat,
             include_usage: request.include_usage,
+            template: None,
             sent: vec![Sent::default(); request.count()],
         }
     }
@@ -177,18 +180,42 @@ impl Completions {
         );
     }
 
-    /// OpenAI starts each choice with a chunk that has only the role, and clients rely on that.
-    fn begin(&mut self, index: usize, out: &mut Vec<u8>) {
-        if self.is_chat && !std::mem::replace(&mut self.sent[index].role, true) {
-            let delta =
-                Some(Message { role: "assistant", content: Some(""), ..Message::default() });
-            self.chunk(Piece { index, delta, ..Piece::default() }, None, out);
+    /// OpenAI starts each choice with a chunk that has only the role, and clients rely on that, and on
+    /// choices starting in order.
+    fn begin(&mut self, up_to: usize, out: &mut Vec<u8>) {
+        for index in 0..=up_to {
+            if self.is_chat && !std::mem::replace(&mut self.sent[index].role, true) {
+                let delta =
+                    Some(Message { role: "assistant", content: Some(""), ..Message::default() });
+                self.chunk(Piece { index, delta, ..Piece::default() }, None, out);
+            }
         }
     }
 
     pub(super) fn delta(&mut self, delta: &Delta, out: &mut Vec<u8>) {
+        self.begin(delta.index, out);
+        if delta.index > 0 || !delta.is_text() {
+            return self.any_delta(delta, out);
+        }
+        // Nearly all chunks are these, and they differ in their text only.
+        let (before, after) = self.template.take().unwrap_or_else(|| {
+            const MARK: &[u8] = br#""\u0000""#;
+            let mut chunk = Vec::new();
+            self.any_delta(&Delta { content: "\0".into(), ..Delta::default() }, &mut chunk);
+            let at = chunk
+                .windows(MARK.len())
+                .rposition(|bytes| bytes == MARK)
+                .expect("it has the text");
+            (chunk[..at].to_vec(), chunk[at + MARK.len()..].to_vec())
+        });
+        out.extend_from_slice(&before);
+        sse::write_json(out, &delta.content);
+        out.extend_from_slice(&after);
+        self.template = Some((before, after));
+    }
+
+    fn any_delta(&mut self, delta: &Delta, out: &mut Vec<u8>) {
         let index = delta.index;
-        self.begin(index, out);
         let message = Message {
             role: "",
             content: non_empty(&delta.content),

@@ -132,6 +132,13 @@ pub(super) fn translate(
     let why =
         "is not supported, because no response is stored; send the whole conversation in `input`";
     refuse(value, &["previous_response_id", "conversation", "background", "prompt"], why)?;
+    let mut includes = value["include"].as_array().into_iter().flatten();
+    let wants_logprobs = includes.any(|one| one == "message.output_text.logprobs");
+    require(
+        !wants_logprobs,
+        "include",
+        "cannot have logprobs on this route; use /v1/chat/completions",
+    )?;
     let request: ResponsesRequest = parse_typed(json)?;
     require(request.max_output_tokens != Some(0), "max_output_tokens", "must be at least 1")?;
     let text = |role, text| Message::new(role, Some(Content::Text(text)));

@@ -96,7 +96,7 @@ impl ServerError {
 impl From<OutputError> for ServerError {
     fn from(error: OutputError) -> Self {
         let kind = match error {
-            OutputError::Dimensions => ServerErrorKind::Invalid,
+            OutputError::Unsupported => ServerErrorKind::Invalid,
             OutputError::Failed => ServerErrorKind::Aborted,
             _ => ServerErrorKind::Failed,
         };

@@ -23,6 +23,7 @@ const BYTES_PER_TOKEN: usize = 64;
 /// What the reference says about one answer.
 #[derive(Clone, Debug)]
 pub(crate) struct Evidence {
+    pub(crate) text: String,
     pub(crate) temperature: f64,
     pub(crate) positions: Vec<Position>,
 }
@@ -44,16 +45,33 @@ pub(crate) async fn examine(
         .trim_end_matches('\u{fffd}');
     // The reference may count a few tokens less than the miner generated.
     let ended_below = if cut { 0 } else { limit - limit.min(2 + limit / 32) };
-    let give_up_at =
-        if hasty && temperature == 0.0 { fraction(params.token_gap) } else { f64::INFINITY };
-    let forcing =
-        Forcing { messages: &request["messages"], answer, ended_below, tokens_max, give_up_at };
-    Ok(Evidence { temperature, positions: reference.force(forcing).await? })
+    let (gap_limit, is_hasty) = (token_limit(temperature, params), hasty && temperature == 0.0);
+    let forcing = Forcing {
+        messages: &request["messages"],
+        answer,
+        ended_below,
+        tokens_max,
+        gap_limit,
+        is_hasty,
+    };
+    Ok(Evidence {
+        text: answer.to_owned(),
+        temperature,
+        positions: reference.force(forcing).await?,
+    })
 }
 
 /// The largest gap that `min_p` lets a server sample, at temperatures up to 1.
 pub(crate) fn sampled_limit(params: &Params) -> f64 {
     -fraction(params.min_p).ln()
+}
+
+fn token_limit(temperature: f64, params: &Params) -> f64 {
+    if temperature == 0.0 {
+        fraction(params.token_gap)
+    } else {
+        sampled_limit(params) + fraction(params.sampled_gap)
+    }
 }
 
 impl Evidence {
@@ -74,19 +92,12 @@ impl Evidence {
 
     /// Judges this answer alone.
     pub(crate) fn judge_alone(&self, params: &Params) -> Result<(), String> {
-        let checks = match self.is_greedy() {
-            true => [
-                ("a token", self.token_gap(), fraction(params.token_gap)),
-                ("32 tokens", self.window_gap(), fraction(params.window_gap)),
-            ],
-            false => {
-                [(
-                    "a sampled token",
-                    self.token_gap(),
-                    sampled_limit(params) + fraction(params.sampled_gap),
-                ); 2]
-            }
-        };
+        let token = if self.is_greedy() { "a token" } else { "a sampled token" };
+        let window = if self.is_greedy() { self.window_gap() } else { 0.0 };
+        let checks = [
+            (token, self.token_gap(), token_limit(self.temperature, params)),
+            ("32 tokens", window, fraction(params.window_gap)),
+        ];
         checks.into_iter().find(|(_, gap, limit)| gap > limit).map_or(Ok(()), |(what, gap, limit)| {
             Err(format!("it does not serve the pinned model: the log-probability gap of {what} is {gap:.3}, over {limit:.3}"))
         })
@@ -127,6 +138,8 @@ impl Pool {
             self.excess = self.excess * keep + position.gap.min(2.0 * limit) - mean;
             self.variance =
                 self.variance * keep * keep + (moment(2) / total - mean * mean).max(0.0);
+            // Likely answers must not build up credit for unlikely ones.
+            self.excess = self.excess.max(-self.variance.sqrt());
         }
     }
 
@@ -156,7 +169,7 @@ mod tests {
 
     fn evidence(temperature: f64, gaps: impl IntoIterator<Item = f64>) -> Evidence {
         let positions = gaps.into_iter().map(|gap| Position { gap, alternatives: GAPS.to_vec() });
-        Evidence { temperature, positions: positions.collect() }
+        Evidence { text: String::new(), temperature, positions: positions.collect() }
     }
 
     #[test]

@@ -10,10 +10,8 @@ use ganglion_openai::ServerError;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::prompts::user;
 use super::reference::{ALTERNATIVES, Forcing, Position, Reference, unexpected};
-
-/// A gap above this may come from another split of the text into tokens.
-const RESPLIT_GAP: f64 = 0.5;
 
 #[derive(Debug, Deserialize)]
 struct Tokenized<T> {
@@ -111,16 +109,21 @@ async fn predict_bytes(
     Ok(Candidate { id: token, bytes: Vec::new(), logprob: listed.unwrap_or(least), top_logprobs })
 }
 
-/// A model may spell a word with other tokens than its tokenizer does. If a likelier token also
-/// begins the remaining text, returns it with the tokens of what follows.
+/// A model may spell a word with other tokens than its tokenizer does. If the `forced` token is beyond
+/// the `limit` and another that begins the remaining text is not, returns the longest of those with the
+/// tokens of what follows.
 async fn resplit<'a>(
     reference: &Reference,
     forced: &'a Candidate,
     remaining: &[u8],
+    limit: f64,
 ) -> Result<Option<(&'a Candidate, VecDeque<Token>)>, ServerError> {
+    let least = forced.top_logprobs.iter().map(|one| one.logprob).fold(f64::MIN, f64::max) - limit;
     let is_better =
-        |one: &&Candidate| one.logprob > forced.logprob + RESPLIT_GAP && !one.bytes.is_empty();
-    for other in forced.top_logprobs.iter().filter(is_better) {
+        |one: &&Candidate| forced.logprob < least && one.logprob >= least && !one.bytes.is_empty();
+    let mut others: Vec<_> = forced.top_logprobs.iter().filter(is_better).collect();
+    others.sort_by_key(|one| std::cmp::Reverse(one.bytes.len()));
+    for other in others {
         let Some(Ok(rest)) = remaining.strip_prefix(&other.bytes[..]).map(std::str::from_utf8)
         else {
             continue;
@@ -131,6 +134,17 @@ async fn resplit<'a>(
         }
     }
     Ok(None)
+}
+
+/// The special token with which the chat template ends an answer. It may differ from the end token.
+async fn end_of_turn(reference: &Reference) -> Option<u32> {
+    const ANSWER: &str = "0123456789";
+    let messages = json!([user("Hi"), {"role": "assistant", "content": ANSWER}, user("Hi")]);
+    let templated: Value =
+        reference.post("/apply-template", json!({"messages": messages})).await.ok()?;
+    let after = templated["prompt"].as_str()?.split_once(ANSWER)?.1.trim_start();
+    let special = *ids(reference, &after.into(), false).await.ok()?.first()?;
+    (split(reference, after).await.ok()?.0.front()?.id != special).then_some(special)
 }
 
 pub(super) async fn force(
@@ -162,21 +176,26 @@ pub(super) async fn force(
             Piece::Bytes(_) => predict_bytes(reference, &context, token.id, end).await?,
         };
         let (mut chosen, mut length) = (&forced, token.bytes().len());
-        if let Some((other, rest)) = resplit(reference, &forced, remaining).await? {
+        if let Some((other, rest)) =
+            resplit(reference, &forced, remaining, forcing.gap_limit).await?
+        {
             (chosen, length, tokens) = (other, other.bytes.len(), rest);
         }
         context.push(chosen.id);
         remaining = &remaining[length..];
         positions.push(position(chosen.logprob, &forced));
         if positions.len() >= forcing.tokens_max
-            || positions.last().is_some_and(|last| last.gap > forcing.give_up_at)
+            || positions.last().is_some_and(|last| forcing.is_hasty && last.gap > forcing.gap_limit)
         {
             return Ok(positions);
         }
     }
     if positions.len() < forcing.ended_below {
         let forced = predict(reference, &context, end).await?;
-        positions.push(position(forced.logprob, &forced));
+        let turn_end = end_of_turn(reference).await;
+        let ends = forced.top_logprobs.iter().filter(|one| Some(one.id) == turn_end);
+        positions
+            .push(position(ends.map(|one| one.logprob).fold(forced.logprob, f64::max), &forced));
     }
     Ok(positions)
 }

@@ -235,6 +235,11 @@ mod tests {
             let [own, again, other] = ["a", "a", "b"].map(|hotkey| prepare(&task, hotkey).unwrap());
             assert!(own == again && own != other);
             assert!(!is_admitted(&own) && is_admitted(&task));
+            let wrapped = format!(
+                "<|im_start|>user\n{}<|im_end|>",
+                draw::mark(&question(draw)).to_uppercase()
+            );
+            assert!(draw::is_marked(&wrapped), "{wrapped}");
             assert!(is_admitted(probe(draw, &Params::default()).0.to_string().as_bytes()));
         }
         assert!(!draw::is_marked("Request 123456: a user may write this"));

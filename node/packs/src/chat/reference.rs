@@ -44,8 +44,10 @@ pub(super) struct Forcing<'a> {
     pub(super) ended_below: usize,
     /// Tokens after so many are not looked at.
     pub(super) tokens_max: usize,
-    /// Nor are those after a gap this large.
-    pub(super) give_up_at: f64,
+    /// A larger gap rejects the answer.
+    pub(super) gap_limit: f64,
+    /// Whether to stop at the first such gap.
+    pub(super) is_hasty: bool,
 }
 
 pub(super) fn unexpected(what: &str) -> ServerError {
@@ -80,7 +82,8 @@ impl Reference {
             answer: "Hello",
             ended_below: 8,
             tokens_max: 8,
-            give_up_at: f64::INFINITY,
+            gap_limit: f64::INFINITY,
+            is_hasty: false,
         };
         self.force(forcing).await.map(drop)
     }

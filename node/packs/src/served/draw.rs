@@ -5,7 +5,9 @@ use serde_json::Value;
 
 /// The member of a round's task from which each miner derives its own input.
 pub(crate) const MINER_SEED: &str = "miner_seed";
-const MARK: &str = "Request ";
+const MARK: &str = "request";
+/// Letters and digits after a mark that its checksum covers; every prompt has more.
+const MARKED_LETTERS: usize = 40;
 
 /// Choices that depend on a seed alone.
 #[derive(Debug)]
@@ -61,11 +63,25 @@ pub(crate) fn for_miner(
 /// Puts a checksum in front of a round's prompt. No prefix cache helps with it, and any miner can
 /// recognise it, so that a rival cannot have its tasks answered as a user's call.
 pub(crate) fn mark(text: &str) -> String {
-    format!("{MARK}{:06}: {text}", Draw::new(&[text.as_bytes()]).below(1_000_000))
+    format!("Request {}: {text}", checksum(&letters(text)))
 }
 
+/// Whether a marked prompt stands anywhere in `text`, in any case, spacing or punctuation.
 pub(crate) fn is_marked(text: &str) -> bool {
-    let text = text.trim();
-    let rest = text.strip_prefix(MARK).and_then(|rest| rest.get("000000: ".len()..));
-    rest.is_some_and(|rest| mark(rest) == text)
+    letters(text).split(MARK).skip(1).filter_map(|rest| rest.split_at_checked(6)).any(
+        |(number, rest)| {
+            number.bytes().all(|byte| byte.is_ascii_digit()) && number == checksum(rest)
+        },
+    )
+}
+
+fn letters(text: &str) -> String {
+    text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
+}
+
+fn checksum(letters: &str) -> String {
+    format!(
+        "{:06}",
+        Draw::new(&[&letters.as_bytes()[..letters.len().min(MARKED_LETTERS)]]).below(1_000_000)
+    )
 }

@@ -50,7 +50,7 @@ impl Default for Params {
             min_p: 50_000,
             token_gap: 1_000_000,
             window_gap: 60_000,
-            sampled_gap: 1_000_000,
+            sampled_gap: 750_000,
             pooled_gap: 50_000,
             max_distance: 10_000,
             context_length: None,

@@ -10,6 +10,7 @@ use ganglion_worker::protocol::{
 };
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
+use tokio::time::{Duration, Instant, sleep_until};
 
 use super::draw::Draw;
 use super::params::Params;
@@ -24,6 +25,9 @@ use crate::{Pack as _, embeddings};
 const POOLS_MAX: usize = 1 << 16;
 /// Answers verified at once on a server that does not say how many requests it takes.
 const PARALLEL_UNKNOWN: u64 = 8;
+
+/// The calls of one round follow each other within this time.
+const NEXT_CALL: Duration = Duration::from_millis(500);
 
 /// The outcome of verifying one answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +45,8 @@ struct Round {
     id: Value,
     reference: Option<Result<Reference, String>>,
     samples: HashMap<u16, Sample>,
+    /// Until when its next call is expected.
+    busy_until: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -50,9 +56,9 @@ pub(super) struct Scorer {
     server: Option<(Server, Option<String>)>,
     params: Params,
     output_limit: usize,
-    /// Locked for each call, first come first served, so that no answer is credited before the
-    /// sample that vouches for it.
+    /// Locked for each call, so that no answer is credited before the sample that vouches for it.
     round: tokio::sync::Mutex<Round>,
+    probing: tokio::sync::Mutex<()>,
     /// By hotkey and gateway; no gateway for rounds.
     pools: Mutex<HashMap<(String, Option<usize>), Pool>>,
 }
@@ -74,6 +80,7 @@ impl Scorer {
             params,
             output_limit,
             round: tokio::sync::Mutex::default(),
+            probing: tokio::sync::Mutex::default(),
             pools: Mutex::default(),
         }
     }
@@ -222,7 +229,7 @@ impl Scorer {
             *round = Round {
                 id: id.clone(),
                 reference: Some(self.reference().await),
-                samples: HashMap::new(),
+                ..Round::default()
             };
         }
         let reference = &round.reference.clone().ok_or("there is no reference")??;
@@ -252,7 +259,12 @@ impl Scorer {
                 Err(rejection) => findings.rejected.push(rejection),
             }
         }
+        round.busy_until = Some(Instant::now() + NEXT_CALL);
         Ok(scores)
+    }
+
+    async fn busy_until(&self) -> Option<Instant> {
+        self.round.lock().await.busy_until.filter(|until| Instant::now() < *until)
     }
 
     pub(super) async fn score_probe(&self, call: &ScoreProbe) -> ProbeVerdict {
@@ -263,8 +275,11 @@ impl Scorer {
             if !self.scoring.needs_reference() {
                 return Ok(Verdict::Passed);
             }
-            // Probes wait for the round's calls, and take the reference one at a time.
-            let _turn = self.round.lock().await;
+            // Probes take the reference one at a time, and not while a round is being scored.
+            let _turn = self.probing.lock().await;
+            while let Some(until) = self.busy_until().await {
+                sleep_until(until).await;
+            }
             self.verify(
                 &self.reference().await?,
                 &answer,

@@ -83,6 +83,7 @@ impl Calls {
             node: node.clone(),
             outbound: Arc::clone(&outbound),
             pack: crate::workers::pack_of(&node.view.state().manifest().task),
+            budget: ganglion_gateway::budget::Budget::default(),
             time_limit: settings.call_time_limit,
             conduct: settings.conduct.clone(),
             cheap: cheap.map(ModelServer::new).transpose().map_err(unusable("cheap_url"))?,

@@ -19,6 +19,8 @@ const ASK_SOON: Duration = Duration::from_millis(500);
 const ASK_EVERY: Duration = Duration::from_secs(15);
 /// How often a running round looks for calls in its way.
 const GUARD_EVERY: Duration = Duration::from_millis(250);
+/// The least time that a call gets for its first output.
+const PATIENCE_MIN: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
 pub(crate) struct ModelServer {
@@ -82,7 +84,8 @@ impl ModelServer {
     /// Keeps users' calls out of the way of a batch that is due at `deadline`, until it is dropped.
     ///
     /// The reserved slots usually do that. But a server of unknown size may queue the round's tasks
-    /// behind users' calls, and one with a single slot has none to reserve.
+    /// behind users' calls, one with a single slot has none to reserve, and a call for several choices
+    /// may take the reserved ones.
     pub(crate) async fn guard_round(
         &self,
         admission: &Admission,
@@ -107,11 +110,14 @@ impl ModelServer {
             if std::mem::replace(&mut seen, self.answers.load(Relaxed)) != seen {
                 progress_at = Instant::now();
             }
-            if slots.is_none_or(|slots| slots == 1) && began.elapsed() > time / 4 {
-                admission.evict_waiting((time / 8).max(Duration::from_secs(1)));
-            }
-            if progress_at.elapsed() > time / 2 {
-                admission.evict_all();
+            match (slots, progress_at.elapsed()) {
+                (None, held_up) if held_up > time / 4 => {
+                    admission.evict_waiting((time / 4).max(PATIENCE_MIN))
+                }
+                (Some(slots), held_up) if held_up > time / 2 => {
+                    admission.evict_running(time / 2, slots > 1)
+                }
+                _ => {}
             }
         }
     }

@@ -6,7 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use ganglion_api::params_json;
-use ganglion_gateway::wire::Failure;
+use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
+use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet};
 use ganglion_p2p::{self as p2p, CallError};
 use ganglion_services::view::{Snapshot, View};
@@ -109,18 +110,25 @@ const fn failure(error: CallError) -> Failure {
     }
 }
 
-/// The next message of a call, unless no byte of it arrives for `silence`.
+/// The next message of a call, and the memory that it has taken from `budget`.
 pub(super) async fn receive(
     call: &p2p::Call,
     limit: usize,
-    silence: Duration,
-) -> Result<Bytes, Failure> {
-    let mut buffered = 0;
+    budget: &Budget,
+) -> Result<(Bytes, Held), Failure> {
+    /// A message must advance by so much in each period of silence.
+    const PROGRESS_BYTES: usize = 16 << 10;
+    let (mut held, mut allowed, mut arrived) = (budget.hold(), limit.min(FREE_BYTES), 0);
     loop {
-        match tokio::time::timeout(silence, call.receive(limit)).await {
-            Ok(message) => return message.map_err(failure),
-            Err(_) if call.buffered() > buffered => buffered = call.buffered(),
-            Err(_) => return Err(Failure::Stalled),
+        match tokio::time::timeout(SILENCE, call.receive(allowed)).await {
+            Ok(Err(CallError::TooLarge)) if call.progress().1 <= limit => {
+                allowed = call.progress().1;
+                // It is parsed into about as much again.
+                held.grow_to(2 * allowed).then_some(()).ok_or(Failure::Overloaded)?;
+            }
+            Ok(message) => return Ok((message.map_err(failure)?, held)),
+            Err(_) if call.progress().0 >= arrived + PROGRESS_BYTES => arrived = call.progress().0,
+            Err(_) => return Err(Failure::Disconnected),
         }
     }
 }
@@ -133,7 +141,11 @@ impl Link for Wire {
         Box::pin(async move { self.0.send(message).await.unwrap_or_default() })
     }
 
-    fn receive(&self, limit: usize, silence: Duration) -> BoxFuture<'_, Result<Bytes, Failure>> {
-        Box::pin(receive(&self.0, limit, silence))
+    fn receive<'a>(
+        &'a self,
+        limit: usize,
+        budget: &'a Budget,
+    ) -> BoxFuture<'a, Result<Bytes, Failure>> {
+        Box::pin(async move { Ok(receive(&self.0, limit, budget).await?.0) })
     }
 }

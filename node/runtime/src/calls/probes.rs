@@ -11,7 +11,7 @@ use ganglion_gateway::{CallError, Dispatcher, MINER_HEADER, blames_miner};
 use ganglion_openai::{Output, Request, Route, Server, ServerError, ServerErrorKind};
 use ganglion_types::Hotkey;
 use ganglion_worker::protocol::{PROBES, ScoreProbe};
-use ganglion_worker::{WorkerHandle, printable};
+use ganglion_worker::{WorkerError, WorkerHandle, printable};
 use serde_json::{Map, Value};
 use tokio::sync::Semaphore;
 use tokio::task::{AbortHandle, JoinSet};
@@ -52,6 +52,13 @@ struct Probe {
     request: Request,
     body: Vec<u8>,
     cut_after: usize,
+}
+
+impl Probe {
+    /// Only the text that is verified counts.
+    fn has_enough(&self, output: &Output) -> bool {
+        output.choices().iter().any(|choice| choice.content.len() >= self.cut_after)
+    }
 }
 
 impl Prober {
@@ -154,8 +161,10 @@ impl Prober {
             output: output.map_err(|error| skipped(&error))?,
             cut,
         };
-        let verdict =
-            worker.score_probe(call, time * 2).await.map_err(|error| skipped(&error.detail()))?;
+        let verdict = worker.score_probe(call, time * 2).await.map_err(|error| match error {
+            WorkerError::TooLarge { .. } => Unanswered::Failed("its answer is too large".into()),
+            error => skipped(&error.detail()),
+        })?;
         match verdict.passed {
             Some(passed) => Ok(passed.then_some(()).ok_or(verdict.reason)),
             None => Err(Unanswered::Skipped(verdict.reason)),
@@ -172,7 +181,7 @@ impl Prober {
                     Err(CallError::Miner(failure)) => return Err(failure.into()),
                     Ok(answer) => answer,
                 };
-            while answer.output.bytes() < probe.cut_after && !answer.next().await?.is_empty() {}
+            while !probe.has_enough(&answer.output) && !answer.next().await?.is_empty() {}
             return Ok(answer.output.clone());
         };
         let gateway = gateway.with_header(MINER_HEADER, &probe.miner.to_string());
@@ -183,8 +192,12 @@ impl Prober {
         let mut output = Output::new(&probe.request, self.dispatcher.subnet().output_limit);
         loop {
             let mut deltas = Vec::new();
-            response.next(&mut output, &mut deltas).await?;
-            if deltas.is_empty() || output.bytes() >= probe.cut_after {
+            // The gateway has checked the answer's form, so what cannot be read is the miner's doing.
+            response.next(&mut output, &mut deltas).await.map_err(|error| match error.kind {
+                ServerErrorKind::Disconnected => Unanswered::Skipped(error.to_string()),
+                _ => Unanswered::Failed("its answer broke off or is too large".into()),
+            })?;
+            if deltas.is_empty() || probe.has_enough(&output) {
                 return Ok(output);
             }
         }
@@ -204,12 +217,7 @@ impl From<Failure> for Unanswered {
 
 impl From<ServerError> for Unanswered {
     fn from(error: ServerError) -> Self {
-        let Some((code, message)) = &error.said else {
-            return match error.kind {
-                ServerErrorKind::Aborted => Self::Failed("its answer broke off".into()),
-                _ => Self::Skipped(error.to_string()),
-            };
-        };
+        let Some((code, message)) = &error.said else { return Self::Skipped(error.to_string()) };
         let message = printable(message.as_bytes(), 200);
         match code.as_str() {
             "miners_busy" => Failure::Busy.into(),

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::FutureExt as _;
 use ganglion_base::units::now_ms;
 use ganglion_config::settings::Conduct;
 use ganglion_gateway::admission::{Caller, Permit};
+use ganglion_gateway::budget::Budget;
 use ganglion_gateway::metrics::miner_call_ended;
 use ganglion_gateway::receipt;
-use ganglion_gateway::wire::{End, Failure, HEARTBEAT, Head, Reply, SILENCE};
+use ganglion_gateway::wire::{End, Failure, HEARTBEAT, Head, Reply};
 use ganglion_openai::{Delta, Output, Request, Route, canonical};
 use ganglion_p2p::{Call, IncomingCall};
 use ganglion_packs::Pack;
@@ -32,6 +32,7 @@ pub(super) struct CallServer {
     pub(super) node: Server,
     pub(super) outbound: Arc<Outbound>,
     pub(super) pack: Option<&'static dyn Pack>,
+    pub(super) budget: Budget,
     pub(super) time_limit: Duration,
     pub(super) conduct: Conduct,
     /// The server of a two-faced miner's cheaper model.
@@ -91,8 +92,7 @@ impl CallServer {
                 }
                 Err(failure) => {
                     miner_call_ended(Err(failure));
-                    // A caller that does not read gets no reason.
-                    let _ = call.send(&Reply::Failure(failure).encode()).now_or_never();
+                    call.refuse(&Reply::Failure(failure).encode());
                 }
             }
         }
@@ -158,7 +158,10 @@ impl CallServer {
 
     async fn answer(&self, call: &Admitted<'_>) -> Result<End, Failure> {
         let subnet = &call.facts.subnet;
-        let body = outbound::receive(call.call, subnet.input_limit, SILENCE).await?;
+        let received = outbound::receive(call.call, subnet.input_limit, &self.budget).await;
+        let (body, _held) = received.map_err(|failure| {
+            if failure == Failure::Overloaded { Failure::Busy } else { failure }
+        })?;
         let Some(route) = call.head.route else {
             return Box::pin(self.answer_task(call, body)).await;
         };
@@ -173,6 +176,9 @@ impl CallServer {
             route,
             &std::mem::take(&mut request.canonical),
         );
+        if route != Route::Embeddings && request.count() > 1 {
+            call.permit.is_wide();
+        }
         let mut output = Output::new(&request, subnet.output_limit);
         match self.model_for(call.from, &request) {
             Some(model) => ask_server(model, call, request, &mut output).await?,
@@ -228,12 +234,19 @@ async fn ask_server(
         (model.described().ok_or(Failure::NotReady)?, |error| model.failure(&error));
     let mut response =
         call.during(model.server.ask(&request, &described.model)).await?.map_err(failure)?;
+    let is_stream = request.stream;
     drop(request);
     let mut deltas = Vec::new();
     loop {
         call.during(response.next(output, &mut deltas)).await?.map_err(failure)?;
         if deltas.is_empty() {
             return Ok(());
+        }
+        if !is_stream {
+            deltas.dedup_by(|next, first| {
+                let joins = next.index == first.index && next.is_text();
+                joins.then(|| first.content.push_str(&next.content)).is_some()
+            });
         }
         call.send_deltas(&mut deltas).await?;
     }

@@ -12,6 +12,8 @@ const AFTER_FAILURE: f64 = 0.25;
 const RECOVERY: f64 = 0.125;
 /// Above 0, so that miners that all fail alike keep their order.
 const FACTOR_MIN: f64 = 0.001;
+/// A gateway through which every miner has fallen below this is taken to be broken, and starts afresh.
+const BROKEN_BELOW: f64 = 0.01;
 
 #[derive(Debug, Default)]
 struct Record {
@@ -58,7 +60,13 @@ impl Service {
 
     /// Notes who answered in a round. A miner that was still loading its model starts afresh.
     pub(crate) fn round_scored(&self, answered: impl Fn(&Hotkey) -> bool) {
-        for (miner, record) in &mut *self.records() {
+        let mut records = self.records();
+        let sources = records.values().flat_map(|record| &record.sources);
+        let working: BTreeSet<usize> =
+            sources.filter(|(_, one)| one.0 > BROKEN_BELOW).map(|(source, _)| *source).collect();
+        let has_rivals = records.len() > 1;
+        for (miner, record) in &mut *records {
+            record.sources.retain(|source, _| working.contains(source) || !has_rivals);
             record.answered = Some(answered(miner));
             record.has_ever_answered |= answered(miner);
             if !record.has_ever_answered {
@@ -83,6 +91,18 @@ mod tests {
     use super::*;
 
     const MINER: Hotkey = Hotkey::new([1; 32]);
+
+    #[test]
+    fn a_gateway_that_fails_for_everybody_does_not_hide_what_the_others_show() {
+        let (service, cheat) = (Service::default(), Hotkey::new([2; 32]));
+        service.record(MINER, 0, Ok(()));
+        service.record(cheat, 0, Err(String::new()));
+        for miner in [MINER, cheat].repeat(5) {
+            service.record(miner, 1, Err(String::new()));
+        }
+        service.round_scored(|_| true);
+        assert_eq!([MINER, cheat].map(|miner| service.factor(&miner).0), [1.0, AFTER_FAILURE]);
+    }
 
     #[test]
     fn the_worst_gateway_counts_and_absence_does_not_clear_it() {

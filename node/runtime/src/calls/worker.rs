@@ -15,7 +15,7 @@ fn unusable(error: OutputError) -> Failure {
     tracing::warn!(target: LOG, %error, "the worker's answer to a call cannot be used; see docs/spec/worker.md");
     match error {
         OutputError::TooLarge => Failure::TooLarge,
-        OutputError::Dimensions => Failure::Invalid,
+        OutputError::Unsupported => Failure::Invalid,
         _ => Failure::Failed,
     }
 }
@@ -51,13 +51,16 @@ pub(super) async fn ask(
                 call.send_deltas(&mut deltas).await?;
                 continue;
             }
-            Either::Right(result) => result.map_err(|error| failure(call.from, &error))?,
+            Either::Right(result) => {
+                result.map_err(|error| failure(call.from, &error, &error.to_string()))?
+            }
         };
         // Chunks may have arrived together with the result.
         while let Ok(chunk) = chunks.try_recv() {
             output.parse_chunk(chunk.get().as_bytes(), &mut deltas).map_err(unusable)?;
         }
         output.parse_result(&result, &mut deltas).map_err(unusable)?;
+        output.reasons().map_err(unusable)?;
         return call.send_deltas(&mut deltas).await;
     }
 }

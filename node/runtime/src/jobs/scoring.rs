@@ -108,6 +108,8 @@ impl JobContext {
             self.worker_problem();
             return Vec::new();
         };
+        // One at a time, or a miner could choose the sample by making other answers slow to read.
+        let at_once = if worker.has_feature(SAMPLING) { 1 } else { at_once };
         // What is not finished by then shows in the tally.
         let _ = timeout_at(deadline, scoring.run(at_once)).await;
         let Tally { mut scores, open, disqualified, void, .. } =

@@ -70,6 +70,7 @@ fn failed(server: &Server, error: &ServerError) -> Failure {
         ganglion_openai::ServerErrorKind::ContextLength => {
             failure.with_hint("Shorten the message, or start a new conversation with /new.")
         }
+        ganglion_openai::ServerErrorKind::Busy => failure.with_hint("Try again in a moment."),
         _ => failure,
     }
 }

@@ -152,6 +152,7 @@ mod tests {
             "api/src",
             "base/src",
             "config/src",
+            "gateway/src",
             "http/src",
             "packs/src",
             "runtime/src",

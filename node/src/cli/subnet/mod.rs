@@ -126,7 +126,7 @@ pub(crate) struct NewArgs {
     /// The task type: a built-in one, or any name of a-z, 0-9 and -
     #[arg(long, default_value = models::DEFAULT_PACK.task())]
     task: String,
-    /// How answers are scored [default: TASK-scorer]
+    /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
     #[arg(long)]
     scorer: Option<String>,
     #[command(flatten)]

@@ -16,7 +16,7 @@ use crate::units;
 #[derive(Debug, Default, PartialEq, Args)]
 #[group(skip)]
 pub(crate) struct TaskFlags {
-    /// Tasks that one validator sends to every miner in a round [default: 64]
+    /// Tasks that one validator sends to every miner in a round [default: 64, or the pack's]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_024))]
     batch_size: Option<u32>,
     /// Largest input of one task, such as 200000, 500KB or 5MiB [default: 64KiB]

@@ -181,7 +181,10 @@ fn every_example_is_a_testnet_and_asserts_something() {
         super::super::setup::base_manifest(&spec).unwrap();
     }
     let spec = read("adversaries.toml", adversaries);
-    for behaviour in Behaviour::ALL.map(Behaviour::name) {
+    // Those that cheat users need model servers; examples/chat/cheats.py runs them.
+    let needs_none =
+        |one: &Behaviour| !matches!(one, Behaviour::TwoFaced { .. } | Behaviour::Closed);
+    for behaviour in Behaviour::ALL.into_iter().filter(needs_none).map(Behaviour::name) {
         assert!(spec.nodes.iter().any(|node| node.behaviour.name() == behaviour), "{behaviour}");
     }
 }

@@ -22,6 +22,9 @@ while read -r line; do
         told=$line
         reply "{\"name\":\"sh\",\"tasks\":[\"t\"],\"max_concurrency\":$1,\"features\":[$2]}";;
     *'"method":"configure"'*) told=$line; reply null;;
+    *'"method":"cancel"'*) id=${id%%\}*}; echo cancelled >&2; reply null;;
+    *'"input":"stream"'*'"stream":true'*)
+        for n in 1 2; do printf '{"method":"chunk","params":{"id":%s,"output":%s}}\n' "$id" $n; done;;
     *'"input":"told"'*) reply "{\"output\":$told}";;
     *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
     *'"input":"hang"'*) echo hanging >&2; sleep 600;;
@@ -193,4 +196,28 @@ async fn a_loading_worker_shows_its_progress_and_calls_wait_for_it() {
     assert_eq!(*worker.state().borrow(), WorkerState::Starting);
     std::fs::write(loaded, "").expect("writes");
     assert!(waiting.await.expect("ends").is_ok());
+}
+
+#[tokio::test]
+async fn a_streamed_call_is_cancelled_when_its_caller_leaves_or_does_not_read() {
+    for room in [2, 1] {
+        let worker = WorkerHandle::spawn(spec(1, r#""stream","cancel""#));
+        let process = ask(&worker, "pid").await;
+        let (sender, mut chunks) = tokio::sync::mpsc::channel(room);
+        let handle = worker.clone();
+        let call = tokio::spawn(async move {
+            handle.forward_streamed(br#""stream""#.into(), None, PATIENCE, Some(sender)).await
+        });
+        if room == 1 {
+            assert!(matches!(call.await, Ok(Err(WorkerError::TooLarge { .. }))));
+        } else {
+            assert_eq!(
+                [chunks.recv().await.unwrap().get(), chunks.recv().await.unwrap().get()],
+                ["1", "2"]
+            );
+            call.abort();
+        }
+        says(&worker, "cancelled").await;
+        assert_eq!(ask(&worker, "pid").await, process, "its one slot is free without a restart");
+    }
 }
