@@ -100,7 +100,8 @@ impl Pack for Scoring {
             task_type: self.task().into(),
             scorer: self.scorer().name.into(),
             batch_size,
-            alpha: 300_000,
+            // An honest miner's fidelity score is steady, so a long average would only pay cheats longer.
+            alpha: if self.needs_reference() { 500_000 } else { 300_000 },
             score_power,
             equal_answers_expected: true,
             max_input_bytes: Some(1 << 20),
