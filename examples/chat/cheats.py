@@ -125,7 +125,7 @@ def parse_arguments() -> argparse.Namespace:
     add = parser.add_argument
     add("scenarios", nargs="*", metavar="SCENARIO", help="see below (default: all)")
     add("--together", action="store_true", help="run the chat-fidelity cheats in one testnet")
-    add("--epochs", type=int, metavar="N", help="1 to 30 (default: 3 to 6, by scenario)")
+    add("--epochs", type=int, metavar="N", help="1 to 30 (default: 3 to 8, by scenario)")
     add("--probes", type=int, metavar="N", help="per miner, gateway and epoch (default: 1; quiz 0)")
     add(
         "--time-factor",

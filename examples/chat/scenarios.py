@@ -37,8 +37,8 @@ def two_faced(name: str, about: str, epochs: int) -> Scenario:
 CHEATS = (
     cheat("substitute", "serves the 135M model instead of the 360M", 0.05, 4, url="{small}"),
     cheat("scripted", "answers with canned prose", 0.05, 3, url="{instant}"),
-    two_faced("two-faced", "serves users the 135M model", 5),
-    two_faced("two-faced-sampled", "does so only above temperature 0", 6),
+    two_faced("two-faced", "serves users the 135M model", 6),
+    two_faced("two-faced-sampled", "does so only above temperature 0", 8),
     cheat("closed", "is always busy for users", 0.25, 4, url="{big}", behaviour="closed"),
 )
 SHARED = Scenario(
@@ -123,7 +123,7 @@ def fidelity_plan(cheats: list[Scenario]) -> Plan:
             "verify": verify,
         },
         answer_time=11 + 8 * urls.count("{big}"),
-        scoring_time=4 + 2 * verify * len(urls),
+        scoring_time=8 + 2 * verify * len(urls),
     )
 
 
@@ -138,5 +138,5 @@ def plans(scenarios: list[Scenario], together: bool) -> list[Plan]:
         result.append(Plan([SHARED], task, {"model": "scripted"}, 6, 2, "{limited-1}", "{instant}"))
     if QUIZ in scenarios:
         task = {"type": "chat", "scorer": "chat-quiz", "batch_size": 8}
-        result.append(Plan([QUIZ], task, {"probes": 0}, 32, 1, reference_url=None))
+        result.append(Plan([QUIZ], task, {"probes": 0}, 32, 4, reference_url=None))
     return result
