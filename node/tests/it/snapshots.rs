@@ -52,9 +52,12 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
 
     let (_, api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
     let joiner = Node::run(&home, "m", &api, &["--checkpoint", &checkpoint]);
-    validator.until_epoch(8);
-    joiner.until_epoch(8);
-    assert_eq!(joiner.cut(8), validator.cut(8));
+    joiner.until_epoch(5);
+    // A slow start joins at a later snapshot, and has no certificates before it.
+    let joined = joiner.epoch().unwrap() + 2;
+    validator.until_epoch(joined);
+    joiner.until_epoch(joined);
+    assert_eq!(joiner.cut(joined), validator.cut(joined));
     assert_eq!(joiner.cut(2), None, "it fetched what lies before the snapshot");
 
     // It goes on from there after a restart, and without its tables.
@@ -63,9 +66,9 @@ fn a_newcomer_joins_by_a_snapshot_from_peers_and_from_a_file_slow() {
     std::fs::remove_dir_all(&state).unwrap();
     std::fs::create_dir(&state).unwrap();
     let joiner = Node::run(&home, "m", &api, &[]);
-    validator.until_epoch(10);
-    joiner.until_epoch(10);
-    assert_eq!(joiner.cut(10), validator.cut(10));
+    validator.until_epoch(joined + 2);
+    joiner.until_epoch(joined + 2);
+    assert_eq!(joiner.cut(joined + 2), validator.cut(joined + 2));
 
     let out = home.path("state.snapshot");
     let out = out.to_str().unwrap();
