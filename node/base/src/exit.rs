@@ -10,12 +10,18 @@
 //!
 //! A failure prints `error[code]: message` and `  help: hint` on standard error, once for every problem; with
 //! `--json` one line of JSON instead. `docs/ERRORS.md` has every code.
+//!
+//! Messages and hints may quote untrusted text, so both forms escape control characters and redact URLs.
 
 use std::process::{ExitCode, Termination};
 
 use serde_json::json;
 
 use crate::diagnostics::{Code, Diagnostic, Fault};
+use crate::text;
+
+/// Errors whose message ends with the last lines of a local process's log, each indented.
+const QUOTE_A_LOG: [Code; 2] = [Code::TESTNET_NODE_ENDED, Code::TESTNET_SERVICE];
 
 /// An exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,19 +117,29 @@ impl Failure {
     /// The lines for standard error.
     #[must_use]
     pub fn render(&self) -> String {
-        let mut text = String::new();
+        let shown = |part: &str| text::line(&text::redact_urls(part)).into_owned();
+        let mut lines = String::new();
         for Diagnostic { code, sentence, cure: hint } in &self.problems {
-            text.push_str(&format!("error[{}]: {sentence}\n  help: {hint}\n", code.name()));
+            let sentence = match QUOTE_A_LOG.contains(code) {
+                true => sentence.split('\n').map(shown).collect::<Vec<_>>().join("\n"),
+                false => shown(sentence),
+            };
+            let hint = shown(hint);
+            lines.push_str(&format!("error[{}]: {sentence}\n  help: {hint}\n", code.name()));
         }
-        text
+        lines
     }
 
     /// The line for standard error where a script reads it.
     #[must_use]
     pub fn json(&self) -> String {
-        let error = |one: &Diagnostic| json!({"code": one.code.name(), "message": one.sentence, "cure": one.cure});
+        let error = |one: &Diagnostic| {
+            let (message, hint) = (text::redact_urls(&one.sentence), text::redact_urls(&one.cure));
+            json!({"code": one.code.name(), "message": message, "cure": hint})
+        };
         let errors: Vec<_> = self.problems.iter().map(error).collect();
-        format!("{}\n", json!({"errors": errors, "exit": self.exit.number()}))
+        let line = json!({"errors": errors, "exit": self.exit.number()}).to_string();
+        format!("{}\n", text::json(&line))
     }
 }
 
@@ -131,5 +147,25 @@ impl Failure {
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
         Self::environment(Code::UNEXPECTED, format!("{error:#}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quoted_text_adds_no_line_and_shows_no_credentials() {
+        let failure = Failure::input(Code::USAGE, "http://a/KEY says \u{9b}\nerror[x]: forged")
+            .with_hint("Check\r ws://u:KEY@b.");
+        assert_eq!(
+            failure.render(),
+            "error[usage]: http://a/*** says \\u{9b}\\nerror[x]: forged\n  help: Check\\r ws://***@b.\n"
+        );
+        let json = failure.json();
+        assert!(
+            json.contains(r"http://a/*** says \u009b\nerror") && !json.contains("KEY"),
+            "{json}"
+        );
     }
 }

@@ -5,6 +5,10 @@ use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use crate::diagnostics::{Code, Diagnose, Fault};
+use crate::text;
+
+/// What errors call standard input.
+pub const STDIN: &str = "standard input";
 
 /// What goes wrong with a file.
 #[derive(Debug, thiserror::Error)]
@@ -37,7 +41,7 @@ pub enum FileError {
         /// The most that is read, in bytes.
         limit: u64,
     },
-    /// The bytes are not UTF-8.
+    /// The bytes are neither UTF-8 nor UTF-16 with a byte-order mark.
     #[error("{} is not a text file", path.display())]
     NotText {
         /// The file.
@@ -87,13 +91,35 @@ impl Diagnose for FileError {
     }
 }
 
-/// Reads a text file of at most `limit` bytes.
+/// Reads a text file of at most `limit` bytes: UTF-8, or UTF-16 with a byte-order mark. The mark is removed.
 ///
 /// # Errors
-/// When it is missing, larger, not UTF-8 or unreadable.
+/// When it is missing, larger, in another encoding or unreadable.
 pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
-    let bytes = read_bytes(path, limit)?;
-    String::from_utf8(bytes).map_err(|_| FileError::NotText { path: path.into() })
+    decode(path, read_bytes(path, limit)?)
+}
+
+/// Reads standard input to its end, as [`read_text`] reads a file.
+///
+/// # Errors
+/// As [`read_text`].
+pub fn read_stdin(limit: u64) -> Result<String, FileError> {
+    let name = Path::new(STDIN);
+    decode(name, read_limited(name, io::stdin().lock(), limit)?)
+}
+
+/// Reads the text of a JSON file, in which no-break spaces between tokens become ordinary ones.
+///
+/// # Errors
+/// As [`read_text`].
+pub fn read_json_text(path: &Path, limit: u64) -> Result<String, FileError> {
+    Ok(text::plain_spaces(&read_text(path, limit)?).into_owned())
+}
+
+fn decode(path: &Path, bytes: Vec<u8>) -> Result<String, FileError> {
+    // UTF-16 without a mark can be valid UTF-8, with a NUL beside every ASCII character.
+    let text = text::decode(bytes).filter(|text| !text.contains('\0'));
+    text.ok_or_else(|| FileError::NotText { path: path.into() })
 }
 
 /// Reads a key or token: the first line of a small file, without the white space around it.
@@ -101,15 +127,9 @@ pub fn read_text(path: &Path, limit: u64) -> Result<String, FileError> {
 /// # Errors
 /// As [`read_text`].
 pub fn read_secret(path: &Path) -> Result<String, FileError> {
-    let text = read_text(path, 16 * 1024)?;
-    Ok(text
-        .trim_start_matches('\u{feff}')
-        .trim()
-        .lines()
-        .next()
-        .unwrap_or_default()
-        .trim()
-        .to_owned())
+    let content = read_text(path, 16 * 1024)?;
+    let first = text::trim(&content).split(['\r', '\n']).next().unwrap_or_default();
+    Ok(text::trim(first).to_owned())
 }
 
 /// Reads a file of at most `limit` bytes.
@@ -118,6 +138,10 @@ pub fn read_secret(path: &Path) -> Result<String, FileError> {
 /// When it is missing, larger or unreadable.
 pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, FileError> {
     let file = fs::File::open(path).map_err(|source| open_error(path, source))?;
+    read_limited(path, file, limit)
+}
+
+fn read_limited(path: &Path, file: impl io::Read, limit: u64) -> Result<Vec<u8>, FileError> {
     let mut bytes = Vec::new();
     file.take(limit.saturating_add(1)).read_to_end(&mut bytes).map_err(|source| FileError::Io {
         verb: "read",
@@ -347,6 +371,21 @@ mod tests {
         assert!(matches!(read_text(&path, 4), Err(FileError::TooLarge { limit: 4, .. })));
         fs::write(&path, [0xff]).unwrap();
         assert!(matches!(read_text(&path, 4), Err(FileError::NotText { .. })));
+    }
+
+    #[test]
+    fn files_are_read_as_editors_save_them() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("file");
+        let saved = "\u{feff}\r\n key\u{a0}\r\nrest";
+        let utf16: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in [saved.as_bytes(), &utf16] {
+            fs::write(&path, bytes).unwrap();
+            assert_eq!(read_text(&path, 99).unwrap(), "\r\n key\u{a0}\r\nrest");
+            assert_eq!(read_secret(&path).unwrap(), "key");
+        }
+        fs::write(&path, b"k\0e\0y\0").unwrap();
+        assert!(matches!(read_secret(&path), Err(FileError::NotText { .. })));
     }
 
     #[test]

@@ -58,6 +58,12 @@ impl Notes {
     pub fn parse(file: &str, text: &str) -> Result<(Document<String>, Self), Problems> {
         // The parser keeps CRLF inside multi-line strings, which would give a manifest another id on Windows.
         let text = text.replace("\r\n", "\n");
+        // Text copied from a web page may have no-break spaces. A valid document is never altered.
+        Self::parse_exact(file, text.clone())
+            .or_else(|_| Self::parse_exact(file, crate::text::plain_spaces(&text).into_owned()))
+    }
+
+    fn parse_exact(file: &str, text: String) -> Result<(Document<String>, Self), Problems> {
         let starts = std::iter::once(0)
             .chain(
                 text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1),
@@ -148,6 +154,7 @@ impl Notes {
         if text.starts_with('[') || text.contains('\n') {
             return None;
         }
+        let text = crate::text::redact_urls(text);
         let short: String = text.chars().take(72).collect();
         Some(if short.len() < text.len() { format!("{short}...") } else { short })
     }
@@ -415,6 +422,7 @@ mod tests {
     fn a_good_field_is_read_and_a_missing_one_is_left_to_its_default() {
         assert_eq!(kappa("[rules]\nkappa = 5"), (Some(5), vec![]));
         assert_eq!(kappa("rules = {kappa = 5}"), (Some(5), vec![]));
+        assert_eq!(kappa("[rules]\u{a0}\r\n\u{a0}kappa\u{a0}= 5"), (Some(5), vec![]));
         assert_eq!(kappa(""), (None, vec![]));
     }
 

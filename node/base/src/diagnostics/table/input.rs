@@ -29,8 +29,8 @@ area! { FILES "Files"
         "Run: chmod 600 FILE";
     FILE_TOO_LARGE "file-too-large" "The file exceeds the size limit for its type."
         "Check that this is the file you meant.";
-    FILE_NOT_TEXT "file-not-text" "The file is not valid UTF-8 text."
-        "Check that this is the file you meant.";
+    FILE_NOT_TEXT "file-not-text" "The file is neither UTF-8 nor UTF-16 with a byte-order mark."
+        "Check that this is the file you meant, and save it as UTF-8.";
     FILE_UNUSABLE "file-unusable" "The file cannot be read or written."
         "Check the path and this user's permissions (`ls -l` shows the owner), or use another file.";
     FILE_RULES "file-rules" "A manifest or testnet file is invalid; the message names the line."

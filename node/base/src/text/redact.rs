@@ -1,0 +1,135 @@
+//! Hides credentials in URLs (user info, path, query and fragment) and in command lines.
+//!
+//! This does not use a URL parser, because errors also quote URLs that are invalid.
+
+use std::borrow::Cow;
+
+const HIDDEN: &str = "***";
+
+/// Path segments that are shown, because they name a route of a model server or a node.
+const ROUTES: &str = "api apply-template chat completion completions detokenize embeddings health \
+    metrics models openai props responses tokenize v1 v2 v3";
+
+/// The last words of the names of options and variables that hold secrets.
+const SECRET_NAMES: [&str; 7] =
+    ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
+
+/// `url` with only its scheme, host, port and well-known routes: `https://***@host:8545/v2/***?***`.
+#[must_use]
+pub fn redact_url(url: &str) -> String {
+    let is_scheme = |end: &usize| url[..*end].trim_start().chars().all(char::is_alphanumeric);
+    let (scheme, rest) = url.split_at(url.find("://").filter(is_scheme).map_or(0, |end| end + 3));
+    let (authority, rest) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    if rest.contains('@') {
+        // A password may contain an unescaped slash, so the host cannot be identified.
+        return format!("{scheme}{HIDDEN}");
+    }
+    let mut shown = match authority.rsplit_once('@') {
+        Some((_, host)) => format!("{scheme}{HIDDEN}@{host}"),
+        None => format!("{scheme}{authority}"),
+    };
+    let (path, query) = rest.split_at(rest.find(['?', '#']).unwrap_or(rest.len()));
+    for segment in path.split('/').skip(1) {
+        let is_public = segment.is_empty() || ROUTES.split(' ').any(|route| route == segment);
+        shown.push('/');
+        shown.push_str(if is_public { segment } else { HIDDEN });
+    }
+    if let Some(separator) = query.chars().next() {
+        shown.push(separator);
+        shown.push_str(HIDDEN);
+    }
+    shown
+}
+
+/// `text` with every URL in it redacted. Serialized JSON stays valid.
+#[must_use]
+pub fn redact_urls(text: &str) -> Cow<'_, str> {
+    if !text.contains("://") {
+        return Cow::Borrowed(text);
+    }
+    let (mut shown, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(start) = rest.find("://") {
+        let (before, from) = rest.split_at(start);
+        let end = from.find(|c: char| c.is_whitespace() || c == '"').unwrap_or(from.len());
+        let punctuation = ['.', ',', ':', ';', ')', '>', '\'', '`', '\\'];
+        let url = from[..end].trim_end_matches(punctuation);
+        shown.push_str(before);
+        shown.push_str(&redact_url(url));
+        rest = &from[url.len()..];
+    }
+    shown.push_str(rest);
+    Cow::Owned(shown)
+}
+
+/// The words of a command, with URLs redacted and without the values of options and variables whose names
+/// suggest a secret, as in `--api-key VALUE` and `HF_TOKEN=VALUE`.
+#[must_use]
+pub fn redact_command(words: &[String]) -> Vec<String> {
+    let mut is_value = false;
+    let redact = |word: &String| {
+        let is_option = word.starts_with('-') && !word.contains('=') && names_secret(word);
+        match (std::mem::replace(&mut is_value, is_option), word.split_once('=')) {
+            (true, _) => HIDDEN.to_owned(),
+            (_, Some((name, _))) if names_secret(name) => format!("{}={HIDDEN}", redact_urls(name)),
+            // A script for `sh -c`.
+            _ if word.contains(' ') => {
+                redact_command(&word.split(' ').map(str::to_owned).collect::<Vec<_>>()).join(" ")
+            }
+            _ => redact_urls(word).into_owned(),
+        }
+    };
+    words.iter().map(redact).collect()
+}
+
+fn names_secret(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let last = name.rsplit(['-', '_']).next().unwrap_or_default();
+    !name.contains([' ', '/']) && SECRET_NAMES.contains(&last)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn credentials_are_hidden_wherever_a_url_has_them() {
+        for (url, shown) in [
+            ("https://eth.example.org/v2/KEY", "https://eth.example.org/v2/***"),
+            ("wss://user:KEY@example.org:443", "wss://***@example.org:443"),
+            ("https://a:K@EY@example.org/?key=KEY", "https://***@example.org/?***"),
+            ("https://example.org#KEY", "https://example.org#***"),
+            ("https://user:K/EY@example.org", "https://***"),
+            ("http://[::1]:80/KEY/v1/models", "http://[::1]:80/***/v1/models"),
+            ("example.org/KEY?next=http://a", "example.org/***?***"),
+            ("http://127.0.0.1:8080/v1/", "http://127.0.0.1:8080/v1/"),
+            ("", ""),
+        ] {
+            assert_eq!(redact_url(url), shown);
+            assert_eq!(redact_url(shown), shown);
+        }
+    }
+
+    #[test]
+    fn secrets_in_commands_are_hidden() {
+        for (command, shown) in [
+            ("env|HF_TOKEN=S|m.py|--api-key|S|-v", "env|HF_TOKEN=***|m.py|--api-key|***|-v"),
+            ("m|--password=S|--url=http://a/S?k=S", "m|--password=***|--url=http://a/***?***"),
+            ("sh|-c|m --token S", "sh|-c|m --token ***"),
+            ("m|--key-file|f|--max-tokens=5", "m|--key-file|f|--max-tokens=5"),
+        ] {
+            let words: Vec<String> = command.split('|').map(str::to_owned).collect();
+            assert_eq!(redact_command(&words).join("|"), shown);
+        }
+    }
+
+    #[test]
+    fn urls_are_found_in_sentences_and_json() {
+        for (text, shown) in [
+            ("no reply (http://a/KEY): ws://u:KEY@b.", "no reply (http://a/***): ws://***@b."),
+            (r#"{"e":"at \"http://a?KEY\""}"#, r#"{"e":"at \"http://a?***\""}"#),
+            ("must begin with ws:// or wss://", "must begin with ws:// or wss://"),
+        ] {
+            assert_eq!(redact_urls(text), shown);
+        }
+    }
+}
