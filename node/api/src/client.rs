@@ -213,7 +213,24 @@ impl Client {
         body: &impl Serialize,
         timeout: Option<Duration>,
     ) -> Result<Value, ApiError> {
+        self.post_with_headers(path, &[], body, timeout)
+    }
+
+    /// Like [`post_value`](Self::post_value), with more request headers.
+    ///
+    /// # Errors
+    /// See [`ApiError`].
+    pub fn post_with_headers(
+        &self,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &impl Serialize,
+        timeout: Option<Duration>,
+    ) -> Result<Value, ApiError> {
         let mut request = self.agent.post(format!("{}{path}", self.base));
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
         if let Some(token) = &self.token {
             request = request.header("authorization", token.header());
         }

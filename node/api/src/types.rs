@@ -409,6 +409,16 @@ pub struct Replaced {
     pub immune: bool,
 }
 
+/// Header of `POST /v1/ops` that tells a repeated request from another sender's equal operation.
+pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
+/// Header of `POST /v1/ops`: if `true`, the nonce must not be in use by a pending operation.
+pub const EXCLUSIVE_NONCE: &str = "ganglion-exclusive-nonce";
+/// Start of the outcome of an operation that a cut included ahead of a missing lower nonce. It had no
+/// effect, and a later cut may execute it.
+pub const OUTCOME_GAP: &str = "waiting for";
+/// Start of the outcome of an operation whose nonce went to another operation in the same cut.
+pub const OUTCOME_SUPERSEDED: &str = "superseded by";
+
 /// `POST /v1/ops` and `POST /v1/ops/check`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmitOp {
@@ -450,7 +460,8 @@ pub struct SubmittedOp {
 pub struct OpStatus {
     /// Item id.
     pub id: String,
-    /// `pending`, `decided` or `unknown`.
+    /// `pending`, `decided` or `unknown`; with `since` also `absent`: this node does not hold the
+    /// operation, and no cut from that epoch on has executed it.
     pub state: String,
     /// Epoch of the cut that includes it.
     pub epoch: Option<u64>,

@@ -35,6 +35,10 @@ impl ApiError {
         Self::new(StatusCode::NOT_FOUND, message)
     }
 
+    pub(super) fn conflict(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::CONFLICT, message)
+    }
+
     /// Was here, and is not kept any more.
     pub(super) fn gone(message: impl Into<String>) -> Self {
         Self::new(StatusCode::GONE, message)
@@ -79,6 +83,7 @@ const fn code_of(status: StatusCode) -> Code {
         StatusCode::BAD_REQUEST => Code::BAD_REQUEST,
         StatusCode::UNAUTHORIZED => Code::UNAUTHORIZED,
         StatusCode::NOT_FOUND => Code::NOT_FOUND,
+        StatusCode::CONFLICT => Code::CONFLICT,
         StatusCode::GONE => Code::GONE,
         StatusCode::METHOD_NOT_ALLOWED => Code::METHOD_NOT_ALLOWED,
         StatusCode::PAYLOAD_TOO_LARGE => Code::TOO_LARGE,

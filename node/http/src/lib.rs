@@ -18,6 +18,7 @@ mod health;
 mod listen;
 mod rendering;
 mod slots;
+mod submissions;
 mod token;
 mod v1;
 
@@ -125,7 +126,8 @@ impl std::fmt::Debug for Context {
 #[derive(Debug)]
 pub(crate) struct App {
     context: Context,
-    submitted: v1::ops::Submitted,
+    submissions: submissions::Submissions,
+    replayed: v1::outcomes::Replayed,
     /// Executing epochs again takes a core and the memory of a state: one at a time.
     auditing: Arc<tokio::sync::Semaphore>,
     scraping: Rendering,
@@ -273,7 +275,8 @@ fn router_with(context: Context, extra: Router, gateway: Option<Gateway>) -> Rou
         Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes, gateway));
     let app = Arc::new(App {
         context,
-        submitted: v1::ops::Submitted::default(),
+        submissions: submissions::Submissions::default(),
+        replayed: v1::outcomes::Replayed::default(),
         auditing: Arc::new(tokio::sync::Semaphore::new(1)),
         scraping: Rendering::new(SCRAPE_PAUSE),
     });

@@ -12,6 +12,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::metagraph;
+use crate::submissions::Sequence;
 use crate::{ApiError, Shared};
 
 const LIMIT_MAX: usize = 1_000;
@@ -65,8 +66,7 @@ pub(crate) async fn get(
             )));
         }
         let mut account = account(&now.state, &result, coldkey, page.from, limit);
-        let (signer, epoch) = (coldkey.as_bytes(), now.state.next_epoch());
-        account.next_nonce = app.submitted.free_nonce(signer, account.nonce, epoch);
+        account.next_nonce = app.submissions.free_nonce(&now, Sequence::Account(coldkey));
         Ok(Json(account))
     })
     .await

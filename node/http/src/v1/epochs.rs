@@ -14,7 +14,7 @@ use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::ops::outcome_of;
+use super::outcomes::outcome_of;
 use crate::epochs::{CountedRow, Decided, bundle, counted_rows, load};
 use crate::{ApiError, App, Shared};
 

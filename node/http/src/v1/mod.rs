@@ -9,6 +9,7 @@ pub(super) mod ledger;
 pub(super) mod metagraph;
 pub(crate) mod openapi;
 pub(super) mod ops;
+pub(super) mod outcomes;
 pub(super) mod parameters;
 pub(super) mod peers;
 pub(super) mod proof;
@@ -62,7 +63,7 @@ fn reading() -> Routes {
         .routes(routes!(registration::get))
         .routes(routes!(scores::get))
         .routes(routes!(ops::check))
-        .routes(routes!(ops::get))
+        .routes(routes!(outcomes::get))
         .routes(routes!(parameters::get))
         .routes(routes!(revisions::get))
         .routes(routes!(rounds::get))

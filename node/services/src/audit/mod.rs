@@ -12,4 +12,4 @@ mod report;
 pub use dump::{Dump, DumpError, DumpStage};
 pub use dump::{first_difference, missed_root};
 pub use replay::ASK_AN_ARCHIVE;
-pub use replay::{AuditError, Replay, Replayed, Verdict, read_epoch, verdict};
+pub use replay::{AuditError, Replay, Replayed, Verdict, read_epoch, receipts, verdict};

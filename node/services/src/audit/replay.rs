@@ -7,7 +7,9 @@ use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::stages::{
     self, RESULT, Stage, StageDifference, digests, roots_in, roots_of, stage_name, stages,
 };
-use ganglion_consensus::ledger::{EpochResult, ExecuteError, Roots, State, Table, execute};
+use ganglion_consensus::ledger::{
+    EpochResult, ExecuteError, Receipt, Roots, State, Table, execute,
+};
 use ganglion_persist::snapshots::{cut_of, load};
 use ganglion_persist::{StoredResult, committee_of};
 use ganglion_storage::{Reader, StoreError};
@@ -184,6 +186,10 @@ impl<'a> Replay<'a> {
     /// # Errors
     /// See [`AuditError`]; not [`AuditError::Diverged`].
     pub fn advance(&mut self) -> Result<Replayed, AuditError> {
+        self.advance_with_receipts().map(|(replayed, _)| replayed)
+    }
+
+    fn advance_with_receipts(&mut self) -> Result<(Replayed, Vec<Receipt>), AuditError> {
         let epoch = self.state.next_epoch();
         let last = Epoch::new(self.reader.certified().map_or(0, |(_, last)| last));
         let bytes = self.reader.bundle(epoch.get())?;
@@ -197,9 +203,10 @@ impl<'a> Replay<'a> {
         let executed = execute(&self.state, bundle.cut.time, &bundle.items)
             .map_err(|source| AuditError::Execute { epoch, source })?;
         let (result, roots) = (executed.result.clone(), executed.roots);
+        let receipts = executed.receipts.clone();
         self.state = executed.into_state(bundle.cut.id());
         self.committee = committee_of(&self.state);
-        Ok(Replayed { cut: bundle.cut, state: self.state.clone(), result, roots })
+        Ok((Replayed { cut: bundle.cut, state: self.state.clone(), result, roots }, receipts))
     }
 
     /// Goes on to an epoch; every one on the way must give what it was certified with.
@@ -383,6 +390,27 @@ fn stored_stages(
         found.push(Stage { number: RESULT, rows });
     }
     Ok(found)
+}
+
+/// The outcome of each item of a decided epoch, by executing it again.
+///
+/// # Errors
+/// See [`AuditError`].
+pub fn receipts(
+    reader: &Reader,
+    manifest: Arc<Manifest>,
+    epoch: Epoch,
+) -> Result<Vec<Receipt>, AuditError> {
+    let mut replay = Replay::towards(reader, manifest, epoch)?;
+    loop {
+        let (replayed, receipts) = replay.advance_with_receipts()?;
+        if replayed.roots != roots_in(&replayed.cut) {
+            return Err(AuditError::Diverged { epoch: replayed.cut.epoch });
+        }
+        if replayed.cut.epoch >= epoch {
+            return Ok(receipts);
+        }
+    }
 }
 
 /// An epoch taken apart, executed again.

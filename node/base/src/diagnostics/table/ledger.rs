@@ -8,9 +8,24 @@ area! { OPERATIONS "Operations"
     EPOCH_STALLED "epoch-stalled"
         "No epoch has been certified for a long time, so the operation is still pending."
         "Check `ganglion status`: validators with more than two thirds of the stake must be online. The operation \
-         stays pending; query it at /v1/ops later.";
-    OUTCOME_UNKNOWN "outcome-unknown" "The operation was decided, but the node no longer has its outcome."
-        "Check the effect with `ganglion metagraph` and `ganglion wallet`, or query another node.";
+         stays pending; `ganglion operation ID` shows its outcome later.";
+    OUTCOME_UNKNOWN "outcome-unknown" "The operation was signed and may have taken effect, but its outcome is not known."
+        "Run `ganglion operation ID`, if necessary with --api for another node. Repeating the command in the same \
+         home follows the same operation and does not send a second one.";
+    OPERATION_PENDING "operation-pending" "No cut has executed the operation yet, and it may still take effect."
+        "Run `ganglion operation ID --resend` to submit it again and wait for its outcome.";
+    ALREADY_DONE "already-done" "An interrupted earlier run of the same command took effect, so nothing was sent."
+        "Run the command again to send a second operation.";
+    SIGNER_BUSY "signer-busy" "Another command in this home is signing with the same key and does not finish."
+        "End or resume that command, then try again. Nothing was signed.";
+    ADDRESS_CANNOT_SIGN "address-cannot-sign" "The address does not belong to an ed25519 key."
+        "Ganglion keys are ed25519, but Bittensor wallets are sr25519 by default and cannot be used. The owner can \
+         create a key with `ganglion keys new`; importing a Bittensor phrase gives a different address.";
+    ADDRESS_ROLE "address-role" "A hotkey was given in place of a coldkey, or the reverse."
+        "Coldkeys hold funds, and hotkeys run nodes. `ganglion keys list` and `ganglion metagraph --long` show which \
+         is which.";
+    NOT_CONFIRMED "not-confirmed" "The operation was not confirmed, so nothing was signed."
+        "Check the address with its owner. Use --yes to skip the question.";
     NOT_DONE "not-done" "The operation was included in a cut but had no effect."
         "Repeat the command with --dry-run to check it against the current state, which an earlier operation \
          changed.";
@@ -23,6 +38,9 @@ area! { OPERATIONS "Operations"
 area! { RULES "Ledger rules"
     RULE_SUBNET "rule-subnet" "The item is signed for a different subnet."
         "Select a node of that subnet with --api.";
+    RULE_CANNOT_SIGN "rule-cannot-sign"
+        "The receiver or coldkey is not an ed25519 key. The ledger would accept it, but its funds would be lost."
+        "Use the address of a Ganglion coldkey. Bittensor wallets are sr25519 by default and cannot sign here.";
     RULE_KIND "rule-kind" "Items of this kind cannot be included in a cut."
         "Send operations only; docs/spec/operations.md lists them.";
     RULE_EPOCH "rule-epoch" "The item is not for the epoch being closed."

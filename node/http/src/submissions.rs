@@ -1,0 +1,259 @@
+//! The operations submitted to this node: which nonces they hold, and who sent them.
+//!
+//! The pool drops an operation once a cut includes it, even if a missing lower nonce kept it from
+//! executing. [`keep_offering`] submits such operations again when their turn has come.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+
+use ganglion_api::types::OUTCOME_GAP;
+use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
+use ganglion_services::view::Snapshot;
+use ganglion_types::{
+    Body, Canonical as _, Coldkey, Epoch, Hotkey, Item, ItemId, Operation, RegistryOp,
+};
+
+use crate::App;
+
+/// Submissions remembered; the oldest is evicted first.
+const COUNT_MAX: usize = 4_096;
+/// Their wire bytes. A transfer has about 250.
+const BYTES_MAX: usize = 16 << 20;
+
+/// A sequence of nonces. One key has a separate sequence in each role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Sequence {
+    Account(Coldkey),
+    Membership(Hotkey),
+    /// Proof-of-work registrations, whose nonce is always 0.
+    Registration(Hotkey),
+}
+
+impl Sequence {
+    const fn of(op: &RegistryOp) -> Self {
+        match &op.operation {
+            Operation::Register { .. } => Self::Registration(Hotkey::new(op.signer)),
+            operation if operation.is_of_hotkey() => Self::Membership(Hotkey::new(op.signer)),
+            _ => Self::Account(Coldkey::new(op.signer)),
+        }
+    }
+
+    /// The nonce that the ledger executes next.
+    fn next(self, state: &State) -> u64 {
+        match self {
+            Self::Account(coldkey) => state.account(&coldkey).nonce,
+            Self::Membership(hotkey) => {
+                let member = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
+                member.map_or(0, |member| member.nonce)
+            }
+            Self::Registration(_) => 0,
+        }
+    }
+}
+
+/// The conditions that a sender puts on a submission.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Claim {
+    /// Identifies the sender across repeated requests.
+    pub(crate) key: Option<String>,
+    /// Refuse if a pending operation has the same nonce.
+    pub(crate) exclusive: bool,
+}
+
+#[derive(Debug)]
+struct Submission {
+    item: Item,
+    sequence: Sequence,
+    nonce: u64,
+    bytes: usize,
+    /// The epoch being closed when it arrived.
+    epoch: Epoch,
+    key: Option<String>,
+}
+
+impl Submission {
+    /// Whether no cut has executed it and the next one could include it.
+    fn is_pending(&self, now: &Snapshot) -> bool {
+        let receipt = now.receipts.get(&self.item.id());
+        receipt.is_none_or(|(_, outcome)| outcome.starts_with(OUTCOME_GAP))
+            && admissible(&now.state, &self.item).is_ok()
+    }
+}
+
+#[derive(Debug, Default)]
+struct Table {
+    by_id: BTreeMap<ItemId, Submission>,
+    order: VecDeque<ItemId>,
+    bytes: usize,
+}
+
+impl Table {
+    fn holder(&self, now: &Snapshot, sequence: Sequence, nonce: u64) -> Option<ItemId> {
+        let holds = |one: &&Submission| {
+            one.nonce == nonce && one.sequence == sequence && one.is_pending(now)
+        };
+        self.by_id.values().find(holds).map(|one| one.item.id())
+    }
+
+    fn insert(&mut self, submission: Submission) {
+        let id = submission.item.id();
+        self.bytes += submission.bytes;
+        self.by_id.insert(id, submission);
+        self.order.push_back(id);
+        while let Some(oldest) = self.order.front().copied()
+            && (self.order.len() > COUNT_MAX || self.bytes > BYTES_MAX)
+        {
+            self.remove(&oldest);
+        }
+    }
+
+    fn remove(&mut self, id: &ItemId) {
+        self.bytes -= self.by_id.remove(id).map_or(0, |removed| removed.bytes);
+        self.order.retain(|other| other != id);
+    }
+}
+
+/// The most recent submissions.
+#[derive(Debug)]
+pub(crate) struct Submissions {
+    table: Mutex<Table>,
+    offering: Once,
+}
+
+impl Default for Submissions {
+    fn default() -> Self {
+        Self { table: Mutex::default(), offering: Once::new() }
+    }
+}
+
+impl Submissions {
+    fn table(&self) -> MutexGuard<'_, Table> {
+        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records an operation, unless that would break `claim`. Returns whether it is new.
+    ///
+    /// # Errors
+    /// The id of the operation that is in the way, which is the same id if another sender sent it.
+    pub(crate) fn reserve(
+        &self,
+        now: &Snapshot,
+        (item, op): (&Item, &RegistryOp),
+        claim: Claim,
+    ) -> Result<bool, ItemId> {
+        let mut table = self.table();
+        if let Some(known) = table.by_id.get_mut(&item.id()) {
+            let is_foreign = match (&known.key, &claim.key) {
+                (Some(first), Some(second)) => first != second,
+                _ => claim.exclusive,
+            };
+            if is_foreign {
+                return Err(item.id());
+            }
+            known.key = known.key.take().or(claim.key);
+            return Ok(false);
+        }
+        let (sequence, nonce) = (Sequence::of(op), op.nonce);
+        if claim.exclusive
+            && let Some(holder) = table.holder(now, sequence, nonce)
+        {
+            return Err(holder);
+        }
+        let (bytes, epoch) = (item.to_bytes().len(), now.state.next_epoch());
+        let item = item.clone();
+        table.insert(Submission { item, sequence, nonce, bytes, epoch, key: claim.key });
+        Ok(true)
+    }
+
+    /// Forgets an operation that the node did not accept after all.
+    pub(crate) fn release(&self, id: &ItemId) {
+        self.table().remove(id);
+    }
+
+    /// An operation, with the epoch that was being closed when it arrived.
+    pub(crate) fn get(&self, id: &ItemId) -> Option<(u64, Item)> {
+        self.table().by_id.get(id).map(|one| (one.epoch.get(), one.item.clone()))
+    }
+
+    /// The first nonce that no pending operation holds; `None` if they fill the window.
+    pub(crate) fn free_nonce(&self, now: &Snapshot, sequence: Sequence) -> Option<u64> {
+        let (table, next) = (self.table(), sequence.next(&now.state));
+        let mut window = next..next.saturating_add(NONCE_WINDOW);
+        window.find(|nonce| table.holder(now, sequence, *nonce).is_none())
+    }
+
+    /// The pending operations that missed a cut and no longer wait for a lower nonce, by nonce.
+    fn overdue(&self, now: &Snapshot) -> Vec<Item> {
+        let table = self.table();
+        let mut pending: Vec<_> = table.by_id.values().filter(|one| one.is_pending(now)).collect();
+        pending.sort_by_key(|one| (one.sequence, one.nonce));
+        let mut overdue = Vec::new();
+        for queue in pending.chunk_by(|one, other| one.sequence == other.sequence) {
+            let mut due = queue[0].sequence.next(&now.state);
+            for one in queue {
+                if one.nonce > due {
+                    break;
+                }
+                due = one.nonce.saturating_add(1);
+                if one.epoch <= now.state.epoch() {
+                    overdue.push(one.item.clone());
+                }
+            }
+        }
+        overdue
+    }
+}
+
+/// From now on, submits the overdue operations again after every epoch. Later calls do nothing.
+pub(crate) fn keep_offering(app: &Arc<App>) {
+    app.submissions.offering.call_once(|| {
+        let (mut certified, weak) = (app.context.view.certified(), Arc::downgrade(app));
+        tokio::spawn(async move {
+            while certified.changed().await.is_ok() {
+                let Some(app) = weak.upgrade() else { return };
+                for item in app.submissions.overdue(&app.now()) {
+                    // A busy driver gets it again after the next epoch.
+                    let _ = app.context.submit.submit(item.to_bytes()).await;
+                }
+            }
+        });
+    });
+}
+
+/// The operation in an item.
+pub(crate) const fn operation_of(item: &Item) -> Option<&RegistryOp> {
+    match item.body() {
+        Body::RegistryOp(op) => Some(op),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::SubnetId;
+
+    use super::*;
+
+    fn submission(nonce: u64, bytes: usize) -> Submission {
+        let (valid_until, operation) = (Epoch::new(9), Operation::Deregister);
+        let op = RegistryOp { signer: [1; 32], nonce, valid_until, operation };
+        let sequence = Sequence::of(&op);
+        let item = Item::unsigned(SubnetId::new([2; 32]), Body::RegistryOp(op));
+        Submission { item, sequence, nonce, bytes, epoch: Epoch::new(1), key: None }
+    }
+
+    #[test]
+    fn the_oldest_submissions_are_evicted_by_count_and_by_size() {
+        let mut table = Table::default();
+        for nonce in 0..=COUNT_MAX as u64 {
+            table.insert(submission(nonce, 1));
+        }
+        let holds = |table: &Table, n| table.by_id.contains_key(&submission(n, 1).item.id());
+        assert_eq!(
+            (table.by_id.len(), holds(&table, 0), holds(&table, 1)),
+            (COUNT_MAX, false, true)
+        );
+        table.insert(submission(u64::MAX, BYTES_MAX - COUNT_MAX + 9));
+        assert_eq!((table.bytes, holds(&table, 9), holds(&table, 10)), (BYTES_MAX, false, true));
+    }
+}

@@ -1,0 +1,224 @@
+//! `GET /v1/ops/ID`: finds the cut that executed an operation, and its outcome.
+//!
+//! Outcomes are not stored. Recent ones are in the view; older ones come from executing the epoch again.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use ganglion_api::types::{OUTCOME_GAP, OpStatus};
+use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
+use ganglion_services::audit::{self, AuditError};
+use ganglion_services::view::Snapshot;
+use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use crate::submissions::operation_of;
+use crate::{ApiError, App, Shared};
+
+/// Replayed epochs whose outcomes are cached.
+const REPLAYED_MAX: usize = 16;
+/// How long a request waits for a replay, which continues without it.
+const REPLAY_WAIT: Duration = Duration::from_secs(8);
+const UNKNOWN: &str = "unknown";
+
+type Outcomes = BTreeMap<ItemId, String>;
+
+/// The outcomes of the epochs replayed last.
+#[derive(Debug, Default)]
+pub(crate) struct Replayed(Mutex<VecDeque<(Epoch, Outcomes)>>);
+
+impl Replayed {
+    fn epochs(&self) -> MutexGuard<'_, VecDeque<(Epoch, Outcomes)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn get(&self, epoch: Epoch, id: &ItemId) -> Option<String> {
+        let epochs = self.epochs();
+        epochs.iter().find(|(cached, _)| *cached == epoch)?.1.get(id).cloned()
+    }
+
+    fn insert(&self, epoch: Epoch, outcomes: Outcomes) {
+        let mut epochs = self.epochs();
+        epochs.truncate(REPLAYED_MAX - 1);
+        epochs.push_front((epoch, outcomes));
+    }
+}
+
+/// Where to look for an operation that the node no longer remembers.
+#[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Search {
+    /// The epoch being closed when the operation was signed. The cuts from there on are searched.
+    since: Option<u64>,
+    /// The operation's `valid_until`, where the search ends; at most 1,000 epochs after `since`.
+    until: Option<u64>,
+}
+
+/// What the node knows without a replay.
+enum Found {
+    /// The last cut that includes it, with the outcome if the view has it.
+    Included(Epoch, Option<String>),
+    /// None of the cuts that could include it does.
+    Absent,
+    Unknown,
+}
+
+/// Status and outcome of an operation.
+#[utoipa::path(
+    get, path = "/ops/{id}", operation_id = "operation", tag = "operations",
+    params(("id" = String, Path, description = "Item id, 64 hexadecimal digits."), Search),
+    responses((
+        status = 200,
+        description = "`pending`, `decided` with its outcome, `unknown`, or with `since` also `absent`.",
+        body = OpStatus
+    ))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+    search: Result<Query<Search>, QueryRejection>,
+) -> Result<Json<OpStatus>, ApiError> {
+    let (Path(text), Query(search)) = (path?, search?);
+    let id = ItemId::from_hex(&text)
+        .ok_or_else(|| ApiError::bad_request("invalid item id: expected 64 hexadecimal digits"))?;
+    let (now, item, found) = app.read(move |app| find(app, id, search)).await?;
+    let status = |state: &str, epoch: Option<Epoch>, outcome: Option<String>| {
+        let epoch = epoch.map(Epoch::get);
+        Ok(Json(OpStatus { id: id.to_hex(), state: state.into(), epoch, outcome }))
+    };
+    // `Ok` if the next cut could include it, else the reason why not.
+    let open = item.as_ref().map(|item| admissible(&now.state, item));
+    let absent = if search.since.is_some() { "absent" } else { UNKNOWN };
+    match (found, open) {
+        (Found::Included(epoch, outcome), open) => {
+            let outcome = match outcome {
+                Some(outcome) => outcome,
+                None => replayed_outcome(&app, epoch, id).await?,
+            };
+            if outcome.starts_with(OUTCOME_GAP) && matches!(open, Some(Ok(()))) {
+                return status("pending", None, Some(outcome));
+            }
+            status("decided", Some(epoch), Some(outcome))
+        }
+        (_, Some(Ok(()))) => status("pending", None, None),
+        (Found::Absent, Some(Err(reason))) => {
+            status(absent, None, Some(format!("not included in any cut: {reason}")))
+        }
+        (Found::Absent, None) => status(absent, None, None),
+        (Found::Unknown, _) => status(UNKNOWN, None, None),
+    }
+}
+
+fn find(
+    app: &App,
+    id: ItemId,
+    search: Search,
+) -> Result<(Snapshot, Option<Item>, Found), ApiError> {
+    let now = app.now();
+    let stored = app.reader()?.item(id.as_bytes())?;
+    let stored =
+        stored.and_then(|(epoch, bytes)| Some((epoch, Item::from_bytes(&bytes, usize::MAX).ok()?)));
+    // An item is stored with the first cut that includes it.
+    let (first, item) = match (stored, app.submissions.get(&id)) {
+        (Some((epoch, item)), _) => (Some(epoch), Some(item)),
+        (None, Some((epoch, item))) => (search.since.or(Some(epoch)), Some(item)),
+        (None, None) => (search.since, None),
+    };
+    let found = match (now.receipts.get(&id), first) {
+        (Some((epoch, outcome)), _) => Found::Included(*epoch, Some(outcome.clone())),
+        (None, Some(first)) => {
+            let until = item.as_ref().and_then(operation_of).map(|op| op.valid_until.get());
+            let latest = first.saturating_add(VALID_AHEAD_MAX);
+            let last = until.or(search.until).map_or(latest, |until| until.min(latest));
+            search_cuts(app, &now, id, (first, last))?
+        }
+        (None, None) => Found::Unknown,
+    };
+    Ok((now, item, found))
+}
+
+/// Searches backwards, because the cuts that include an operation before its last one skipped it.
+fn search_cuts(
+    app: &App,
+    now: &Snapshot,
+    id: ItemId,
+    (first, last): (u64, u64),
+) -> Result<Found, ApiError> {
+    if first > now.state.next_epoch().get() {
+        return Ok(Found::Unknown);
+    }
+    let reader = app.reader()?;
+    for epoch in (first.max(1)..=last.min(now.state.epoch().get())).rev() {
+        // A node that joined from a snapshot lacks the older cuts.
+        let Some(bytes) = reader.cut(epoch)? else { return Ok(Found::Unknown) };
+        let cut = Cut::from_bytes(&bytes, usize::MAX).map_err(|e| ApiError::internal(&e))?;
+        if cut.items.binary_search(&id).is_ok() {
+            return Ok(Found::Included(cut.epoch, None));
+        }
+    }
+    Ok(Found::Absent)
+}
+
+async fn replayed_outcome(app: &Arc<App>, epoch: Epoch, id: ItemId) -> Result<String, ApiError> {
+    if let Some(outcome) = app.replayed.get(epoch, &id) {
+        return Ok(outcome);
+    }
+    let replaying = async {
+        let permit = Arc::clone(&app.auditing).acquire_owned().await;
+        app.read(move |app| {
+            let _permit = permit;
+            if app.replayed.get(epoch, &id).is_none() {
+                let manifest = Arc::clone(app.context.view.state().manifest());
+                let receipts = match audit::receipts(&app.reader()?, manifest, epoch) {
+                    Err(AuditError::Pruned { .. }) => return Ok(UNKNOWN.to_owned()),
+                    receipts => receipts?,
+                };
+                let outcomes = receipts.iter().map(|one| (one.item, one.outcome.to_string()));
+                app.replayed.insert(epoch, outcomes.collect());
+            }
+            Ok(app.replayed.get(epoch, &id).unwrap_or_else(|| UNKNOWN.into()))
+        })
+        .await
+    };
+    tokio::time::timeout(REPLAY_WAIT, replaying).await.map_err(|_| {
+        ApiError::busy(format!("epoch {epoch} is being replayed to find the outcome; try again"))
+    })?
+}
+
+/// The outcome of an item of a cut, as far as the view or the state shows it, else `unknown`.
+pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
+    if let Some((_, outcome)) = now.receipts.get(&item.id()) {
+        return outcome.clone();
+    }
+    let newcomer = match operation_of(item).map(|op| (op.signer, &op.operation)) {
+        Some((signer, Operation::Register { .. })) => Hotkey::new(signer),
+        Some((_, Operation::BurnRegister { hotkey, .. })) => *hotkey,
+        _ => return UNKNOWN.into(),
+    };
+    let member = now.state.uid_of(&newcomer).and_then(|uid| now.state.participant(uid));
+    match member {
+        Some(one) if one.registered_at == epoch => "done".into(),
+        _ => UNKNOWN.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_api::types::OUTCOME_SUPERSEDED;
+    use ganglion_consensus::ledger::Outcome;
+
+    use super::*;
+
+    #[test]
+    fn clients_recognise_outcomes_by_their_first_words() {
+        assert!(Outcome::Gap { next: 3 }.to_string().starts_with(OUTCOME_GAP));
+        let superseded = Outcome::Superseded { by: ItemId::new([1; 32]) };
+        assert!(superseded.to_string().starts_with(OUTCOME_SUPERSEDED));
+        assert_eq!(Outcome::Applied.to_string(), "done");
+    }
+}
