@@ -108,6 +108,8 @@ enum Command {
     Undelegate(wallet::delegation::UndelegateArgs),
     /// Set a validator's commission on delegated stake
     Take(wallet::delegation::TakeArgs),
+    /// Show whether a signed operation took effect
+    Operation(wallet::lookup::OperationArgs),
     /// Send tasks to the subnet's miners
     #[command(subcommand)]
     Task(develop::task::TaskCommand),
@@ -227,6 +229,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Delegate(args) => wallet::delegation::delegate(&cli.global, &args),
         Command::Undelegate(args) => wallet::delegation::undelegate(&cli.global, &args),
         Command::Take(args) => wallet::delegation::take(&cli.global, &args),
+        Command::Operation(args) => wallet::lookup::run(&cli.global, &args),
         Command::Task(command) => develop::task::run(&cli.global, command),
         Command::Chat(args) => gateway::chat::run(&cli.global, &args),
         Command::ApiKey(args) => gateway::api_key::run(&cli.global, args),

@@ -330,13 +330,14 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     let gap = state(&gap);
     assert_eq!((&gap.state[..], gap.epoch), ("pending", None));
     assert!(gap.outcome.unwrap().contains("nonce 3"));
-    // A restart forgets what became of it, but not that it was decided.
+    // After a restart the epoch is replayed for the outcome.
     world.view.update(|view| view.receipts.clear());
     let old = state(&taken.id);
     assert_eq!(
         (&old.state[..], old.epoch, old.outcome.as_deref()),
-        ("decided", Some(1), Some("unknown"))
+        ("decided", Some(1), Some("done"))
     );
+    assert!(state(&poor).outcome.unwrap().starts_with("not done: insufficient balance"));
     assert_eq!(state(&"00".repeat(32)).state, "unknown");
     let account: Account = world.client().get(&format!("/v1/accounts/{}", coldkey(1))).unwrap();
     assert_eq!(account.nonce, 3);

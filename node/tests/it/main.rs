@@ -1,5 +1,6 @@
 //! Through the real binary, as users and scripts meet it.
 
+mod addresses;
 mod advisories;
 mod anchors;
 mod asking;
@@ -26,6 +27,7 @@ mod log;
 mod manifest;
 mod metrics;
 mod openapi;
+mod payments;
 mod places;
 mod process;
 mod proof;

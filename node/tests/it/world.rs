@@ -1,5 +1,6 @@
 //! A subnet whose epochs a test closes by itself: the real ledger, store and server, without network.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -124,6 +125,7 @@ impl Chain {
         let admitted = |item: &Item| ganglion_consensus::ledger::admissible(&state, item).is_ok();
         let mut items: Vec<Item> = self.pool.drain(..).filter(admitted).collect();
         items.sort_by_key(Item::id);
+        items.dedup_by_key(|item| item.id());
         let time = state.chain().time + 10_000;
         let executed = execute(&state, time, &items).unwrap();
         let epoch = state.next_epoch();
@@ -323,6 +325,7 @@ pub(crate) struct World {
     pub(crate) worker: Arc<Mutex<WorkerHealth>>,
     pub(crate) address: SocketAddr,
     pub(crate) manifest: Arc<Manifest>,
+    context: Context,
     stop: Option<oneshot::Sender<()>>,
     served: Option<tokio::task::JoinHandle<std::io::Result<()>>>,
     runtime: Option<Runtime>,
@@ -393,11 +396,11 @@ impl World {
         let address = bound.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let extra = http::Router::new().route("/extra", axum::routing::get(async || "\"extra\""));
-        let served = runtime.spawn(http::serve_with(bound, context, extra, async {
+        let served = runtime.spawn(http::serve_with(bound, context.clone(), extra, async {
             let _ = stopped.await;
         }));
         let (stop, served, runtime) = (Some(stop), Some(served), Some(runtime));
-        Self { chain, view, miners, worker, address, manifest, stop, served, runtime }
+        Self { chain, view, miners, worker, address, manifest, context, stop, served, runtime }
     }
 
     /// Decides each operation as soon as it is submitted.
@@ -449,6 +452,25 @@ impl World {
     /// Puts an item where the next cut finds it.
     pub(crate) fn submit(&self, item: Item) {
         self.chain.lock().unwrap().pool.push(item);
+    }
+
+    /// The operations that the next cut would find.
+    pub(crate) fn pooled(&self) -> BTreeSet<ItemId> {
+        self.chain.lock().unwrap().pool.iter().map(Item::id).collect()
+    }
+
+    /// Loses what was submitted, as a restarted node does.
+    pub(crate) fn drop_pool(&self) {
+        self.chain.lock().unwrap().pool.clear();
+    }
+
+    /// A second server over the same ledger, as another node or this one after a restart would be.
+    pub(crate) fn another_api(&self) -> SocketAddr {
+        let runtime = self.runtime.as_ref().unwrap();
+        let bound = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
+        let address = bound.local_addr().unwrap();
+        runtime.spawn(http::serve(bound, self.context.clone(), std::future::pending()));
+        address
     }
 
     /// What was stored.

@@ -1,19 +1,20 @@
-//! Shared by the commands that query a node: API flags, key arguments and table formatting.
+//! Shared by the commands that query a node: API flags and table formatting.
 
 use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
-use ganglion_types::{Coldkey, Hotkey, Rao};
+use ganglion_types::Rao;
 
+pub(crate) use super::address::{coldkey, hotkey};
 use crate::api::types::Amount;
 use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{self, ConfigArgs};
 use crate::diagnostics::Code;
+use crate::files::shell_word;
 use crate::http::{self, ApiToken};
-use crate::keys::KeyKind;
 
 /// Which node to ask.
 #[derive(Clone, Debug, Args)]
@@ -36,6 +37,20 @@ impl ApiArgs {
             Some(url) => Ok(url.clone()),
             None => Ok(self.client(global)?.base().to_owned()),
         }
+    }
+
+    /// The flags that select this node again in a suggested command, each after a space.
+    pub(crate) fn flags(&self, global: &Global) -> String {
+        let home = global.home.iter().filter(|home| {
+            std::env::var_os("GANGLION_HOME").is_none_or(|inherited| inherited != home.as_os_str())
+        });
+        let home = home.map(|home| ("--home", home.display().to_string()));
+        let node = match &self.api {
+            Some(api) => Some(("--api", api.clone())),
+            None => (self.node != "default").then(|| ("--node", self.node.clone())),
+        };
+        let flags = node.into_iter().chain(home);
+        flags.map(|(flag, value)| format!(" {flag} {}", shell_word(&value))).collect()
     }
 
     /// The client of that node.
@@ -83,36 +98,6 @@ pub(crate) fn with_hint(error: ApiError, status: u16, hint: &str) -> Failure {
     let special = error.status() == Some(status);
     let failure = Failure::from(error);
     if special { failure.with_hint(hint) } else { failure }
-}
-
-/// The hotkey that `text` means: an address, or the name of a key file here.
-pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {
-    public(global, KeyKind::Hotkey, text).map(Hotkey::new)
-}
-
-/// The coldkey that `text` means: an address, or the name of a key file here.
-pub(crate) fn coldkey(global: &Global, text: &str) -> Result<Coldkey, Failure> {
-    public(global, KeyKind::Coldkey, text).map(Coldkey::new)
-}
-
-fn public(global: &Global, kind: KeyKind, text: &str) -> Result<[u8; 32], Failure> {
-    let address = text.parse::<Hotkey>();
-    // Names and addresses overlap in theory: 46 letters and more that begin with 5 are meant as an
-    // address, and a typing error in one must be told as such.
-    let looks_like_address = text.starts_with("0x") || (text.starts_with('5') && text.len() > 40);
-    match address {
-        Ok(key) => Ok(*key.as_bytes()),
-        Err(error) if looks_like_address => {
-            Err(Failure::input(Code::ADDRESS_FORM, format!("{text}: {error}")))
-        }
-        Err(_) => {
-            let (path, file) = global.home().read_key(kind, text)?;
-            file.public().ok_or_else(|| {
-                let sentence = format!("{} has no public key", path.display());
-                Failure::input(Code::KEY_WITHOUT_ADDRESS, sentence)
-            })
-        }
-    }
 }
 
 /// Rows for people: numbers to the right, no frame, colours on terminals only.

@@ -1,5 +1,6 @@
 //! Helpers that several command families share.
 
+pub(crate) mod address;
 pub(crate) mod api;
 pub(crate) mod pace;
 pub(crate) mod progress;

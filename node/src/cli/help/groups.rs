@@ -13,7 +13,17 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ),
     (
         "Wallet",
-        &["keys", "wallet", "transfer", "stake", "unstake", "delegate", "undelegate", "take"],
+        &[
+            "keys",
+            "wallet",
+            "transfer",
+            "stake",
+            "unstake",
+            "delegate",
+            "undelegate",
+            "take",
+            "operation",
+        ],
     ),
     (
         "Inspect",

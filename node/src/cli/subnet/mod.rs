@@ -1,5 +1,6 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
+mod genesis_keys;
 mod revise;
 mod revisions;
 pub(crate) mod task;
@@ -9,9 +10,10 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_types::{Coldkey, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role};
+use ganglion_types::{GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role};
 use serde_json::{Value, json};
 
+use super::common::address;
 use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
@@ -120,9 +122,9 @@ pub(crate) struct NewArgs {
     /// may be given more than once
     #[arg(long, value_name = "FILE")]
     participants: Vec<PathBuf>,
-    /// Address of the coldkey that receives the owner's share of the emission
+    /// Coldkey that receives the owner's share of the emission: an address, or the name of a local key
     #[arg(long, value_name = "ADDRESS")]
-    owner: Option<Coldkey>,
+    owner: Option<String>,
     /// The task type: a built-in one, or any name of a-z, 0-9 and -
     #[arg(long, default_value = models::DEFAULT_PACK.task())]
     task: String,
@@ -149,7 +151,7 @@ pub(crate) struct EntryArgs {
     /// Name of its hotkey, or path of the file
     #[arg(long, value_name = "NAME")]
     hotkey: String,
-    /// Its coldkey: an address, or the name or path of a key file
+    /// Its coldkey: an ed25519 address (Bittensor wallets are sr25519), or the name or path of a key file
     #[arg(long, value_name = "ADDRESS")]
     coldkey: String,
     /// Stake of a validator, in units
@@ -158,6 +160,9 @@ pub(crate) struct EntryArgs {
     /// Index of the hotkey's task-seed chain
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
     index: u32,
+    /// Accept the address of a local hotkey as the coldkey
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     password: PasswordArgs,
 }
@@ -203,10 +208,11 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         hyperparameters: Hyperparameters::default(),
         participants: genesis.participants,
         accounts: genesis.accounts,
-        owner: args.owner,
+        owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
         parent: None,
         registry: None,
     };
+    genesis_keys::require_usable(global, &manifest)?;
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
         return output::print(&text);
@@ -254,17 +260,13 @@ fn id(global: &Global, args: &FileArgs) -> Result<(), Failure> {
 }
 
 fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
-    let home = global.home();
-    let coldkey = match args.coldkey.parse::<Coldkey>() {
-        Ok(address) => address,
-        Err(_) => {
-            let (_, file) = home.read_key(KeyKind::Coldkey, &args.coldkey)?;
-            file.public().map(Coldkey::new).ok_or_else(|| {
-                Failure::input(Code::KEY_WITHOUT_ADDRESS, "the key file has no public key")
-            })?
-        }
-    };
-    let (path, file) = home.read_key(KeyKind::Hotkey, &args.hotkey)?;
+    let coldkey = address::coldkey(global, &args.coldkey)?;
+    address::require_spendable("coldkey", &coldkey)?;
+    if !args.force && address::is_local_hotkey(global, coldkey.as_bytes()) {
+        let hint = "Give a coldkey's address. To use this address anyway, add --force.";
+        return Err(address::wrong_role(&coldkey.to_string(), KeyKind::Hotkey).with_hint(hint));
+    }
+    let (path, hotkey) = address::local_key(global, KeyKind::Hotkey, &args.hotkey)?;
     let participant = match args.role {
         RoleArg::Validator => {
             let pair = KeyFile::load(&path, KeyKind::Hotkey, &args.password.source())?;
@@ -283,9 +285,7 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
             ));
         }
         RoleArg::Miner => {
-            let hotkey = file.address().parse().map_err(|error| {
-                Failure::input(Code::KEY_WITHOUT_ADDRESS, format!("{}: {error}", path.display()))
-            })?;
+            let hotkey = Hotkey::new(hotkey);
             GenesisParticipant {
                 hotkey,
                 coldkey,
@@ -375,7 +375,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     let _ = writeln!(text, "\nStake       {} units in the committee", committee.total());
     let _ = writeln!(text, "to certify  {certify} units ({})", who(certify));
     let _ = writeln!(text, "to halt     {halt} units ({})", who(halt));
-    for warning in warnings(committee) {
+    for warning in warnings(manifest, committee) {
         let _ = writeln!(text, "WARNING: {warning}");
     }
     if !manifest.accounts.is_empty() {
@@ -387,7 +387,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
 }
 
 /// What anybody who joins should know before.
-fn warnings(committee: &Committee) -> Vec<String> {
+fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
     let (certify, halt) = (committee.to_certify(), committee.to_halt());
     let holders = committee.members.iter().filter(|(_, stake)| *stake >= halt);
     let warning = |(uid, stake): &(usize, Rao)| {
@@ -397,7 +397,7 @@ fn warnings(committee: &Committee) -> Vec<String> {
         };
         format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
     };
-    holders.map(warning).collect()
+    holders.map(warning).chain(genesis_keys::warnings(manifest)).collect()
 }
 
 fn show_rules(text: &mut String, manifest: &Manifest) {
@@ -449,7 +449,7 @@ fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
             "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
             "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
         },
-        "warnings": warnings(committee),
+        "warnings": warnings(manifest, committee),
     })
 }
 

@@ -7,8 +7,9 @@ use ganglion_types::op::consent_hash;
 use ganglion_types::{Coldkey, Hotkey, Signature, SubnetId, sign};
 
 use crate::cli::Global;
+use crate::cli::common::address::local_key;
 use crate::cli::exit::Failure;
-use crate::cli::keys::{PasswordArgs, find};
+use crate::cli::keys::PasswordArgs;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// Stands for a consent that is not given yet.
@@ -36,7 +37,7 @@ impl Consenter {
         args: &ConsentArgs,
         default: &PasswordArgs,
     ) -> Result<Self, Failure> {
-        let (path, public) = find(global, KeyKind::Hotkey, name)?;
+        let (path, public) = local_key(global, KeyKind::Hotkey, name)?;
         let password = match &args.hotkey_password_file {
             Some(file) => PasswordArgs::of_file(file.clone()),
             None => default.clone(),

@@ -1,127 +1,354 @@
-//! Submits an operation and waits until a cut includes it.
+//! Follows a signed operation until its outcome is known, and words every failure on the way.
+//!
+//! Once a request may have reached a node, only the ledger can say that the operation had no effect:
+//! it must be inadmissible, and absent from every cut since it was signed.
 
 use std::time::{Duration, Instant};
 
-use ganglion_types::ids::hex;
-use ganglion_types::{Canonical as _, Item};
+use ganglion_base::diagnostics::{Diagnose as _, Fault};
 
-use crate::api::types::{OpStatus, Status, SubmitOp, SubmittedOp};
+use super::journal::{Entry, Journal};
+use super::signed::Signed;
+use crate::api::types::{OUTCOME_GAP, OUTCOME_SUPERSEDED, OpStatus, Status};
 use crate::api::{ApiError, Client};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
 
-/// Pause between two questions.
-const PAUSE: Duration = Duration::from_millis(400);
-/// How long a node may be away while it is waited for, as in a restart.
+/// Pause between two requests.
+pub(crate) const PAUSE: Duration = Duration::from_millis(400);
+/// How long a node that has accepted the operation may be away, as in a restart.
 const AWAY_MAX: Duration = Duration::from_secs(60);
-
-/// Hands a signed operation to the node.
-pub(crate) fn submit(client: &Client, item: &Item) -> Result<SubmittedOp, ApiError> {
-    client.post("/v1/ops", &SubmitOp { item: hex(&item.to_bytes()) }, None)
-}
+/// The same for a node that has not confirmed it.
+const UNCONFIRMED_MAX: Duration = Duration::from_secs(10);
+/// Epochs to wait for a cut that executes the operation.
+const EPOCHS_MAX: u64 = 18;
+/// Epochs to wait for a missing lower nonce, unless the user chose the nonce.
+const GAP_EPOCHS_MAX: u64 = 5;
 
 /// What a cut made of an operation.
 pub(crate) struct Decision {
-    /// The cut's epoch.
     pub(crate) epoch: u64,
     /// `done`, or why not.
     pub(crate) outcome: String,
 }
 
-/// Waits until the operation is decided, or can no longer be. `valid_until` is its last epoch.
-pub(crate) fn wait(
-    client: &Client,
-    submitted: &SubmittedOp,
-    valid_until: u64,
-) -> Result<Decision, Failure> {
-    let id = &submitted.id;
-    output::note(&format!(
-        "Accepted and gossiped as {id}; waiting for the cut of epoch {}",
-        submitted.epoch
-    ));
-    let mut line = ProgressLine::new();
-    let mut answered = Instant::now();
-    let mut closing = submitted.epoch;
-    let mut progressed = Instant::now();
-    loop {
-        let asked = client.get::<OpStatus>(&format!("/v1/ops/{id}"));
-        let status = asked.and_then(|op| Ok((op, client.get::<Status>("/v1/status")?)));
-        match status {
-            Ok((op, _)) if op.state == "decided" => {
-                line.clear();
-                let outcome = op.outcome.unwrap_or_else(|| "unknown".into());
-                return Ok(Decision { epoch: op.epoch.unwrap_or(submitted.epoch), outcome });
-            }
-            Ok((op, status)) => {
-                answered = Instant::now();
-                if status.closing > closing {
-                    (closing, progressed) = (status.closing, Instant::now());
-                }
-                if status.closing > valid_until {
-                    return Err(expired(op, valid_until));
-                }
-                // Five epochs without a cut: the subnet stands still.
-                let still = Duration::from_millis(status.epoch_ms.saturating_mul(5));
-                if progressed.elapsed() > still.max(AWAY_MAX) {
-                    return Err(standstill(id, closing));
-                }
-                line.show(&waiting(&status, submitted, &op));
-            }
-            Err(error) if error.is_transient() && answered.elapsed() < AWAY_MAX => {
-                line.show("the node is not responding; waiting for it");
-            }
-            Err(error) => return Err(error.into()),
+/// What is known for certain about an operation.
+pub(crate) enum Fate {
+    /// A node has accepted it, and the user does not want to wait.
+    Accepted,
+    Decided(Decision),
+    /// Its nonce went to another operation, so it can never take effect.
+    NonceTaken,
+    /// It had no effect, for this reason.
+    Refused(ApiError),
+}
+
+/// An operation on its way to the ledger.
+pub(crate) struct Tracker<'a> {
+    pub(crate) client: &'a Client,
+    pub(crate) journal: &'a Journal,
+    pub(crate) signed: Signed,
+    pub(crate) entry: Option<Entry>,
+    /// The flags that select the node in a suggested command.
+    pub(crate) flags: String,
+    /// Whether this command has seen a node accept it.
+    pub(crate) accepted: bool,
+}
+
+/// The state of [`Tracker::follow`] between two polls.
+struct Waiting {
+    wait: bool,
+    gap_epochs_max: u64,
+    send: bool,
+    line: ProgressLine,
+    stall: Stall,
+    /// The epoch being closed at the first poll.
+    began: Option<u64>,
+}
+
+/// Notices that a subnet certifies no more epochs.
+pub(crate) struct Stall {
+    closing: Option<u64>,
+    progressed: Instant,
+}
+
+impl Stall {
+    pub(crate) fn new() -> Self {
+        Self { closing: None, progressed: Instant::now() }
+    }
+
+    /// Whether an epoch has been certified since the last call.
+    pub(crate) fn advanced(&mut self, status: &Status) -> bool {
+        let before = self.closing.replace(status.closing);
+        let advanced = before.is_some_and(|before| status.closing > before);
+        if advanced {
+            self.progressed = Instant::now();
         }
-        std::thread::park_timeout(PAUSE);
+        advanced
+    }
+
+    /// Describes the stall after five epoch lengths, and at least a minute, without a cut.
+    pub(crate) fn problem(&self, status: &Status) -> Option<String> {
+        let limit = Duration::from_millis(status.epoch_ms.saturating_mul(5)).max(AWAY_MAX);
+        (self.progressed.elapsed() > limit)
+            .then(|| format!("epoch {} has stalled without a certificate", status.closing))
     }
 }
 
+impl Tracker<'_> {
+    /// The first submission. Returns a refusal only if the node certainly did not take the operation.
+    pub(crate) fn offer(&mut self, exclusive: bool) -> Option<ApiError> {
+        let (began, mut is_first) = (Instant::now(), true);
+        loop {
+            let Err(error) = self.signed.post(self.client, exclusive) else {
+                self.accepted = true;
+                return None;
+            };
+            match error.status() {
+                Some(503) if began.elapsed() < UNCONFIRMED_MAX => std::thread::park_timeout(PAUSE),
+                Some(409) => return Some(error),
+                Some(400..500) if is_first => return Some(error),
+                _ => {
+                    let id = self.signed.id();
+                    output::note(&format!("No confirmation for operation {id}; asking again."));
+                    return None;
+                }
+            }
+            is_first = false;
+        }
+    }
+
+    /// Submits the operation again whenever the node may lack it, until its fate is known.
+    ///
+    /// # Errors
+    /// If the operation may have taken effect, or may still.
+    pub(crate) fn follow(&mut self, wait: bool, own_nonce: bool) -> Result<Fate, Failure> {
+        if self.accepted && !wait {
+            return Ok(Fate::Accepted);
+        }
+        let mut waiting = Waiting {
+            wait,
+            gap_epochs_max: if own_nonce { EPOCHS_MAX } else { GAP_EPOCHS_MAX },
+            send: !self.accepted,
+            line: ProgressLine::new(),
+            stall: Stall::new(),
+            began: None,
+        };
+        if self.accepted {
+            output::note(&format!(
+                "Accepted and gossiped as {}; waiting for the cut of epoch {}. It stays valid if \
+                 you interrupt this command.",
+                self.signed.id(),
+                self.signed.since
+            ));
+        }
+        let mut answered = Instant::now();
+        loop {
+            let limit = if self.accepted { AWAY_MAX } else { UNCONFIRMED_MAX };
+            match self.poll(&mut waiting) {
+                Ok(Some(ended)) => return ended,
+                Ok(None) => answered = Instant::now(),
+                Err(error)
+                    if !matches!(error.status(), Some(400..500)) && answered.elapsed() < limit =>
+                {
+                    waiting.line.show("the node is not responding; waiting for it");
+                }
+                Err(error) => {
+                    let sentence = self.uncertain("may have taken effect", &error.to_string());
+                    let failure = match error.fault() {
+                        Fault::Environment => Failure::environment(Code::OUTCOME_UNKNOWN, sentence),
+                        _ => Failure::check(Code::OUTCOME_UNKNOWN, sentence),
+                    };
+                    return Err(failure.with_hint(self.hint()));
+                }
+            }
+            std::thread::park_timeout(PAUSE);
+        }
+    }
+
+    fn poll(&mut self, waiting: &mut Waiting) -> Result<Option<Result<Fate, Failure>>, ApiError> {
+        let mut refusal = None;
+        if waiting.send {
+            match self.signed.post(self.client, false) {
+                Ok(_) if !waiting.wait => return Ok(Some(Ok(Fate::Accepted))),
+                Ok(_) => self.accepted = true,
+                // An equal operation of another sender: if it takes effect, it counts as theirs.
+                Err(error) if error.status() == Some(409) => return Ok(Some(Ok(Fate::NonceTaken))),
+                Err(error) if error.status() == Some(422) => refusal = Some(error),
+                Err(error) => return Err(error),
+            }
+        }
+        let op = self.signed.status(self.client)?;
+        if let Some(fate) = executed(&op) {
+            return Ok(Some(match fate {
+                Fate::Decided(Decision { epoch, outcome }) if outcome == "unknown" => Err(self.unknown(
+                    &format!("the cut of epoch {epoch} includes it, but this node cannot replay that epoch"),
+                )),
+                fate => Ok(fate),
+            }));
+        }
+        if let Some(error @ ApiError::Refused { rule: Some(_), .. }) = refusal {
+            return Ok(Some(match (is_unexecuted(&op), error.code()) {
+                (false, _) => Err(self.unknown("this node lacks the cuts that could include it")),
+                (true, Code::RULE_NONCE) => Ok(Fate::NonceTaken),
+                (true, _) => Ok(Fate::Refused(error)),
+            }));
+        }
+        let status: Status = self.client.get("/v1/status")?;
+        let advanced = waiting.stall.advanced(&status);
+        waiting.send = advanced || op.state != "pending";
+        if advanced && is_gap(&op) {
+            self.resend_lower_nonces();
+        }
+        Ok(self.still_pending(waiting, &status, &op).map(Err))
+    }
+
+    /// A restarted node has lost its pool, and commands that did not wait will not fill it again.
+    fn resend_lower_nonces(&self) {
+        let nonce = self.signed.op.nonce;
+        for lower in nonce.saturating_sub(ganglion_consensus::ledger::NONCE_WINDOW)..nonce {
+            for other in self.journal.in_flight(lower) {
+                // One that was executed is refused.
+                let _ = other.post(self.client, false);
+            }
+        }
+    }
+
+    /// Shows the progress, or returns the failure if waiting longer is pointless.
+    fn still_pending(
+        &self,
+        waiting: &mut Waiting,
+        status: &Status,
+        op: &OpStatus,
+    ) -> Option<Failure> {
+        let missed = status.closing.saturating_sub(*waiting.began.get_or_insert(status.closing));
+        let limit = if is_gap(op) { waiting.gap_epochs_max } else { EPOCHS_MAX };
+        let reason = op
+            .outcome
+            .clone()
+            .or_else(|| (missed > 0).then(|| format!("not included in the last {missed} cuts")));
+        let (code, cause) = match (waiting.stall.problem(status), reason) {
+            (Some(stalled), _) => (Code::EPOCH_STALLED, stalled),
+            (None, Some(reason)) if missed >= limit => (Code::OPERATION_PENDING, reason),
+            (None, reason) => {
+                let reason = reason.map_or_else(String::new, |reason| format!("; {reason}"));
+                waiting.line.show(&format!("{}{reason}", window(status)));
+                return None;
+            }
+        };
+        let until = self.signed.op.valid_until;
+        let state = format!("is still pending and may take effect up to epoch {until}");
+        Some(Failure::check(code, self.uncertain(&state, &cause)).with_hint(self.hint()))
+    }
+
+    fn uncertain(&self, state: &str, cause: &str) -> String {
+        format!("operation {} {state}: {cause}", self.signed.id())
+    }
+
+    fn unknown(&self, cause: &str) -> Failure {
+        let sentence = self.uncertain("may have taken effect", cause);
+        let hint = format!(
+            "Ask an archive node: `ganglion operation {} --api ADDRESS`. To stop following this \
+             operation, add --forget.",
+            self.signed.id()
+        );
+        Failure::check(Code::OUTCOME_UNKNOWN, sentence).with_hint(hint)
+    }
+
+    fn hint(&self) -> String {
+        let retry = match self.entry {
+            Some(_) => "Repeating this command here is safe: it does not take effect twice.".into(),
+            None => format!(
+                "To retry safely, repeat this command with --nonce {}.",
+                self.signed.op.nonce
+            ),
+        };
+        format!("Find out with `ganglion operation {}{}`. {retry}", self.signed.id(), self.flags)
+    }
+
+    /// The failure for every fate but acceptance and success.
+    pub(crate) fn failure(&self, fate: &Fate) -> Option<Failure> {
+        let no_effect =
+            |cause: &str| format!("{cause} (operation {} had no effect)", self.signed.id());
+        match fate {
+            Fate::Accepted => None,
+            Fate::Decided(Decision { outcome, .. }) if outcome == "done" => None,
+            Fate::Decided(decision) => {
+                Some(Failure::check(Code::NOT_DONE, no_effect(&decision.outcome)))
+            }
+            Fate::NonceTaken => {
+                let cause = format!("another operation used nonce {}", self.signed.op.nonce);
+                let failure = Failure::check(Code::NOT_DONE, no_effect(&cause));
+                Some(failure.with_hint("Run the command again, without --nonce."))
+            }
+            Fate::Refused(error) if error.code() == Code::RULE_EXPIRED => {
+                Some(Failure::check(Code::OPERATION_EXPIRED, no_effect(&error.to_string())))
+            }
+            // Its id is that of the other operation too, if the two are equal.
+            Fate::Refused(error) if error.status() == Some(409) => {
+                Some(Failure::check(Code::CONFLICT, format!("this command had no effect: {error}")))
+            }
+            Fate::Refused(error) => {
+                let sentence = no_effect(&error.to_string());
+                Some(Failure::input(error.code(), sentence).with_hint(error.hint()))
+            }
+        }
+    }
+
+    /// Prints the report of a fate, and only then drops the operation from the journal.
+    pub(crate) fn close(mut self, fate: &Fate, report: &str) -> Result<(), Failure> {
+        let failure = self.failure(fate);
+        if output::print(report).is_err() && failure.is_none() {
+            let state =
+                if matches!(fate, Fate::Accepted) { "may take effect" } else { "took effect" };
+            let sentence = self.uncertain(state, "cannot write the report to standard output");
+            return Err(Failure::environment(Code::OUTPUT, sentence).with_hint(self.hint()));
+        }
+        match (self.entry.take(), fate) {
+            (Some(entry), Fate::Accepted) => entry.mark_sent(),
+            (Some(entry), _) => entry.remove(),
+            (None, _) => {}
+        }
+        failure.map_or(Ok(()), Err)
+    }
+
+    /// Drops an operation that had no effect and will be signed again.
+    pub(crate) fn discard(self) {
+        self.entry.into_iter().for_each(Entry::remove);
+    }
+}
+
+/// The fate of an operation that a cut has dealt with for good.
+pub(crate) fn executed(op: &OpStatus) -> Option<Fate> {
+    let epoch = op.epoch.filter(|_| op.state == "decided" && !is_gap(op))?;
+    let outcome = op.outcome.clone().unwrap_or_else(|| "unknown".into());
+    Some(match outcome.starts_with(OUTCOME_SUPERSEDED) {
+        true => Fate::NonceTaken,
+        false => Fate::Decided(Decision { epoch, outcome }),
+    })
+}
+
+fn is_gap(op: &OpStatus) -> bool {
+    op.outcome.as_ref().is_some_and(|outcome| outcome.starts_with(OUTCOME_GAP))
+}
+
+/// Whether the node knows that no cut has executed it so far.
+pub(crate) fn is_unexecuted(op: &OpStatus) -> bool {
+    // A node without the search reports an expired operation as unknown, with a reason.
+    matches!(op.state.as_str(), "pending" | "absent")
+        || is_gap(op)
+        || (op.state == "unknown" && op.outcome.is_some())
+}
+
 /// Where the subnet is on its way to the cut.
-fn waiting(status: &Status, submitted: &SubmittedOp, op: &OpStatus) -> String {
-    let where_now = match status.deadline_in_ms {
+pub(crate) fn window(status: &Status) -> String {
+    match status.deadline_in_ms {
         0 => format!("epoch {}: the window has closed, {}", status.closing, status.phase),
         ms => {
             let left = Duration::from_millis(ms).as_secs_f64();
             format!("epoch {}: the window closes in {left:.1} s", status.closing)
-        }
-    };
-    match (&op.outcome, status.closing.saturating_sub(submitted.epoch)) {
-        (Some(reason), _) => format!("{where_now}; {reason}"),
-        (None, 0) => where_now,
-        (None, missed) => format!("{where_now}; not included in the last {missed} cuts"),
-    }
-}
-
-fn expired(op: OpStatus, valid_until: u64) -> Failure {
-    let reason = op.outcome.map_or_else(String::new, |outcome| format!(": {outcome}"));
-    let sentence =
-        format!("the operation expired: no cut up to epoch {valid_until} included it{reason}");
-    Failure::check(Code::OPERATION_EXPIRED, sentence)
-}
-
-fn standstill(id: &str, closing: u64) -> Failure {
-    let sentence = format!(
-        "the operation is still pending: epoch {closing} has stalled without a certificate"
-    );
-    Failure::check(Code::EPOCH_STALLED, sentence).with_hint(format!(
-        "See `ganglion status`: validators with more than two thirds of the stake must be online. The \
-         operation remains queued; check /v1/ops/{id} later."
-    ))
-}
-
-impl Decision {
-    /// Success, or the sentence that says why it is none.
-    pub(crate) fn require_done(&self) -> Result<(), Failure> {
-        match self.outcome.as_str() {
-            "done" => Ok(()),
-            "unknown" => Err(Failure::check(
-                Code::OUTCOME_UNKNOWN,
-                "the operation's outcome is unknown: a cut includes it, but the node has restarted \
-                 since",
-            )),
-            reason => Err(Failure::check(Code::NOT_DONE, reason)),
         }
     }
 }

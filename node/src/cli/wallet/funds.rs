@@ -5,6 +5,7 @@ use ganglion_types::{Hotkey, Operation, Rao};
 
 use super::balances;
 use super::operation::{ColdkeyArgs, Sender};
+use super::receiver::{ConfirmArgs, Receiver};
 use crate::cli::Global;
 use crate::cli::common::api::{coldkey, hotkey};
 use crate::cli::exit::Failure;
@@ -52,6 +53,13 @@ pub(crate) struct UnstakeArgs {
 /// Move balance to another coldkey.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+The recipient must be an ed25519 coldkey. Bittensor wallets are sr25519 by default: their addresses
+look the same, but they cannot sign here, and units sent to them are lost. Most of them are refused.
+Before paying an address without an account, this command asks on a terminal and warns otherwise.
+
+Transfers of one coldkey can run in parallel. If a transfer ends without knowing its outcome,
+repeating it does not pay twice; see `ganglion operation --help`.
+
 Examples:
   ganglion transfer 3 --to 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
 pub(crate) struct TransferArgs {
@@ -60,6 +68,8 @@ pub(crate) struct TransferArgs {
     /// Recipient: an address, or the name of a local coldkey
     #[arg(long, value_name = "ADDRESS")]
     to: String,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
     #[command(flatten)]
     sign: ColdkeyArgs,
 }
@@ -80,25 +90,24 @@ impl StakeMove {
         operation: impl FnOnce(Hotkey, Rao) -> Operation,
     ) -> Result<(), Failure> {
         let hotkey = hotkey(global, &self.hotkey)?;
-        run(global, &self.sign, operation(hotkey, self.amount), Some(&hotkey.to_string()))
+        let sender = Sender::new(global, &self.sign.send)?;
+        let signer = sender.coldkey(&self.sign.coldkey)?;
+        sender.send(&signer, operation(hotkey, self.amount), |sender| {
+            balances::of(&sender.client, &signer.coldkey, Some(&hotkey.to_string()))
+        })
     }
 }
 
 pub(crate) fn transfer(global: &Global, args: &TransferArgs) -> Result<(), Failure> {
-    let to = coldkey(global, &args.to)?;
-    let operation = Operation::Transfer { to, amount: args.amount };
-    run(global, &args.sign, operation, None)
-}
-
-/// Sends an operation of a coldkey that moves units, and tells what it has then.
-fn run(
-    global: &Global,
-    args: &ColdkeyArgs,
-    operation: Operation,
-    hotkey: Option<&str>,
-) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
-    let signer = sender.coldkey(&args.coldkey)?;
-    let ending = |sender: &Sender<'_>| balances::of(&sender.client, &signer.coldkey, hotkey);
-    sender.send(&signer, operation, ending)
+    let (to, send) = (coldkey(global, &args.to)?, &args.sign.send);
+    let sender = Sender::new(global, send)?;
+    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let receiver = Receiver::check(global, (&sender.client, send), "receiver", to)?;
+    sender.send_confirmed(
+        &signer,
+        Operation::Transfer { to, amount: args.amount },
+        || receiver.confirm(global, send, args.confirm),
+        |_, operation| Ok(operation),
+        |sender| balances::of(&sender.client, &signer.coldkey, None),
+    )
 }

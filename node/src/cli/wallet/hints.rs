@@ -1,9 +1,16 @@
 //! Turns a failed operation check into an error with a hint.
 
+use ganglion_types::Operation;
+
+use super::receiver::account;
+use crate::api::Client;
 use crate::api::types::OpCheck;
+use crate::cli::Global;
+use crate::cli::common::address::local_name;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
+use crate::keys::KeyKind;
 
 /// What a check says, as a failure with its next step.
 pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
@@ -26,4 +33,35 @@ pub(crate) fn refusal(check: &OpCheck, pace: Pace) -> Failure {
         None => hint.to_owned(),
     };
     Failure::check(code, format!("{would}: {message}")).with_hint(hint)
+}
+
+/// The failure for an operation whose hotkey is not registered because the address is a coldkey.
+pub(crate) fn coldkey_as_hotkey(
+    global: &Global,
+    client: &Client,
+    operation: &Operation,
+    check: &OpCheck,
+) -> Option<Failure> {
+    let (Operation::Stake { hotkey, .. }
+    | Operation::Unstake { hotkey, .. }
+    | Operation::Delegate { hotkey, .. }
+    | Operation::Undelegate { hotkey, .. }
+    | Operation::SetTake { hotkey, .. }
+    | Operation::RotateHotkey { from: hotkey, .. }) = operation
+    else {
+        return None;
+    };
+    if check.rule.as_deref() != Some("not_registered") {
+        return None;
+    }
+    let is_coldkey = local_name(global, KeyKind::Coldkey, hotkey.as_bytes()).is_some()
+        || account(client, &hotkey.to_string()).ok()?.is_some();
+    is_coldkey.then(|| {
+        let sentence = format!(
+            "the operation would fail: {hotkey} is not registered: it is a coldkey, not a hotkey"
+        );
+        Failure::check(Code::RULE_NOT_REGISTERED, sentence).with_hint(format!(
+            "Give a hotkey; `ganglion wallet {hotkey} --long` lists this coldkey's."
+        ))
+    })
 }

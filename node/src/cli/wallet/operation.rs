@@ -1,37 +1,48 @@
 //! The steps shared by all operations: check, sign, submit, wait and report.
 //!
 //! ```text
-//! draft ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
+//! draft ──journal──► an interrupted earlier run? ──yes──► follow its operation
+//!                            │ no
+//!       ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
 //!                            │ yes          └─ --dry-run: reported, and nothing is signed
 //!                            ▼
 //!          key unlocked ──► seal, sign ──/v1/ops──► wait for the cut ──► outcome, new figures
+//!                                   ▲────── nonce taken ──────┘
 //! ```
 //! Checking first avoids spending a nonce, or prompting for a password, on an operation that would fail.
 
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_base::text;
 use ganglion_types::ids::hex;
 use ganglion_types::{
-    Body, Canonical as _, Coldkey, Epoch, Hotkey, Item, Operation, RegistryOp, SubnetId,
+    Body, Canonical as _, Coldkey, Hotkey, Item, Operation, RegistryOp, SubnetId,
 };
 use serde_json::{Map, Value, json};
 
-use super::decision::{Decision, submit, wait};
+use super::decision::{Decision, Fate, PAUSE, Tracker};
 use super::describe::sentence;
-use super::hints::refusal;
-use crate::api::Client;
-use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp, SubmittedOp};
+use super::hints::{coldkey_as_hotkey, refusal};
+use super::journal::{Entry, Journal};
+use super::nonces::{Nonces, valid_until};
+use super::signed::Signed;
+use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp};
+use crate::api::{ApiError, Client};
+use crate::cli::common::address::local_key;
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
-use crate::cli::keys::{PasswordArgs, find};
+use crate::cli::keys::PasswordArgs;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
-/// Epochs that an operation may wait: room for a few that are slow.
-const VALID_EPOCHS: u64 = 16;
+/// How often an operation is signed if other operations keep winning its nonce.
+const SIGNINGS_MAX: u32 = 32;
+/// How long a request is repeated while the node answers that it is busy.
+const BUSY_MAX: Duration = Duration::from_secs(20);
 
 /// How an operation is sent.
 #[derive(Debug, Args)]
@@ -44,12 +55,12 @@ pub(crate) struct SendArgs {
     /// Send the operation even if the check fails; this uses up its nonce
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) force: bool,
-    /// Do not wait for the cut
+    /// Print the operation's id and do not wait for the cut; `ganglion operation ID` shows the outcome
     #[arg(long)]
     pub(crate) no_wait: bool,
-    /// Nonce of the operation [default: the signer's next nonce]
+    /// Nonce of the operation [default: the signer's next free nonce]
     #[arg(long, value_name = "NUMBER")]
-    nonce: Option<u64>,
+    pub(crate) nonce: Option<u64>,
     #[command(flatten)]
     pub(crate) password: PasswordArgs,
 }
@@ -66,10 +77,11 @@ pub(crate) struct ColdkeyArgs {
 
 /// The key that signs, found but not unlocked.
 pub(crate) struct Signer {
-    kind: KeyKind,
+    pub(crate) kind: KeyKind,
     path: PathBuf,
-    public: [u8; 32],
-    nonce: u64,
+    pub(crate) public: [u8; 32],
+    /// Its nonces when the command began.
+    pub(crate) nonces: Nonces,
     /// The coldkey whose account changes, SS58.
     pub(crate) coldkey: String,
 }
@@ -82,6 +94,7 @@ impl Signer {
 }
 
 /// What is told at the end besides the outcome.
+#[derive(Default)]
 pub(crate) struct Ending {
     /// For people, a sentence or more.
     pub(crate) text: String,
@@ -92,7 +105,7 @@ pub(crate) struct Ending {
 /// Sends operations by one node.
 pub(crate) struct Sender<'a> {
     global: &'a Global,
-    args: &'a SendArgs,
+    pub(crate) args: &'a SendArgs,
     pub(crate) client: Client,
     pub(crate) status: Status,
     pub(crate) subnet: SubnetId,
@@ -101,7 +114,7 @@ pub(crate) struct Sender<'a> {
 impl<'a> Sender<'a> {
     pub(crate) fn new(global: &'a Global, args: &'a SendArgs) -> Result<Self, Failure> {
         let client = args.api.client(global)?;
-        let status: Status = client.get("/v1/status")?;
+        let status: Status = unless_busy(|| client.get("/v1/status"))?;
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
             Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
         })?;
@@ -114,49 +127,46 @@ impl<'a> Sender<'a> {
 
     /// A coldkey of this machine with its account.
     pub(crate) fn coldkey(&self, name: &str) -> Result<Signer, Failure> {
-        let (path, public) = find(self.global, KeyKind::Coldkey, name)?;
+        let (path, public) = local_key(self.global, KeyKind::Coldkey, name)?;
         let coldkey = Coldkey::new(public).to_string();
-        let account = self.client.get::<Account>(&format!("/v1/accounts/{coldkey}"));
-        let account = account.map_err(|error| {
-            with_hint(
-                error,
-                404,
-                "Name another key with --coldkey; `ganglion keys list` shows them.",
-            )
-        })?;
-        let nonce = self.args.nonce.or(account.next_nonce).ok_or_else(|| {
-            Failure::check(
-                Code::NONCES_TAKEN,
-                "the account has reached its limit of pending operations",
-            )
-        })?;
-        Ok(Signer { kind: KeyKind::Coldkey, path, public, nonce, coldkey })
+        let nonces = Nonces::of_account(&self.account(&coldkey)?);
+        Ok(Signer { kind: KeyKind::Coldkey, path, public, nonces, coldkey })
+    }
+
+    pub(crate) fn account(&self, coldkey: &str) -> Result<Account, Failure> {
+        let hint = "Name another key with --coldkey; `ganglion keys list` shows them.";
+        unless_busy(|| self.client.get(&format!("/v1/accounts/{coldkey}")))
+            .map_err(|error| with_hint(error, 404, hint))
     }
 
     /// A hotkey of this machine with its uid.
     pub(crate) fn hotkey(&self, name: &str) -> Result<(Signer, MetagraphRow), Failure> {
-        let (path, public) = find(self.global, KeyKind::Hotkey, name)?;
-        let hotkey = Hotkey::new(public).to_string();
-        let graph: Metagraph = self.client.get("/v1/metagraph")?;
-        let row = graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
-            Failure::check(Code::RULE_NOT_REGISTERED, format!("{hotkey} is not registered"))
-        })?;
-        let (nonce, coldkey) = (row.nonce, row.coldkey.clone());
-        Ok((Signer { kind: KeyKind::Hotkey, path, public, nonce, coldkey }, row))
+        let (path, public) = local_key(self.global, KeyKind::Hotkey, name)?;
+        let row = self.member(&Hotkey::new(public))?;
+        let (nonces, coldkey) = (Nonces::of_hotkey(row.nonce), row.coldkey.clone());
+        Ok((Signer { kind: KeyKind::Hotkey, path, public, nonces, coldkey }, row))
     }
 
-    /// Sends an operation that is whole as it is.
+    pub(crate) fn member(&self, hotkey: &Hotkey) -> Result<MetagraphRow, Failure> {
+        let hotkey = hotkey.to_string();
+        let graph: Metagraph = unless_busy(|| self.client.get("/v1/metagraph"))?;
+        graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
+            Failure::check(Code::RULE_NOT_REGISTERED, format!("{hotkey} is not registered"))
+        })
+    }
+
+    /// Sends an operation that is complete as it is.
     pub(crate) fn send(
         &self,
         signer: &Signer,
         operation: Operation,
         ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
     ) -> Result<(), Failure> {
-        self.send_sealed(signer, operation, |_, operation| Ok(operation), ending)
+        self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), ending)
     }
 
-    /// Sends an operation. `seal` puts in what takes a secret, once all else is found good; it is
-    /// given the unlocked signer.
+    /// Sends an operation. `seal` adds what needs a secret, once the check has passed; it is given
+    /// the unlocked signer.
     pub(crate) fn send_sealed(
         &self,
         signer: &Signer,
@@ -164,40 +174,114 @@ impl<'a> Sender<'a> {
         seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
         ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
     ) -> Result<(), Failure> {
-        let mut op = RegistryOp {
-            signer: signer.public,
-            nonce: self.args.nonce.unwrap_or(signer.nonce),
-            valid_until: Epoch::new(self.status.closing.saturating_add(VALID_EPOCHS)),
-            operation: draft,
-        };
-        let check = check(&self.client, self.subnet, &op)?;
-        if self.args.dry_run {
-            return self.show(&op, signer, &check);
-        }
-        self.require(&check)?;
-        let pair = KeyFile::load(&signer.path, signer.kind, &self.args.password.source())?;
-        op.operation = seal(&pair, op.operation)?;
-        let (told, name, last) =
-            (sentence(&op.operation), op.operation.name(), op.valid_until.get());
-        let item = Item::sign(self.subnet, Body::RegistryOp(op), pair.signing_key());
-        let submitted = submit(&self.client, &item)?;
-        if self.args.no_wait {
-            return self.handed_in(name, &submitted);
-        }
-        let decision = wait(&self.client, &submitted, last)?;
-        self.report(&told, name, &submitted, &decision, ending)
+        self.send_confirmed(signer, draft, || Ok(()), seal, ending)
     }
 
-    /// Nothing that would surely fail is sent unasked. One that waits for another may be meant to.
-    fn require(&self, check: &OpCheck) -> Result<(), Failure> {
+    /// Like [`send_sealed`](Self::send_sealed), with `confirm` between the check and the password.
+    pub(crate) fn send_confirmed(
+        &self,
+        signer: &Signer,
+        draft: Operation,
+        confirm: impl FnOnce() -> Result<(), Failure>,
+        seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
+        ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
+    ) -> Result<(), Failure> {
+        let journal = self.journal(&signer.public);
+        // Ahead of the check, which fails if the earlier run has spent the funds.
+        if !self.args.dry_run
+            && let Some((tracker, fate)) = self.resume(&journal, signer, &draft)?
+        {
+            return self.report(tracker, &fate, ending);
+        }
+        let (op, check) = self.check_draft(signer, draft)?;
+        if self.args.dry_run {
+            confirm()?;
+            return self.show(&op, signer, &check);
+        }
+        self.require(&op, &check)?;
+        confirm()?;
+        let pair = KeyFile::load(&signer.path, signer.kind, &self.args.password.source())?;
+        let operation = seal(&pair, op.operation)?;
+        let mut signings = 0;
+        loop {
+            let (mut tracker, refused) =
+                self.sign_and_offer(&journal, (signer, &pair), &operation)?;
+            let fate = refused.map_or_else(|| self.follow(&mut tracker), Ok)?;
+            signings += 1;
+            if !matches!(fate, Fate::NonceTaken)
+                || self.args.nonce.is_some()
+                || signings == SIGNINGS_MAX
+            {
+                return self.report(tracker, &fate, ending);
+            }
+            output::note("Another operation used that nonce; signing again with the next one.");
+            tracker.discard();
+        }
+    }
+
+    pub(crate) fn journal(&self, signer: &[u8; 32]) -> Journal {
+        Journal::new(&self.global.home(), self.subnet, signer)
+    }
+
+    pub(crate) fn tracker<'b>(
+        &'b self,
+        journal: &'b Journal,
+        signed: Signed,
+        entry: Option<Entry>,
+    ) -> Tracker<'b> {
+        let flags = self.args.api.flags(self.global);
+        Tracker { client: &self.client, journal, signed, entry, flags, accepted: false }
+    }
+
+    /// Follows an operation. With `--json`, an unknown outcome still puts its id on standard output.
+    pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Fate, Failure> {
+        tracker.follow(!self.args.no_wait, self.args.nonce.is_some()).inspect_err(|_| {
+            if self.global.json {
+                // The error has the id too.
+                let _ =
+                    output::print_json(&record(&tracker.signed, None, Some("unknown"), Map::new()));
+            }
+        })
+    }
+
+    fn check_draft(
+        &self,
+        signer: &Signer,
+        draft: Operation,
+    ) -> Result<(RegistryOp, OpCheck), Failure> {
+        let mut op = RegistryOp {
+            signer: signer.public,
+            nonce: self.args.nonce.unwrap_or_else(|| signer.nonces.likely()),
+            valid_until: valid_until(&self.status, self.args.nonce.is_some()),
+            operation: draft,
+        };
+        let mut checked = check(&self.client, self.subnet, &op)?;
+        for _ in 0..SIGNINGS_MAX {
+            if self.args.nonce.is_some() || checked.rule.as_deref() != Some("nonce") {
+                break;
+            }
+            // A cut has used the nonce since it was read.
+            op.nonce = self.nonces(signer)?.likely();
+            checked = check(&self.client, self.subnet, &op)?;
+        }
+        Ok((op, checked))
+    }
+
+    /// Refuses what would surely fail. An operation behind pending ones cannot be checked.
+    fn require(&self, op: &RegistryOp, check: &OpCheck) -> Result<(), Failure> {
         if check.succeeds {
             return Ok(());
         }
         if check.rule.as_deref() == Some("gap") {
-            output::note(&format!("Note: {}", check.message.as_deref().unwrap_or_default()));
+            if self.args.nonce.is_some() {
+                output::note(&format!(
+                    "Note: {}",
+                    text::line(check.message.as_deref().unwrap_or_default())
+                ));
+            }
             return Ok(());
         }
-        let failure = refusal(check, self.pace());
+        let failure = self.refusal(op, check);
         if self.args.force {
             output::note(failure.render().trim_end());
             output::note("Sending anyway because of --force.");
@@ -206,37 +290,34 @@ impl<'a> Sender<'a> {
         Err(failure)
     }
 
-    fn handed_in(&self, name: &str, submitted: &SubmittedOp) -> Result<(), Failure> {
-        if self.global.json {
-            return output::print_json(&record(name, submitted, None, None, Map::new()));
-        }
-        output::print(&format!("{}\n", submitted.id))
+    fn refusal(&self, op: &RegistryOp, check: &OpCheck) -> Failure {
+        coldkey_as_hotkey(self.global, &self.client, &op.operation, check)
+            .unwrap_or_else(|| refusal(check, self.pace()))
     }
 
     fn report(
         &self,
-        told: &str,
-        name: &str,
-        submitted: &SubmittedOp,
-        decision: &Decision,
+        tracker: Tracker<'_>,
+        fate: &Fate,
         ending: impl FnOnce(&Self) -> Result<Ending, Failure>,
     ) -> Result<(), Failure> {
-        let done = decision.require_done();
-        if let Err(failure) = done {
-            if self.global.json {
-                let Decision { epoch, outcome } = decision;
-                let record = record(name, submitted, Some(*epoch), Some(outcome), Map::new());
-                output::print_json(&record)?;
+        let signed = &tracker.signed;
+        let (text, record) = match fate {
+            Fate::Accepted => (signed.id(), record(signed, None, None, Map::new())),
+            Fate::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+                let Ending { text, json } = after_success(ending(self)).unwrap_or_default();
+                let text =
+                    format!("{}: done in epoch {epoch}. {text}", sentence(&signed.op.operation));
+                (text, record(signed, Some(*epoch), Some(outcome), json))
             }
-            return Err(failure);
-        }
-        let ending = ending(self)?;
-        if self.global.json {
-            let Decision { epoch, outcome } = decision;
-            let record = record(name, submitted, Some(*epoch), Some(outcome), ending.json);
-            return output::print_json(&record);
-        }
-        output::print(&format!("{told}: done in epoch {}. {}\n", decision.epoch, ending.text))
+            Fate::Decided(Decision { epoch, outcome }) if self.global.json => {
+                (String::new(), record(signed, Some(*epoch), Some(outcome), Map::new()))
+            }
+            Fate::Decided(_) | Fate::NonceTaken | Fate::Refused(_) => {
+                return tracker.close(fate, "");
+            }
+        };
+        tracker.close(fate, &rendered(self.global, &text, &record))
     }
 
     fn show(&self, op: &RegistryOp, signer: &Signer, check: &OpCheck) -> Result<(), Failure> {
@@ -262,7 +343,7 @@ impl<'a> Sender<'a> {
                 op.nonce, op.valid_until,
             ))?;
         }
-        if check.succeeds { Ok(()) } else { Err(refusal(check, self.pace())) }
+        if check.succeeds { Ok(()) } else { Err(self.refusal(op, check)) }
     }
 }
 
@@ -273,20 +354,48 @@ pub(crate) fn check(
     op: &RegistryOp,
 ) -> Result<OpCheck, Failure> {
     let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
-    Ok(client.post("/v1/ops/check", &SubmitOp { item: hex(&item.to_bytes()) }, None)?)
+    let request = SubmitOp { item: hex(&item.to_bytes()) };
+    Ok(unless_busy(|| client.post("/v1/ops/check", &request, None))?)
+}
+
+/// Repeats a request that changes nothing while the node is busy, as with many commands at once.
+pub(crate) fn unless_busy<T>(request: impl Fn() -> Result<T, ApiError>) -> Result<T, ApiError> {
+    let began = Instant::now();
+    loop {
+        match request() {
+            Err(error) if error.status() == Some(503) && began.elapsed() < BUSY_MAX => {
+                std::thread::park_timeout(PAUSE);
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Details of a successful operation. Failing to get them must not make the command fail.
+pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
+    let warning = "Warning: the operation is done, but the node did not send the new state.";
+    details.inspect_err(|_| output::note(warning)).ok()
+}
+
+/// The report in the format that the user chose.
+pub(crate) fn rendered(global: &Global, line: &str, record: &Value) -> String {
+    match global.json {
+        true => format!("{}\n", text::json(&format!("{record:#}"))),
+        false => format!("{}\n", text::line(line.trim_end())),
+    }
 }
 
 fn record(
-    name: &str,
-    submitted: &SubmittedOp,
+    signed: &Signed,
     epoch: Option<u64>,
     outcome: Option<&str>,
     more: Map<String, Value>,
 ) -> Value {
     let mut record = Map::new();
     record.insert("schema".into(), "ganglion/operation/1".into());
-    record.insert("operation".into(), name.into());
-    record.insert("id".into(), submitted.id.clone().into());
+    record.insert("operation".into(), signed.op.operation.name().into());
+    record.insert("id".into(), signed.id().into());
+    record.insert("nonce".into(), signed.op.nonce.into());
     record.insert("epoch".into(), epoch.into());
     record.insert("outcome".into(), outcome.into());
     record.extend(more);

@@ -7,23 +7,26 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
-    Body, Coldkey, CutId, Digest, Epoch, Hotkey, Item, Operation, Rao, RegistryOp, Role, SubnetId,
+    Coldkey, CutId, Digest, Epoch, Hotkey, Operation, Rao, RegistryOp, Role, SubnetId,
 };
 use serde_json::json;
 
 use super::consent::ConsentArgs;
-use super::decision::{submit, wait};
+use super::decision::{Decision, Fate, Tracker};
 use super::hints::refusal;
-use super::operation::SendArgs;
+use super::journal::Journal;
+use super::operation::{SendArgs, Sender, after_success, rendered};
+use super::receiver::{ConfirmArgs, Receiver};
 use super::role::{RoleFlag, SeedArgs};
+use super::signed::Signed;
 use super::{burn, operation, role};
-use crate::api::types::{Metagraph, Registration, SubmittedOp};
-use crate::api::{ApiError, Client};
+use crate::api::Client;
+use crate::api::types::{Metagraph, Registration, Status};
+use crate::cli::common::address::local_key;
 use crate::cli::common::api::coldkey;
 use crate::cli::common::pace::Pace;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::{Failure, no_randomness};
-use crate::cli::keys::find;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
@@ -44,6 +47,9 @@ replaces the replaceable participant that earned least, if there is one.
 
 With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
 on this machine. The price rises with each registration and halves each epoch.
+
+Both keys must be ed25519. Bittensor wallets are sr25519 by default and cannot sign here, so rewards
+paid to one would be lost.
 
 Stake on a validator afterwards: `ganglion stake AMOUNT --hotkey V --coldkey C`.
 
@@ -74,6 +80,8 @@ pub(crate) struct RegisterArgs {
     #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
     threads: Option<NonZeroUsize>,
     #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
     pub(crate) send: SendArgs,
     #[command(flatten)]
     pub(crate) consent: ConsentArgs,
@@ -90,7 +98,8 @@ struct Draft {
 
 /// Who works for it.
 struct Applicant<'a> {
-    client: &'a Client,
+    sender: &'a Sender<'a>,
+    journal: &'a Journal,
     pair: KeyPair,
     draft: Draft,
     threads: usize,
@@ -109,16 +118,22 @@ pub(crate) fn run(global: &Global, args: &RegisterArgs) -> Result<(), Failure> {
 }
 
 fn work(global: &Global, args: &RegisterArgs, registration: Registration) -> Result<(), Failure> {
-    let client = args.send.api.client(global)?;
-    let (path, public) = find(global, KeyKind::Hotkey, &args.hotkey)?;
+    let sender = Sender::new(global, &args.send)?;
+    let client = &sender.client;
+    let (path, public) = local_key(global, KeyKind::Hotkey, &args.hotkey)?;
     let coldkey = coldkey(global, &args.coldkey)?;
+    let receiver = Receiver::check(global, (client, &args.send), "coldkey", coldkey)?;
     let draft = Draft {
         hotkey: Hotkey::new(public),
         coldkey,
         role: args.role.into(),
         seed_tail: role::draft_tail(args.role.into()),
     };
-    require_admissible(&client, &registration, &draft, args.send.force)?;
+    require_admissible(client, &registration, &draft, args.send.force)?;
+    // A user's own new coldkey is the usual case here.
+    if !receiver.is_local {
+        receiver.confirm(global, &args.send, args.confirm)?;
+    }
     if args.send.dry_run {
         return show(global, &registration, &draft);
     }
@@ -126,35 +141,25 @@ fn work(global: &Global, args: &RegisterArgs, registration: Registration) -> Res
     let draft = Draft { seed_tail: args.seed.tail(draft.role, &pair), ..draft };
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
-    let applicant = Applicant { client: &client, pair, draft, threads };
-    let (submitted, valid_until) = applicant.apply(registration)?;
-    let hotkey = draft.hotkey.to_string();
-    let json = |epoch: Option<u64>, uid: Option<u16>| {
-        json!({
-            "schema": "ganglion/registration/1",
-            "id": submitted.id,
-            "hotkey": hotkey,
-            "epoch": epoch,
-            "uid": uid,
-        })
+    let journal = sender.journal(&public);
+    let applicant = Applicant { sender: &sender, journal: &journal, pair, draft, threads };
+    let (tracker, fate) = applicant.apply(registration)?;
+    let (id, hotkey) = (tracker.signed.id(), draft.hotkey.to_string());
+    let (text, epoch, uid) = match &fate {
+        Fate::Accepted => (id.clone(), None, None),
+        Fate::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+            let uid = after_success(uid_of(client, &hotkey)).flatten();
+            let held = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
+            let live = epoch + 1;
+            let text =
+                format!("{hotkey} holds {held}: registered in epoch {epoch}, live from {live}");
+            (text, Some(*epoch), uid)
+        }
+        _ => return tracker.close(&fate, ""),
     };
-    if args.send.no_wait {
-        return match global.json {
-            true => output::print_json(&json(None, None)),
-            false => output::print(&format!("{}\n", submitted.id)),
-        };
-    }
-    let decision = wait(&client, &submitted, valid_until)?;
-    decision.require_done()?;
-    let (uid, epoch) = (uid_of(&client, &hotkey)?, decision.epoch);
-    if global.json {
-        return output::print_json(&json(Some(epoch), uid));
-    }
-    let uid = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
-    output::print(&format!(
-        "{hotkey} holds {uid}: registered in epoch {epoch}, live from {}\n",
-        epoch + 1
-    ))
+    let schema = "ganglion/registration/1";
+    let record = json!({"schema": schema, "id": id, "hotkey": hotkey, "epoch": epoch, "uid": uid});
+    tracker.close(&fate, &rendered(global, &text, &record))
 }
 
 /// Everything but the work, asked before any of it is done.
@@ -234,29 +239,35 @@ impl Draft {
     }
 }
 
-impl Applicant<'_> {
-    /// Works until the node takes the registration; its id and its last epoch.
-    fn apply(&self, mut registration: Registration) -> Result<(SubmittedOp, u64), Failure> {
+impl<'a> Applicant<'a> {
+    /// Works until the node takes the registration, and follows it.
+    fn apply(&self, mut registration: Registration) -> Result<(Tracker<'a>, Fate), Failure> {
+        let client = &self.sender.client;
         for _ in 0..ATTEMPTS_MAX {
             let (found, nonce) = self.work(registration)?;
-            let item = self.item(&found, nonce)?;
-            match submit(self.client, &item) {
-                Ok(submitted) => return Ok((submitted, found.holds_until)),
-                Err(error @ ApiError::Refused { status: 422, .. }) => {
-                    registration = self.client.get("/v1/registration")?;
-                    require_capacity(&registration)?;
-                    // Only the world may have changed between finding and sending.
-                    let same = registration.prev == found.prev
-                        && registration.difficulty == found.difficulty;
-                    if same {
-                        return Err(error.into());
-                    }
-                    output::note(
-                        "The cut or the difficulty has changed; restarting the proof of work.",
-                    );
-                }
-                Err(error) => return Err(error.into()),
+            let status: Status = client.get("/v1/status")?;
+            let op = self.draft.operation(&found, nonce)?;
+            let signed = Signed::new(self.sender.subnet, op, &self.pair, status.closing)?;
+            let lock = self.journal.lock()?;
+            let entry = self.journal.record(&signed);
+            let mut tracker = self.sender.tracker(self.journal, signed, entry);
+            let refused = tracker.offer(true);
+            drop(lock);
+            let Some(error) = refused else {
+                let fate = self.sender.follow(&mut tracker)?;
+                return Ok((tracker, fate));
+            };
+            // Only the subnet's state can have changed between finding and sending.
+            let changed =
+                |now: &Registration| now.prev != found.prev || now.difficulty != found.difficulty;
+            match client.get("/v1/registration") {
+                Ok(now) if error.status() == Some(422) && changed(&now) => registration = now,
+                _ => return Ok((tracker, Fate::Refused(error))),
             }
+            tracker.discard();
+            require_capacity(&registration)?;
+            require_admissible(client, &registration, &self.draft, self.sender.args.force)?;
+            output::note("The cut or the difficulty has changed; restarting the proof of work.");
         }
         Err(Failure::check(
             Code::WORK_OVERTAKEN,
@@ -278,7 +289,7 @@ impl Applicant<'_> {
                     return ControlFlow::Continue(());
                 }
                 asked = Instant::now();
-                match self.client.get::<Registration>("/v1/registration") {
+                match self.sender.client.get::<Registration>("/v1/registration") {
                     Ok(fresh) if fresh.prev != registration.prev => ControlFlow::Break(Ok(fresh)),
                     Ok(_) => ControlFlow::Continue(()),
                     // The node may be back before the work is done.
@@ -304,12 +315,6 @@ impl Applicant<'_> {
         let (subnet, prev) = bound_to(registration)?;
         let Draft { hotkey, coldkey, role, seed_tail } = &self.draft;
         Ok(PowChallenge::new(&subnet, &prev, hotkey, coldkey, *role, seed_tail.as_ref()))
-    }
-
-    fn item(&self, registration: &Registration, pow_nonce: u64) -> Result<Item, Failure> {
-        let subnet = bound_to(registration)?.0;
-        let op = self.draft.operation(registration, pow_nonce)?;
-        Ok(Item::sign(subnet, Body::RegistryOp(op), self.pair.signing_key()))
     }
 }
 

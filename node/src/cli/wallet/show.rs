@@ -5,11 +5,13 @@ use comfy_table::Cell;
 use serde_json::Value;
 
 use super::describe::percent;
+use super::receiver::hotkey_role;
 use crate::api::types::{Account, Waiting};
 use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, units, with_hint};
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
+use crate::diagnostics::Code;
 
 /// Show a coldkey's balance, stake and pending amounts.
 #[derive(Debug, Args)]
@@ -40,8 +42,19 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let coldkey = coldkey(global, &args.coldkey)?;
     let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
-    let mut value = client.get_value(&path).map_err(|error| {
-        with_hint(error, 404, "Transfer units to this coldkey, or register a hotkey for it.")
+    let value = client.get_value(&path);
+    if value.as_ref().is_err_and(|error| error.status() == Some(404))
+        && let Ok(Some(role)) = hotkey_role(global, &client, &coldkey)
+    {
+        let sentence = format!("{coldkey} has no account: it is {role}");
+        return Err(Failure::input(Code::NOT_FOUND, sentence).with_hint(Code::ADDRESS_ROLE.hint()));
+    }
+    let mut value = value.map_err(|error| {
+        let hint = match crate::address::can_sign(coldkey.as_bytes()) {
+            true => "Transfer units to this coldkey, or register a hotkey for it.",
+            false => Code::ADDRESS_CANNOT_SIGN.hint(),
+        };
+        with_hint(error, 404, hint)
     })?;
     if global.json {
         if let Value::Object(fields) = &mut value {

@@ -1,0 +1,151 @@
+//! Key arguments: an address, the name of a local key, or the path of a key file.
+
+use std::path::PathBuf;
+
+use ganglion_base::text;
+use ganglion_types::{Coldkey, Hotkey};
+
+use crate::cli::Global;
+use crate::cli::exit::Failure;
+use crate::cli::keys::find;
+use crate::diagnostics::Code;
+use crate::keys::{KeyError, KeyFile, KeyKind};
+
+/// The hotkey that `text` means.
+pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {
+    public(global, KeyKind::Hotkey, text).map(Hotkey::new)
+}
+
+/// The coldkey that `text` means.
+pub(crate) fn coldkey(global: &Global, text: &str) -> Result<Coldkey, Failure> {
+    public(global, KeyKind::Coldkey, text).map(Coldkey::new)
+}
+
+fn public(global: &Global, kind: KeyKind, text: &str) -> Result<[u8; 32], Failure> {
+    match parse(text) {
+        Some(key) => Ok(key),
+        None => local_file(global, kind, text).map(|(_, key)| key),
+    }
+}
+
+/// The file and public key of a key that has to sign, and so must be on this machine.
+pub(crate) fn local_key(
+    global: &Global,
+    kind: KeyKind,
+    text: &str,
+) -> Result<(PathBuf, [u8; 32]), Failure> {
+    let Some(key) = parse(text).filter(|_| !exists(global, kind, text)) else {
+        return local_file(global, kind, text);
+    };
+    if let Some(name) = local_name(global, kind, &key) {
+        return find(global, kind, &name);
+    }
+    let address = Hotkey::new(key);
+    if local_name(global, other(kind), &key).is_some() {
+        return Err(wrong_role(&address.to_string(), other(kind)));
+    }
+    let sentence = format!("this {} must sign, but no key file here has {address}", kind.name());
+    Err(Failure::input(Code::NO_SUCH_KEY, sentence))
+}
+
+/// The name of the local key of this kind that has the address.
+pub(crate) fn local_name(global: &Global, kind: KeyKind, key: &[u8; 32]) -> Option<String> {
+    let home = global.home();
+    let has = |name: &String| {
+        home.read_key(kind, name).is_ok_and(|(_, file)| file.public().as_ref() == Some(key))
+    };
+    home.key_names(kind).ok()?.into_iter().find(has)
+}
+
+/// Whether this machine knows the address as a hotkey, and not also as a coldkey.
+pub(crate) fn is_local_hotkey(global: &Global, key: &[u8; 32]) -> bool {
+    local_name(global, KeyKind::Hotkey, key).is_some()
+        && local_name(global, KeyKind::Coldkey, key).is_none()
+}
+
+/// Refuses a coldkey that is to receive funds and cannot sign. `what` names it in the message.
+pub(crate) fn require_spendable(what: &str, coldkey: &Coldkey) -> Result<(), Failure> {
+    match crate::address::problem(what, coldkey.as_bytes()) {
+        Some(problem) => Err(Failure::input(Code::ADDRESS_CANNOT_SIGN, problem)),
+        None => Ok(()),
+    }
+}
+
+/// The error for `what`, which is a key of the `actual` kind where the other kind is needed.
+pub(crate) fn wrong_role(what: &str, actual: KeyKind) -> Failure {
+    let sentence = format!("{what} is a {}, not a {}", actual.name(), other(actual).name());
+    Failure::input(Code::ADDRESS_ROLE, sentence)
+}
+
+const fn other(kind: KeyKind) -> KeyKind {
+    match kind {
+        KeyKind::Hotkey => KeyKind::Coldkey,
+        KeyKind::Coldkey => KeyKind::Hotkey,
+    }
+}
+
+fn parse(text: &str) -> Option<[u8; 32]> {
+    text::trim(text).parse::<Hotkey>().ok().map(|key| *key.as_bytes())
+}
+
+fn exists(global: &Global, kind: KeyKind, text: &str) -> bool {
+    global.home().find_key(kind, text).is_ok_and(|path| path.exists())
+}
+
+fn local_file(global: &Global, kind: KeyKind, text: &str) -> Result<(PathBuf, [u8; 32]), Failure> {
+    let text = if exists(global, kind, text) { text } else { text::trim(text) };
+    if !exists(global, kind, text) {
+        if let Some(failure) = mistyped(text) {
+            return Err(failure);
+        }
+        if exists(global, other(kind), text) {
+            return Err(wrong_role(&format!("{text:?}"), other(kind)));
+        }
+    }
+    let (path, key) = find(global, kind, text)?;
+    match KeyFile::read(&path)?.kind() {
+        found if found == kind => Ok((path, key)),
+        found => Err(KeyError::WrongKind { path, found, expected: kind }.into()),
+    }
+}
+
+/// The error for text that is neither an address nor a local key, if it was meant as an address.
+pub(crate) fn mistyped(text: &str) -> Option<Failure> {
+    let text = text::trim(text);
+    let error = text.parse::<Hotkey>().err()?;
+    resembles_address(text)
+        .then(|| Failure::input(Code::ADDRESS_FORM, format!("invalid address {text:?}: {error}")))
+}
+
+fn resembles_address(text: &str) -> bool {
+    if text.contains(std::path::MAIN_SEPARATOR) || text.ends_with(".json") {
+        return false;
+    }
+    let alphanumeric = text.chars().filter(char::is_ascii_alphanumeric).count();
+    let separators = text.matches(['-', '_']).count();
+    // Every address with prefix 42 starts with 5C to 5H. Tables shorten it to `5FA9nQ..TTpu`.
+    let starts_like_one =
+        matches!(text.as_bytes(), [b'5', b'C'..=b'H', ..] | [b'0', b'x' | b'X', ..]);
+    (starts_like_one && alphanumeric >= 8) || (alphanumeric >= 30 && separators <= 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ADDRESS: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
+
+    #[test]
+    fn damaged_addresses_are_told_from_names() {
+        let (first, cut) = (ADDRESS.replacen('5', "S", 1), &ADDRESS[..20]);
+        let split = format!("{} {}", &ADDRESS[..24], &ADDRESS[24..]);
+        let hex = "ab".repeat(32);
+        for text in [&first, &ADDRESS[1..], cut, &split, "5FA9nQ..TTpu", &hex, "0X12345678"] {
+            assert!(mistyped(text).is_some(), "{text}");
+        }
+        let long = "validator-frankfurt-production-coldkey-2";
+        for text in ["treasury", "5G", long, "keys/5FA9nQDVg267.json", ADDRESS, ""] {
+            assert!(mistyped(text).is_none(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! The signed operations of a home whose outcome no command has reported yet.
+//!
+//! ```text
+//! HOME/operations/SUBNET-SIGNER/lock            held while a command picks a nonce and submits
+//!                               NONCE-ID.open   written before sending; locked while its command runs
+//!                               NONCE-ID.sent   accepted by a node, and reported so by --no-wait
+//! ```
+//! An unlocked `.open` file belongs to a command that ended without knowing the outcome.
+
+use std::fs::{self, File, TryLockError};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use ganglion_types::SubnetId;
+use ganglion_types::ids::hex;
+
+use super::signed::Signed;
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+use crate::files::{self, Access};
+use crate::home::Home;
+
+const DIRECTORY: &str = "operations";
+const OPEN: &str = "open";
+const SENT: &str = "sent";
+/// Files kept for one signer; those with the lowest nonces are removed first.
+const FILES_MAX: usize = 1_024;
+const FILE_BYTES_MAX: u64 = 1 << 20;
+const LOCK_WAIT: Duration = Duration::from_secs(60);
+const LOCK_PAUSE: Duration = Duration::from_millis(10);
+
+/// The operations of one signer in one subnet.
+pub(crate) struct Journal {
+    dir: PathBuf,
+}
+
+/// The file of one operation, owned by this command.
+pub(crate) struct Entry {
+    path: PathBuf,
+    _lock: File,
+}
+
+impl Journal {
+    pub(crate) fn new(home: &Home, subnet: SubnetId, signer: &[u8; 32]) -> Self {
+        let name = format!("{}-{}", hex(&subnet.as_bytes()[..8]), hex(&signer[..8]));
+        Self { dir: home.path().join(DIRECTORY).join(name) }
+    }
+
+    /// Searches the journals of all signers. There is no entry while another command owns the file.
+    pub(crate) fn find(home: &Home, id: &str) -> Option<(Self, Signed, Option<Entry>)> {
+        list(&home.path().join(DIRECTORY)).into_iter().find_map(|dir| {
+            let journal = Self { dir };
+            let path = journal.files().into_iter().find(|path| stem(path).ends_with(id))?;
+            let signed = read(&path)?;
+            Some((journal, signed, Entry::acquire(&path)))
+        })
+    }
+
+    /// Excludes the signer's other commands until the result is dropped. A home that cannot be
+    /// written has no lock; the node still keeps the nonces apart.
+    pub(crate) fn lock(&self) -> Result<Option<File>, Failure> {
+        let created = files::create_private_dir(&self.dir).ok();
+        let Some(file) = created.and_then(|()| File::create(self.dir.join("lock")).ok()) else {
+            return Ok(None);
+        };
+        let began = Instant::now();
+        while matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+            if began.elapsed() > LOCK_WAIT {
+                let sentence = format!("another command has locked {}", self.dir.display());
+                return Err(Failure::environment(Code::SIGNER_BUSY, sentence));
+            }
+            std::thread::park_timeout(LOCK_PAUSE);
+        }
+        Ok(Some(file))
+    }
+
+    pub(crate) fn contains(&self, signed: &Signed) -> bool {
+        [OPEN, SENT].iter().any(|state| self.path(signed, state).exists())
+    }
+
+    /// Writes an operation before it is sent. Warns and returns nothing if that fails.
+    pub(crate) fn record(&self, signed: &Signed) -> Option<Entry> {
+        let files = self.files();
+        for oldest in &files[..files.len().saturating_sub(FILES_MAX - 1)] {
+            Entry::acquire(oldest).into_iter().for_each(Entry::remove);
+        }
+        let path = self.path(signed, OPEN);
+        if let Err(error) =
+            files::write_atomic(&path, &signed.to_json().ok()?, Access::Private, false)
+        {
+            output::note(&format!(
+                "Warning: {error}. If this command is interrupted, repeat it only with --nonce {}.",
+                signed.op.nonce
+            ));
+            return None;
+        }
+        Entry::acquire(&path)
+    }
+
+    /// Takes over the first matching operation whose command ended without knowing the outcome.
+    pub(crate) fn adopt(
+        &self,
+        matches: impl Fn(&Signed) -> bool,
+    ) -> Result<Option<(Signed, Entry)>, Failure> {
+        if !self.dir.exists() {
+            return Ok(None);
+        }
+        let _lock = self.lock()?;
+        Ok(self.files().into_iter().filter(|path| is(path, OPEN)).find_map(|path| {
+            let signed = read(&path).filter(&matches)?;
+            Some((signed, Entry::acquire(&path)?))
+        }))
+    }
+
+    /// The operations with this nonce that a command is waiting for or has reported as sent.
+    pub(crate) fn in_flight(&self, nonce: u64) -> Vec<Signed> {
+        let prefix = format!("{nonce:020}-");
+        let files = self.files().into_iter().filter(|path| stem(path).starts_with(&prefix));
+        let wanted = files.filter(|path| is(path, SENT) || Entry::acquire(path).is_none());
+        wanted.filter_map(|path| read(&path)).collect()
+    }
+
+    fn path(&self, signed: &Signed, state: &str) -> PathBuf {
+        self.dir.join(format!("{:020}-{}.{state}", signed.op.nonce, signed.id()))
+    }
+
+    /// In order of nonce.
+    fn files(&self) -> Vec<PathBuf> {
+        list(&self.dir).into_iter().filter(|path| is(path, OPEN) || is(path, SENT)).collect()
+    }
+}
+
+impl Entry {
+    fn acquire(path: &Path) -> Option<Self> {
+        let file = File::open(path).ok()?;
+        // Its owner removes or renames the file before it lets go of the lock.
+        let is_ours = file.try_lock().is_ok() && path.exists();
+        is_ours.then(|| Self { path: path.into(), _lock: file })
+    }
+
+    /// The user has been told the outcome.
+    pub(crate) fn remove(self) {
+        self.warn(fs::remove_file(&self.path));
+    }
+
+    /// The user has been told that a node accepted it.
+    pub(crate) fn mark_sent(self) {
+        self.warn(fs::rename(&self.path, self.path.with_extension(SENT)));
+    }
+
+    fn warn(&self, changed: std::io::Result<()>) {
+        // If a crash undid the change, the next equal command would be taken for a retry.
+        let synced = changed.and_then(|()| File::open(self.path.with_file_name(""))?.sync_all());
+        if let Err(error) = synced {
+            output::note(&format!("Warning: cannot update {}: {error}", self.path.display()));
+        }
+    }
+}
+
+fn list(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+    paths.sort();
+    paths
+}
+
+fn is(path: &Path, state: &str) -> bool {
+    path.extension().is_some_and(|extension| extension == state)
+}
+
+fn stem(path: &Path) -> &str {
+    path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default()
+}
+
+fn read(path: &Path) -> Option<Signed> {
+    let signed = Signed::from_json(&files::read_bytes(path, FILE_BYTES_MAX).ok()?);
+    if signed.is_none() {
+        output::note(&format!("Warning: ignoring the damaged file {}", path.display()));
+    }
+    signed
+}

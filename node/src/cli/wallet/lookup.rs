@@ -1,0 +1,168 @@
+//! `ganglion operation`: finds out what became of a signed operation.
+
+use clap::Args;
+use ganglion_base::text;
+use ganglion_types::ItemId;
+use serde_json::json;
+
+use super::decision::{Decision, Fate, Tracker, executed, is_unexecuted};
+use super::describe::sentence;
+use super::journal::{Entry, Journal};
+use super::operation::unless_busy;
+use super::signed::Signed;
+use crate::api::types::{OpStatus, Status};
+use crate::cli::common::api::ApiArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// Show whether a signed operation took effect.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Exits with 0 only if the operation took effect.
+
+Signing commands record each operation in HOME/operations until they have reported its outcome. If a
+command ends before that, repeating it follows the same operation. Once this command has shown the
+outcome, an equal command is a new operation again.
+
+Examples:
+  ganglion operation 6f1c...9a2e
+  ganglion operation 6f1c...9a2e --resend")]
+pub(crate) struct OperationArgs {
+    /// Id of the operation, as the signing command printed it
+    #[arg(value_parser = parse_id)]
+    id: ItemId,
+    /// Submit the recorded operation again and wait for its outcome; it cannot take effect twice
+    #[arg(long)]
+    resend: bool,
+    /// Delete the record of the operation without asking a node; the operation may still take effect
+    #[arg(long, conflicts_with = "resend")]
+    forget: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+fn parse_id(id: &str) -> Result<ItemId, &'static str> {
+    let id = text::trim(id);
+    ItemId::from_hex(id.strip_prefix("0x").unwrap_or(id)).ok_or("must be 64 hexadecimal digits")
+}
+
+pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> {
+    let id = args.id.to_hex();
+    let recorded = Journal::find(&global.home(), &id);
+    if args.forget {
+        return forget(global, &id, recorded.and_then(|(_, _, entry)| entry));
+    }
+    let client = args.api.client(global)?;
+    let status: Status = unless_busy(|| client.get("/v1/status"))?;
+    let Some((journal, signed, entry)) = recorded else {
+        let op = unless_busy(|| client.get(&format!("/v1/ops/{id}")))?;
+        if args.resend && executed(&op).is_none() {
+            return Err(not_recorded(&id));
+        }
+        return report(global, (&op, &status), None, None);
+    };
+    if signed.subnet().to_hex() != status.subnet {
+        let sentence = format!("operation {id} is signed for subnet {}", signed.subnet());
+        return Err(Failure::input(Code::RULE_SUBNET, sentence));
+    }
+    let op = unless_busy(|| signed.status(&client))?;
+    if !args.resend || executed(&op).is_some() {
+        return report(global, (&op, &status), Some(&signed), entry);
+    }
+    let flags = args.api.flags(global);
+    resend(
+        global,
+        Tracker { client: &client, journal: &journal, signed, entry, flags, accepted: false },
+    )
+}
+
+fn resend(global: &Global, mut tracker: Tracker<'_>) -> Result<(), Failure> {
+    let fate = tracker.follow(true, true)?;
+    let op = unless_busy(|| tracker.signed.status(tracker.client))?;
+    let report = describe(global, &op, Some(&tracker.signed));
+    tracker.close(&fate, &report)
+}
+
+fn forget(global: &Global, id: &str, entry: Option<Entry>) -> Result<(), Failure> {
+    entry.ok_or_else(|| not_recorded(id))?.remove();
+    if global.json {
+        let schema = "ganglion/operation-forgotten/1";
+        return output::print_json(&json!({"schema": schema, "id": id}));
+    }
+    output::print(&format!("Deleted the record of operation {id}.\n"))
+}
+
+fn not_recorded(id: &str) -> Failure {
+    let sentence =
+        format!("operation {id} is not recorded in this home, or its command is still running");
+    Failure::input(Code::NOT_FOUND, sentence)
+        .with_hint("Use the --home of the command that signed it.")
+}
+
+fn report(
+    global: &Global,
+    (op, status): (&OpStatus, &Status),
+    signed: Option<&Signed>,
+    entry: Option<Entry>,
+) -> Result<(), Failure> {
+    output::print(&describe(global, op, signed))?;
+    let id = &op.id;
+    let no_effect =
+        |code, cause: &str| Failure::check(code, format!("operation {id} had no effect: {cause}"));
+    let expired = signed.is_some_and(|signed| signed.op.valid_until.get() < status.closing);
+    let verdict = match (executed(op), op.outcome.as_deref()) {
+        (Some(Fate::Decided(Decision { outcome, .. })), _) if outcome == "done" => Ok(()),
+        (Some(_), Some(outcome)) if outcome != "unknown" => Err(no_effect(Code::NOT_DONE, outcome)),
+        (None, _) if expired && is_unexecuted(op) => {
+            Err(no_effect(Code::OPERATION_EXPIRED, "it expired"))
+        }
+        (None, Some(reason)) if op.state != "pending" => Err(no_effect(Code::NOT_DONE, reason)),
+        (None, _) if is_unexecuted(op) => {
+            let sentence =
+                format!("operation {id} has had no effect so far, and may still take effect");
+            return Err(Failure::check(Code::OPERATION_PENDING, sentence));
+        }
+        _ => {
+            let sentence = format!("this node does not know the outcome of operation {id}");
+            let hint = "Check the id. Use the --home of the command that signed it, whose record says which \
+                        cuts to search, or ask an archive node with --api.";
+            return Err(Failure::check(Code::OUTCOME_UNKNOWN, sentence).with_hint(hint));
+        }
+    };
+    entry.into_iter().for_each(Entry::remove);
+    verdict
+}
+
+fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
+    if global.json {
+        let record = json!({
+            "schema": "ganglion/operation-status/1",
+            "id": op.id,
+            "state": op.state,
+            "epoch": op.epoch,
+            "outcome": op.outcome,
+            "operation": signed.map(|signed| signed.op.operation.name()),
+            "nonce": signed.map(|signed| signed.op.nonce),
+            "valid_until": signed.map(|signed| signed.op.valid_until.get()),
+        });
+        return format!("{}\n", text::json(&format!("{record:#}")));
+    }
+    let state = match op.state.as_str() {
+        "absent" => "in no cut, and not pending at this node",
+        state => state,
+    };
+    let lines = [
+        ("id", Some(op.id.clone())),
+        ("operation", signed.map(|signed| sentence(&signed.op.operation))),
+        ("nonce", signed.map(|signed| signed.op.nonce.to_string())),
+        ("valid until", signed.map(|signed| format!("epoch {}", signed.op.valid_until))),
+        ("state", Some(state.to_owned())),
+        ("epoch", op.epoch.map(|epoch| epoch.to_string())),
+        ("outcome", op.outcome.clone()),
+    ];
+    let line = |(name, value): (&str, Option<String>)| {
+        Some(format!("{name:<13}{}\n", text::line(&value?)))
+    };
+    lines.into_iter().filter_map(line).collect()
+}

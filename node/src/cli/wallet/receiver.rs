@@ -1,0 +1,120 @@
+//! Checks a coldkey that is about to receive funds: a transfer's receiver, or the owner of a new uid.
+
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
+
+use clap::Args;
+use ganglion_types::Coldkey;
+
+use super::operation::{SendArgs, unless_busy};
+use crate::api::Client;
+use crate::api::types::{Account, Metagraph};
+use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::keys::KeyKind;
+
+const ANSWER_BYTES_MAX: u64 = 256;
+
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct ConfirmArgs {
+    /// Do not ask before naming a coldkey that has no account yet
+    #[arg(long, short)]
+    yes: bool,
+}
+
+/// A coldkey that passed the checks.
+pub(crate) struct Receiver {
+    coldkey: Coldkey,
+    has_account: bool,
+    /// Whether its key file is in this home.
+    pub(crate) is_local: bool,
+}
+
+impl Receiver {
+    /// Refuses an address that cannot sign and, without `--force`, a hotkey. `what` names it in errors.
+    pub(crate) fn check(
+        global: &Global,
+        (client, args): (&Client, &SendArgs),
+        what: &str,
+        coldkey: Coldkey,
+    ) -> Result<Self, Failure> {
+        require_spendable(what, &coldkey)?;
+        let account = account(client, &coldkey.to_string())?;
+        let is_local = local_name(global, KeyKind::Coldkey, coldkey.as_bytes()).is_some();
+        let is_owner = account.as_ref().is_some_and(|account| !account.participants.is_empty());
+        if !is_local
+            && !is_owner
+            && let Some(role) = hotkey_role(global, client, &coldkey)?
+        {
+            let sentence = format!("the {what} {coldkey} is not a coldkey: it is {role}");
+            if !args.force {
+                let hint = "Give a coldkey's address. To use this address anyway, add --force.";
+                return Err(Failure::input(Code::ADDRESS_ROLE, sentence).with_hint(hint));
+            }
+            output::note(&format!("Warning: {sentence}."));
+        }
+        Ok(Self { coldkey, has_account: account.is_some(), is_local })
+    }
+
+    /// Warns about a coldkey without an account, and asks the user if there is a terminal.
+    pub(crate) fn confirm(
+        &self,
+        global: &Global,
+        args: &SendArgs,
+        confirm: ConfirmArgs,
+    ) -> Result<(), Failure> {
+        if self.has_account {
+            return Ok(());
+        }
+        let risk = match self.is_local {
+            true => "Its key file is on this machine.",
+            false => {
+                "Its funds are lost unless it is an ed25519 key; Bittensor wallets are sr25519 by \
+                 default and cannot sign here."
+            }
+        };
+        output::note(&format!(
+            "Warning: {} has never been seen: it has no account in this subnet. {risk}",
+            self.coldkey
+        ));
+        let interactive = io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json;
+        if !interactive || confirm.yes || args.force || args.dry_run || agrees() {
+            return Ok(());
+        }
+        Err(Failure::check(Code::NOT_CONFIRMED, "cancelled; nothing was signed"))
+    }
+}
+
+fn agrees() -> bool {
+    let mut answer = String::new();
+    write!(io::stderr(), "Continue? [y/N] ").is_ok()
+        && io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer).is_ok()
+        && matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
+}
+
+/// The account of an address, if it has one.
+pub(crate) fn account(client: &Client, address: &str) -> Result<Option<Account>, Failure> {
+    match unless_busy(|| client.get(&format!("/v1/accounts/{address}"))) {
+        Err(error) if error.status() == Some(404) => Ok(None),
+        account => Ok(Some(account?)),
+    }
+}
+
+/// Describes the address as a hotkey, if the subnet or this machine knows it as one.
+pub(crate) fn hotkey_role(
+    global: &Global,
+    client: &Client,
+    address: &Coldkey,
+) -> Result<Option<String>, Failure> {
+    let graph: Metagraph = unless_busy(|| client.get("/v1/metagraph"))?;
+    let text = address.to_string();
+    Ok(match graph.rows.iter().find(|row| row.hotkey == text) {
+        Some(row) => {
+            Some(format!("the hotkey of uid {}, whose coldkey is {}", row.uid, row.coldkey))
+        }
+        None => {
+            is_local_hotkey(global, address.as_bytes()).then(|| "a hotkey of this machine".into())
+        }
+    })
+}

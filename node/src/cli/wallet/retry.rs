@@ -1,0 +1,83 @@
+//! Makes a repeated command safe: it follows the operation of an earlier run that ended without
+//! knowing the outcome, and signs a new one only if that had no effect.
+
+use ganglion_types::Operation;
+
+use super::decision::{Fate, Tracker};
+use super::journal::Journal;
+use super::operation::{Sender, Signer};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+use crate::units;
+
+/// After this long, an equal command may be the next payment of a schedule and not a retry.
+const RETRY_MS_MAX: u64 = 60 * 60 * 1_000;
+
+impl Sender<'_> {
+    /// The earlier run's operation, if it stands for this command.
+    pub(crate) fn resume<'a>(
+        &'a self,
+        journal: &'a Journal,
+        signer: &Signer,
+        draft: &Operation,
+    ) -> Result<Option<(Tracker<'a>, Fate)>, Failure> {
+        let adopted = journal.adopt(|earlier| {
+            is_same_request(&earlier.op.operation, draft)
+                && self.args.nonce.is_none_or(|nonce| nonce == earlier.op.nonce)
+        })?;
+        let Some((signed, entry)) = adopted else { return Ok(None) };
+        let id = signed.id();
+        output::note(&format!(
+            "An earlier run of this command ended without learning the outcome of operation {id}; \
+             following that operation."
+        ));
+        let mut tracker = self.tracker(journal, signed, Some(entry));
+        let fate = self.follow(&mut tracker)?;
+        let is_past =
+            matches!(&fate, Fate::Decided(decision) if decision.epoch < self.status.closing);
+        // A setting that a later operation may have changed is simply set again.
+        let is_outdated =
+            is_past && !moves_funds(draft) && signer.nonces.due > tracker.signed.op.nonce + 1;
+        if is_outdated || tracker.failure(&fate).is_some() {
+            output::note("That operation does not stand; signing a new one.");
+            tracker.discard();
+            return Ok(None);
+        }
+        let age_ms = units::now_ms().saturating_sub(tracker.signed.signed_at_ms);
+        if is_past && moves_funds(draft) && age_ms > RETRY_MS_MAX {
+            let when = units::show_time(tracker.signed.signed_at_ms);
+            tracker.discard();
+            let sentence =
+                format!("nothing was sent: the equal operation {id} of {when} took effect");
+            return Err(Failure::check(Code::ALREADY_DONE, sentence));
+        }
+        Ok(Some((tracker, fate)))
+    }
+}
+
+/// Operations with a consent or a seed tail differ from their drafts, but repeating them is harmless.
+fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
+    match (earlier, draft) {
+        // By default the first epoch moves with the time of the command.
+        (Operation::Revise { changes: one, .. }, Operation::Revise { changes: other, .. }) => {
+            one == other
+        }
+        (
+            Operation::ReviseTaskParams { params: one, .. },
+            Operation::ReviseTaskParams { params: other, .. },
+        ) => one == other,
+        _ => earlier == draft,
+    }
+}
+
+const fn moves_funds(operation: &Operation) -> bool {
+    matches!(
+        operation,
+        Operation::Transfer { .. }
+            | Operation::Stake { .. }
+            | Operation::Unstake { .. }
+            | Operation::Delegate { .. }
+            | Operation::Undelegate { .. }
+    )
+}

@@ -1,0 +1,94 @@
+//! A signed operation, with what is needed to send it again and to look it up.
+
+use std::time::Duration;
+
+use ganglion_types::ids::hex;
+use ganglion_types::{Body, Canonical as _, Item, RegistryOp, SubnetId, limits};
+use serde::{Deserialize, Serialize};
+
+use crate::api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpStatus, SubmitOp, SubmittedOp};
+use crate::api::{ApiError, Client};
+use crate::cli::exit::{Failure, no_randomness};
+use crate::keys::KeyPair;
+use crate::units;
+
+const SCHEMA: &str = "ganglion/signed-operation/1";
+/// Time for one `POST /v1/ops`.
+const POST_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Signed {
+    item: Item,
+    pub(crate) op: RegistryOp,
+    /// The epoch being closed when it was signed: no earlier cut can include it.
+    pub(crate) since: u64,
+    pub(crate) signed_at_ms: u64,
+    /// Equal operations have equal ids, so the node tells their senders apart by this key.
+    idempotency_key: String,
+}
+
+/// The form in a journal file.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    schema: String,
+    item: String,
+    since: u64,
+    signed_at_ms: u64,
+    idempotency_key: String,
+}
+
+impl Signed {
+    pub(crate) fn new(
+        subnet: SubnetId,
+        op: RegistryOp,
+        pair: &KeyPair,
+        since: u64,
+    ) -> Result<Self, Failure> {
+        let mut key = [0; 16];
+        getrandom::fill(&mut key).map_err(no_randomness)?;
+        let item = Item::sign(subnet, Body::RegistryOp(op.clone()), pair.signing_key());
+        Ok(Self { item, op, since, signed_at_ms: units::now_ms(), idempotency_key: hex(&key) })
+    }
+
+    pub(crate) fn id(&self) -> String {
+        self.item.id().to_hex()
+    }
+
+    pub(crate) fn subnet(&self) -> SubnetId {
+        *self.item.subnet()
+    }
+
+    /// Submits it. With `exclusive`, the node refuses a nonce that a pending operation has.
+    pub(crate) fn post(&self, client: &Client, exclusive: bool) -> Result<SubmittedOp, ApiError> {
+        let exclusive = if exclusive { "true" } else { "false" };
+        let headers =
+            [(IDEMPOTENCY_KEY, self.idempotency_key.as_str()), (EXCLUSIVE_NONCE, exclusive)];
+        let body = SubmitOp { item: hex(&self.item.to_bytes()) };
+        client.typed(client.post_with_headers("/v1/ops", &headers, &body, Some(POST_TIMEOUT))?)
+    }
+
+    pub(crate) fn status(&self, client: &Client) -> Result<OpStatus, ApiError> {
+        let (id, since, until) = (self.id(), self.since, self.op.valid_until);
+        client.get(&format!("/v1/ops/{id}?since={since}&until={until}"))
+    }
+
+    pub(crate) fn to_json(&self) -> serde_json::Result<Vec<u8>> {
+        serde_json::to_vec_pretty(&Stored {
+            schema: SCHEMA.into(),
+            item: hex(&self.item.to_bytes()),
+            since: self.since,
+            signed_at_ms: self.signed_at_ms,
+            idempotency_key: self.idempotency_key.clone(),
+        })
+    }
+
+    /// `None` unless `json` holds a correctly signed operation.
+    pub(crate) fn from_json(json: &[u8]) -> Option<Self> {
+        let Stored { schema, item, since, signed_at_ms, idempotency_key } =
+            serde_json::from_slice(json).ok()?;
+        let item = Item::from_bytes(&hex::decode(item).ok()?, limits::ITEM_BYTES).ok()?;
+        let Body::RegistryOp(op) = item.body().clone() else { return None };
+        let is_valid = schema == SCHEMA && item.verify();
+        is_valid.then_some(Self { item, op, since, signed_at_ms, idempotency_key })
+    }
+}

@@ -1,0 +1,118 @@
+//! Addresses that cannot sign, have another role, were never seen, or were typed badly.
+
+use ganglion::address::can_sign;
+use ganglion::api::types::{OpCheck, SubmitOp};
+use ganglion_types::ids::hex;
+use ganglion_types::sign::is_sound_key;
+use ganglion_types::{Canonical as _, Coldkey, Operation, Rao};
+
+use crate::asking::{ask, home, ok};
+use crate::run::Ganglion;
+use crate::world::{World, coldkey, hotkey};
+
+/// A key that the ledger accepts although it is outside the prime-order group, as 7 in 16 sr25519 keys are.
+fn unspendable() -> Coldkey {
+    let mut keys = (0..=255).map(|byte| *blake3::hash(&[byte]).as_bytes());
+    Coldkey::new(keys.find(|key| is_sound_key(key) && !can_sign(key)).unwrap())
+}
+
+fn refused(home: &Ganglion, world: &World, args: &[&str], code: &str, words: &str) {
+    let ended = ask(home, world, args);
+    assert_ne!(ended.code, 0, "{args:?}: {ended:?}");
+    let is_explained = ended.err.contains(&format!("error[{code}]")) && ended.err.contains(words);
+    assert!(is_explained, "{args:?}: {ended:?}");
+    assert_eq!(world.view.state().epoch().get(), 0, "{args:?} sent something");
+}
+
+#[test]
+fn an_address_that_cannot_sign_is_refused_wherever_it_would_get_funds() {
+    let (world, home) = (World::new(&[100], 1).eager(), home(&[1, 20]));
+    let bad = unspendable().to_string();
+    let account =
+        home.file("a.toml", &format!("[[account]]\ncoldkey = \"{bad}\"\nbalance = \"1\"\n"), 0o600);
+    let miner = format!("[[miner]]\nhotkey = \"{}\"\ncoldkey = \"{bad}\"\n", hotkey(1));
+    let miner = home.file("m.toml", &miner, 0o600);
+    for args in [
+        &["transfer", "1", "--to", &bad, "--coldkey", "c1"][..],
+        &["transfer", "1", "--to", &bad, "--coldkey", "c1", "--force", "--yes"],
+        &["transfer", "1", "--to", &bad, "--coldkey", "c1", "--dry-run"],
+        &["register", "--hotkey", "h20", "--coldkey", &bad],
+        &["subnet", "entry", "--role", "miner", "--hotkey", "h20", "--coldkey", &bad],
+        &["subnet", "new", "--name", "s", "--owner", &bad],
+        &["subnet", "new", "--name", "s", "--participants", &account],
+        &["subnet", "new", "--name", "s", "--participants", &miner],
+    ] {
+        refused(&home, &world, args, "address-cannot-sign", "sr25519");
+    }
+    assert!(!home.path("s.toml").exists());
+}
+
+#[test]
+fn the_check_refuses_such_a_receiver_but_the_ledger_and_manifests_are_unchanged() {
+    let to = unspendable();
+    let world = World::changed(&[100], 1, |manifest| manifest.owner = Some(to));
+    let item = world.operation(1, 0, Operation::Transfer { to, amount: Rao::new(Rao::PER_UNIT) });
+    let body = SubmitOp { item: hex(&item.to_bytes()) };
+    let check: OpCheck = world.client().post("/v1/ops/check", &body, None).unwrap();
+    assert_eq!(
+        (check.admissible, check.succeeds, check.rule.as_deref()),
+        (true, false, Some("cannot_sign"))
+    );
+    world.submit(item);
+    world.close();
+    assert!(world.view.state().account(&to).balance.get() >= Rao::PER_UNIT);
+    let home = Ganglion::new();
+    let path = home.file("s.toml", &ganglion::manifest::render(&world.manifest), 0o600);
+    let shown = home.ok(&["subnet", "show", &path]);
+    assert!(
+        shown.contains(&format!("WARNING: the owner {to} is not an ed25519 address")),
+        "{shown}"
+    );
+}
+
+#[test]
+fn an_address_is_checked_against_its_role() {
+    let (world, home) = (World::new(&[100], 1).eager(), home(&[1, 20]));
+    let (registered, local, cold) =
+        (hotkey(0).to_string(), hotkey(20).to_string(), coldkey(0).to_string());
+    let file = home.path("home/keys/hotkeys/h20.json").display().to_string();
+    let transfer = |to| ["transfer", "1", "--to", to, "--coldkey", "c1"];
+    refused(
+        &home,
+        &world,
+        &transfer(&registered),
+        "address-role",
+        &format!("uid 0, whose coldkey is {cold}"),
+    );
+    refused(&home, &world, &transfer(&local), "address-role", "a hotkey of this machine");
+    refused(&home, &world, &transfer("h20"), "address-role", "is a hotkey, not a coldkey");
+    refused(&home, &world, &transfer(&file), "key-kind", "hotkey");
+    let register = ["register", "--hotkey", "h20", "--coldkey", &registered];
+    refused(&home, &world, &register, "address-role", "the hotkey of uid 0");
+    let entry = ["subnet", "entry", "--role", "miner", "--hotkey", "h1", "--coldkey", &local];
+    refused(&home, &world, &entry, "address-role", "is a hotkey, not a coldkey");
+    let delegate = ["delegate", "1", "--hotkey", &cold, "--coldkey", "c1"];
+    refused(&home, &world, &delegate, "rule-not-registered", "it is a coldkey, not a hotkey");
+    refused(&home, &world, &["wallet", &registered], "not-found", "the hotkey of uid 0");
+    ok(&home, &world, &[&transfer(&registered)[..], &["--force"]].concat());
+}
+
+#[test]
+fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
+    let (world, home) = (World::new(&[100], 1).eager(), home(&[1]));
+    let (to, own) = (coldkey(0).to_string(), coldkey(1).to_string());
+    let changed = format!("{}{}", &to[..47], if to.ends_with('a') { 'b' } else { 'a' });
+    for bad in [&to[1..], &to[..30], &changed, &format!(" {changed}")] {
+        for args in [
+            &["transfer", "1", "--to", bad, "--coldkey", "c1"][..],
+            &["transfer", "1", "--to", &to, "--coldkey", bad],
+            &["wallet", bad],
+            &["delegate", "1", "--hotkey", bad, "--coldkey", "c1"],
+            &["subnet", "entry", "--role", "miner", "--hotkey", "h1", "--coldkey", bad],
+            &["subnet", "new", "--name", "s", "--owner", bad],
+        ] {
+            refused(&home, &world, args, "address-form", "invalid address");
+        }
+    }
+    ok(&home, &world, &["transfer", "1", "--to", &format!("\u{a0} {to}\r\n"), "--coldkey", &own]);
+}

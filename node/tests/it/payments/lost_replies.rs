@@ -1,0 +1,164 @@
+//! Commands whose connection fails after they have signed.
+
+use std::net::SocketAddr;
+
+use serde_json::Value;
+
+use super::relay::{Fault, relay};
+use super::{id_in, received, run, together, transfer, world};
+use crate::asking::home;
+use crate::run::{Ended, Ganglion};
+use crate::world::World;
+
+const SUBMIT: &str = "POST /v1/ops ";
+
+/// A relay that treats the first submission with `first`, and every later request with `later`.
+fn failing(world: &World, first: Fault, later: Fault) -> SocketAddr {
+    let mut submitted = false;
+    relay(world.address, move |line| match submitted {
+        true => later,
+        false if line.starts_with(SUBMIT) => {
+            submitted = true;
+            first
+        }
+        false => Fault::None,
+    })
+}
+
+/// Runs a transfer of 5 that cannot learn its outcome, and returns the operation's id.
+fn interrupted(world: &World, home: &Ganglion, first: Fault) -> String {
+    let ended = transfer(home, failing(world, first, Fault::Block), "5", &[]);
+    uncertain(&ended).to_owned()
+}
+
+fn uncertain(ended: &Ended) -> &str {
+    let id = id_in(&ended.err);
+    assert_ne!(ended.code, 0, "{ended:?}");
+    for expected in
+        [format!("operation {id} may have taken effect"), format!("`ganglion operation {id} --api")]
+    {
+        assert!(ended.err.contains(&expected), "{ended:?}");
+    }
+    id
+}
+
+#[test]
+fn a_lost_reply_or_request_is_recovered_from() {
+    for fault in [Fault::LoseReply, Fault::LoseRequest] {
+        for more in [&[][..], &["--no-wait"]] {
+            let (world, home) = (world().eager(), home(&[1]));
+            let ended = transfer(&home, failing(&world, fault, Fault::None), "5", more);
+            assert_eq!((ended.code, received(&world)), (0, 5), "{ended:?}");
+        }
+    }
+}
+
+#[test]
+fn a_node_that_stays_away_leaves_the_id_in_text_and_json() {
+    let (world, home) = (world().eager(), home(&[1]));
+    let ended =
+        transfer(&home, failing(&world, Fault::LoseReply, Fault::LoseRequest), "5", &["--json"]);
+    let record: Value = serde_json::from_str(&ended.out).unwrap();
+    assert_eq!((ended.code, &record["outcome"]), (3, &"unknown".into()));
+    assert_eq!(record["id"], uncertain(&ended));
+}
+
+#[test]
+fn a_repeated_command_pays_once_and_the_next_one_pays_again() {
+    for fault in [Fault::LoseReply, Fault::LoseRequest] {
+        let (world, home) = (world().eager(), home(&[1]));
+        let id = interrupted(&world, &home, fault);
+        // As after a restart: another server, which has no outcomes in memory.
+        world.view.update(|view| view.receipts.clear());
+        let retried = transfer(&home, world.another_api(), "5", &["--json"]);
+        assert_eq!(
+            (retried.code, id_in(&retried.out), received(&world)),
+            (0, &id[..], 5),
+            "{retried:?}"
+        );
+        assert_eq!((transfer(&home, world.address, "5", &[]).code, received(&world)), (0, 10));
+    }
+}
+
+#[test]
+fn a_retry_signs_again_if_another_operation_has_used_the_nonce() {
+    let (world, home) = (world().eager(), home(&[1]));
+    interrupted(&world, &home, Fault::LoseRequest);
+    assert_eq!(transfer(&home, world.address, "1", &[]).code, 0);
+    let retried = transfer(&home, world.address, "5", &[]);
+    assert_eq!((retried.code, received(&world)), (0, 6), "{retried:?}");
+}
+
+#[test]
+fn an_equal_command_much_later_neither_pays_nor_passes_silently() {
+    let (world, home) = (world().eager(), home(&[1]));
+    interrupted(&world, &home, Fault::LoseReply);
+    let signer = std::fs::read_dir(home.path("home/operations")).unwrap().next().unwrap().unwrap();
+    let mut files = std::fs::read_dir(signer.path()).unwrap().map(|entry| entry.unwrap().path());
+    let file = files.find(|path| path.extension().is_some_and(|end| end == "open")).unwrap();
+    let mut record: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+    record["signed_at_ms"] = 1_000.into();
+    std::fs::write(&file, record.to_string()).unwrap();
+    let late = transfer(&home, world.address, "5", &[]);
+    assert!(late.code == 1 && late.err.contains("error[already-done]"), "{late:?}");
+    assert_eq!((transfer(&home, world.address, "5", &[]).code, received(&world)), (0, 10));
+}
+
+#[test]
+fn the_named_command_finds_the_outcome_from_any_home() {
+    let (world, home) = (world().eager(), home(&[1]));
+    let id = interrupted(&world, &home, Fault::LoseReply);
+    for home in [&Ganglion::new(), &home] {
+        let found = run(home, world.address, &["operation", &id]);
+        assert!(found.code == 0 && found.out.contains("outcome      done"), "{found:?}");
+    }
+    let unknown = run(&home, world.address, &["operation", &"0".repeat(64)]);
+    assert!(unknown.code == 1 && unknown.err.contains("error[outcome-unknown]"), "{unknown:?}");
+    assert_eq!((transfer(&home, world.address, "5", &[]).code, received(&world)), (0, 10));
+}
+
+#[test]
+fn an_operation_that_never_arrived_can_be_resent_or_forgotten() {
+    let (world, home) = (world().eager(), home(&[1]));
+    let id = interrupted(&world, &home, Fault::LoseRequest);
+    let absent = run(&home, world.address, &["operation", &id, "--json"]);
+    let record: Value = serde_json::from_str(&absent.out).unwrap();
+    assert_eq!((absent.code, &record["state"]), (1, &"absent".into()), "{absent:?}");
+    for _ in 0..2 {
+        let resent = run(&home, world.address, &["operation", &id, "--resend"]);
+        assert_eq!((resent.code, received(&world)), (0, 5), "{resent:?}");
+    }
+    let id = interrupted(&world, &home, Fault::LoseRequest);
+    assert_eq!(home.run(&["operation", &id, "--forget"]).code, 0);
+    assert_eq!(run(&home, world.address, &["operation", &id, "--resend"]).code, 2);
+}
+
+#[test]
+fn a_failure_to_read_the_new_balance_is_not_a_failed_transfer() {
+    let (world, home) = (world().eager(), home(&[1]));
+    let mut submitted = false;
+    let api = relay(world.address, move |line| {
+        submitted |= line.starts_with(SUBMIT);
+        if submitted && line.contains("/v1/accounts/") { Fault::LoseRequest } else { Fault::None }
+    });
+    let ended = transfer(&home, api, "5", &[]);
+    assert!(ended.code == 0 && ended.out.contains("done in epoch 1."), "{ended:?}");
+}
+
+#[test]
+fn a_registration_with_a_lost_reply_names_its_operation() {
+    let (world, home) = (World::new(&[100], 1).eager(), home(&[20]));
+    let api = failing(&world, Fault::LoseReply, Fault::Block);
+    let ended = run(&home, api, &["register", "--hotkey", "h20", "--coldkey", "c20"]);
+    assert_eq!(run(&home, world.address, &["operation", uncertain(&ended)]).code, 0);
+}
+
+#[test]
+fn operations_that_a_restarted_node_lost_are_sent_again() {
+    let (world, home) = (world(), home(&[1]));
+    assert_eq!(transfer(&home, world.address, "5", &["--no-wait"]).code, 0);
+    world.drop_pool();
+    let restarted = world.another_api();
+    let ended = together(&world, (1, 2), |_| transfer(&home, restarted, "1", &[]));
+    assert_eq!((ended[0].code, received(&world)), (0, 6), "{ended:?}");
+}

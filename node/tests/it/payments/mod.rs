@@ -1,0 +1,69 @@
+//! Every invocation of a signing command takes effect once, or says what is known about it.
+
+mod lost_replies;
+mod parallel;
+mod relay;
+
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use ganglion_types::{Hyperparameters, Rao};
+
+use crate::run::{Ended, Ganglion};
+use crate::world::{World, coldkey};
+
+/// Coldkeys 1 and 2 have 100 units each, and nothing is emitted.
+fn world() -> World {
+    World::with(&[100], 2, Hyperparameters { emission: Rao::ZERO, ..Hyperparameters::default() })
+}
+
+/// Units that coldkey 2 has received.
+fn received(world: &World) -> u64 {
+    world.view.state().account(&coldkey(2)).balance.get() / Rao::PER_UNIT - 100
+}
+
+fn run(home: &Ganglion, api: SocketAddr, args: &[&str]) -> Ended {
+    home.run(&[args, &["--api", &api.to_string()]].concat())
+}
+
+/// Transfers `amount` units from coldkey 1 to coldkey 2.
+fn transfer(home: &Ganglion, api: SocketAddr, amount: &str, more: &[&str]) -> Ended {
+    let to = coldkey(2).to_string();
+    run(home, api, &[&["transfer", amount, "--to", &to, "--coldkey", "c1"], more].concat())
+}
+
+fn until(what: &str, holds: impl Fn() -> bool) {
+    let end = Instant::now() + Duration::from_secs(120);
+    while !holds() {
+        assert!(Instant::now() < end, "timed out waiting for {what}");
+        std::thread::park_timeout(Duration::from_millis(20));
+    }
+}
+
+/// Runs `count` commands at once. Closes the first epoch when `pooled` operations wait, and later
+/// ones whenever any does.
+fn together(
+    world: &World,
+    (count, pooled): (usize, usize),
+    command: impl Fn(usize) -> Ended + Sync,
+) -> Vec<Ended> {
+    std::thread::scope(|scope| {
+        let command = &command;
+        let running: Vec<_> = (0..count).map(|n| scope.spawn(move || command(n))).collect();
+        let ended = || running.iter().all(|one| one.is_finished());
+        until("the first operations", || world.pooled().len() >= pooled || ended());
+        until("the commands", || {
+            if !world.pooled().is_empty() {
+                world.close();
+            }
+            ended()
+        });
+        running.into_iter().map(|one| one.join().unwrap()).collect()
+    })
+}
+
+/// The first operation id in a text.
+fn id_in(text: &str) -> &str {
+    let mut words = text.split(|c: char| !c.is_ascii_hexdigit());
+    words.find(|word| word.len() == 64).unwrap_or_else(|| panic!("no id in {text:?}"))
+}
