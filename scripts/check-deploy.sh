@@ -142,6 +142,8 @@ for overlay in testnet single; do
     stand_in "$work/kustomize/overlays/$overlay/net"
     check "kustomize overlay $overlay" render "$overlay"
     check "schema of the overlay $overlay" schema "$overlay"
+    check "network policy and host names of the overlay $overlay" \
+        "$tools/bin/python3" scripts/deploy/lint_network.py "$work/$overlay.yaml"
 done
 check 'unit: verify' unit_verify ganglion@v1.service
 check 'unit: exposure at most 1.5' unit_security ganglion@.service 15
@@ -153,7 +155,7 @@ check 'llama-server unit: exposure at most 2.0' unit_security llama-server.servi
 mapfile -t yaml < <(git ls-files --cached --others --exclude-standard 'deploy/*.yml' 'deploy/*.yaml')
 check "yamllint of ${#yaml[@]} files" yamllint -s -d '{extends: default, rules: {line-length: {max: 150},
     document-start: disable, comments-indentation: disable, braces: {max-spaces-inside: 1}}}' "${yaml[@]}"
-check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/*.sh .ci/run
+check 'shellcheck' shellcheck scripts/*.sh scripts/deploy/*.sh node/worker/src/group/guardian.sh .ci/run
 check 'no key is committed' no_keys_in_git
 
 grep -h 'Overall' "$work"/score-* 2>/dev/null

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# What deploy/ promises, tried: checkers, images, the testnet in containers with Prometheus, every container of the
-# kustomize overlay, the unit under a systemd. Takes some six minutes, and root for a container engine of its own where none
-# runs.
+# What deploy/ promises, tried: checkers, the unit with its default settings, images, the testnet in containers with
+# Prometheus, every container of the kustomize overlay, the unit under a systemd. Takes some six minutes, and root for
+# namespaces and for a container engine of its own where none runs.
 #
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
@@ -53,6 +53,7 @@ start_engine() {
 }
 
 scripts/check-deploy.sh "$tools"
+"$tools/bin/python3" "$here/defaults.py" "$ganglion"
 start_engine
 "$here/images.sh" "$ganglion"
 for check in "${checks[@]}"; do

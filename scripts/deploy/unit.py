@@ -80,8 +80,10 @@ class Host:
 
     def install(self, name, net, number, bootnodes):
         """Files of one node, and its start."""
-        settings = {"LISTEN": f"/ip4/127.0.0.1/tcp/{7800 + number}", "API": f"0.0.0.0:{7880 + number}",
+        settings = {"LISTEN": f"/ip4/0.0.0.0/tcp/{7800 + number}", "API": f"0.0.0.0:{7880 + number}",
                     "BOOTNODES": bootnodes if number else ""}
+        if number == 0:
+            del settings["LISTEN"]
         files = io.BytesIO()
         with tarfile.open(fileobj=files, mode="w") as archive:
             place = f"etc/ganglion/{name}"

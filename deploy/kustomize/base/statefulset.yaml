@@ -46,6 +46,9 @@ spec:
             - {name: GANGLION_API, value: "0.0.0.0:7880"}
             - name: GANGLION_EXTERNAL
               value: /dns4/$(POD_NAME).ganglion/tcp/7800
+            # The API rejects other host names. These are the Service's, in the namespace `ganglion`.
+            - name: GANGLION_API_HOSTS
+              value: ganglion,$(POD_NAME).ganglion,ganglion.ganglion,ganglion.ganglion.svc,ganglion.ganglion.svc.cluster.local
           envFrom:
             - configMapRef: {name: ganglion-bootnodes}
           ports:

@@ -62,3 +62,15 @@ fn a_node_with_nothing_but_flags_makes_its_directory_and_is_probed() {
     validator.until("its own past", |node| node.cut(1).is_some());
     assert_eq!(validator.cut(1), Some(first));
 }
+
+/// `scripts/deploy/defaults.py` runs the unit with this restriction, which needs root.
+#[test]
+fn the_systemd_unit_may_list_the_addresses_that_it_listens_on() {
+    let unit = include_str!("../../../deploy/systemd/ganglion@.service");
+    assert!(unit.contains("GANGLION_LISTEN=/ip4/0.0.0.0/"));
+    let families = unit.lines().filter_map(|line| line.strip_prefix("RestrictAddressFamilies="));
+    let families: Vec<&str> = families.flat_map(str::split_whitespace).collect();
+    for needed in ["AF_INET", "AF_INET6", "AF_NETLINK"] {
+        assert!(families.contains(&needed), "{needed} is not in {families:?}");
+    }
+}

@@ -18,6 +18,9 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/env/2/value
         value: /dns4/$(POD_NAME).bootnodes/tcp/7800
+      - op: replace
+        path: /spec/template/spec/containers/0/env/3/value
+        value: bootnodes,$(POD_NAME).bootnodes,bootnodes.ganglion,bootnodes.ganglion.svc,bootnodes.ganglion.svc.cluster.local
   - target: {kind: Service}
     options: {allowNameChange: true}
     patch: |-

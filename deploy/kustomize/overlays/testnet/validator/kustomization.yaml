@@ -18,6 +18,9 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/env/2/value
         value: /dns4/$(POD_NAME).validator/tcp/7800
+      - op: replace
+        path: /spec/template/spec/containers/0/env/3/value
+        value: validator,$(POD_NAME).validator,validator.ganglion,validator.ganglion.svc,validator.ganglion.svc.cluster.local
   - target: {kind: Service}
     options: {allowNameChange: true}
     patch: |-
