@@ -99,15 +99,10 @@ impl Service {
             output.map_err(|error| format!("cannot write {}: {error}", log.display()))?;
         let mut command = Command::new(program);
         command.args(arguments).envs(ganglion_worker::search_path().map(|path| ("PATH", path)));
-        command
-            .stdin(Stdio::null())
-            .stdout(stdout)
-            .stderr(stderr)
-            .process_group(0)
-            .kill_on_drop(true);
-        let process =
-            command.spawn().map_err(|error| format!("cannot run `{program}`: {error}"))?;
-        Ok(Self { spec: service.clone(), log, _group: Group::of(&process), process })
+        command.stdin(Stdio::null()).stdout(stdout).stderr(stderr);
+        let (_group, process) = Group::spawn(&mut command)
+            .map_err(|error| format!("cannot run `{program}`: {error}"))?;
+        Ok(Self { spec: service.clone(), log, _group, process })
     }
 
     fn tail(&self) -> String {

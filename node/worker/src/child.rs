@@ -62,13 +62,8 @@ impl Child {
             .envs(spec.env.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .kill_on_drop(true);
-        // A Ctrl-C in the node's terminal is for the node, which then ends its workers in order.
-        #[cfg(unix)]
-        command.process_group(0);
-        let mut process = command.spawn()?;
-        let group = Group::of(&process);
+            .stderr(Stdio::piped());
+        let (group, mut process) = Group::spawn(&mut command)?;
         let pipe = || io::Error::other("the child has no pipe");
         let stdin = process.stdin.take().ok_or_else(pipe)?;
         let stdout = process.stdout.take().ok_or_else(pipe)?;
@@ -134,7 +129,7 @@ impl Child {
             drop(self.stdin);
             let _ = timeout(self.link.spec.limits.stop, self.process.wait()).await;
         }
-        self.group.kill();
+        self.group.kill().await;
         let _ = self.process.kill().await;
     }
 }
