@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::files;
 
 use crate::keys::{KeyError, KeyFile, KeyKind};
+use crate::paths;
 
 /// Longest key or node name.
 const NAME_MAX: usize = 64;
@@ -24,7 +25,9 @@ impl Home {
     /// The directory given, else `.ganglion` in the user's home, else in the current directory.
     #[must_use]
     pub fn new(given: Option<PathBuf>) -> Self {
-        let user = || std::env::home_dir().unwrap_or_default().join(".ganglion");
+        // A HOME of `~` was not expanded either, and must not become a directory of that name.
+        let home = || std::env::home_dir().filter(|home| !home.starts_with("~"));
+        let user = || home().unwrap_or_default().join(".ganglion");
         Self(given.unwrap_or_else(user))
     }
 
@@ -76,10 +79,15 @@ impl Home {
     /// The key file that `text` means: a path if it looks like one, else a name here.
     ///
     /// # Errors
-    /// When the name is none.
+    /// When the name is invalid, or a `~` cannot be expanded.
     pub fn find_key(&self, kind: KeyKind, text: &str) -> Result<PathBuf, KeyError> {
         if text.contains(std::path::MAIN_SEPARATOR) || text.ends_with(".json") {
-            return Ok(text.into());
+            let failed = |error| files::FileError::Io {
+                verb: "read",
+                path: text.into(),
+                source: std::io::Error::other(error),
+            };
+            return Ok(paths::expand_home(Path::new(text)).map_err(failed)?);
         }
         self.key_file(kind, text)
     }

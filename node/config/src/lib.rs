@@ -2,13 +2,14 @@
 //!
 //! [`settings`] merges flags, environment variables, the settings file and defaults. [`manifest`] and
 //! [`parameters`] read and write a subnet's rules as TOML. [`keys`] handles key files and mnemonics,
-//! [`home`] locates them, [`address`] tests whether an address can sign, and [`pow`] solves the
-//! registration proof of work.
+//! [`home`] locates them, [`paths`] expands `~`, [`address`] tests whether an address can sign, and
+//! [`pow`] solves the registration proof of work.
 
 pub mod address;
 pub mod home;
 pub mod keys;
 pub mod manifest;
 pub mod parameters;
+pub mod paths;
 pub mod pow;
 pub mod settings;

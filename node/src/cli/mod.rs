@@ -11,6 +11,8 @@ mod inspect;
 mod keys;
 mod operate;
 pub mod output;
+mod paths;
+mod signals;
 mod subnet;
 mod wallet;
 
@@ -173,12 +175,17 @@ pub fn main() -> Exit {
         Err(usage) => return misused(&usage),
     };
     let json = cli.global.json;
-    run(cli).map_or_else(|failure| ended(&failure, json), |()| Exit::Ok)
+    // Without the handlers, signals still end the process.
+    let _ = signals::install();
+    let outcome = run(cli);
+    signals::exit_if_pending();
+    outcome.map_or_else(|failure| ended(&failure, json), |()| Exit::Ok)
 }
 
 /// The command tree, with the top-level help grouped by audience.
-fn program() -> clap::Command {
-    help::groups::apply(Cli::command())
+#[must_use]
+pub fn program() -> clap::Command {
+    paths::expand_arguments(help::groups::apply(Cli::command()))
 }
 
 fn parse() -> Result<Cli, clap::Error> {
@@ -213,6 +220,12 @@ fn run(cli: Cli) -> Result<(), Failure> {
         // Not clap's own check: a set GANGLION_HOME would count as an argument there.
         return output::print(&format!("{}\n", program().render_help()));
     };
+    if matches!(
+        command,
+        Command::Init(_) | Command::Run(_) | Command::Config(_) | Command::Doctor(_)
+    ) {
+        paths::check_environment()?;
+    }
     match command {
         Command::New(args) => develop::new::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),

@@ -98,7 +98,11 @@ impl Layout {
         }
         let name = blake3::hash(self.0.as_os_str().as_encoded_bytes()).to_hex();
         let short = name.as_str().get(..16).unwrap_or_default();
-        std::env::temp_dir().join(format!("ganglion-testnet-{short}")).join("control.sock")
+        let relative = format!("ganglion-testnet-{short}/control.sock");
+        let path = std::env::temp_dir().join(&relative);
+        // TMPDIR may be too long as well, or differ with the working directory.
+        let fits = path.is_absolute() && path.as_os_str().len() <= SOCKET_PATH_MAX;
+        if fits { path } else { Path::new("/tmp").join(relative) }
     }
 
     /// Removes everything that a testnet made, and nothing else; the directory too, once it is empty.
@@ -213,7 +217,7 @@ mod tests {
         let short = Layout(PathBuf::from("/t"));
         assert_eq!(short.socket(), Path::new("/t/control.sock"));
         let long = Layout(PathBuf::from(format!("/{}", "x".repeat(200))));
-        assert!(long.socket().starts_with(std::env::temp_dir()));
+        assert!(long.socket().as_os_str().len() <= SOCKET_PATH_MAX);
         assert_ne!(long.socket(), Layout(PathBuf::from(format!("/{}", "y".repeat(200)))).socket());
     }
 }

@@ -49,7 +49,7 @@ impl NodeProblem {
 /// Text from a worker or a node without control characters, cut to a bounded length.
 pub(super) fn plain(text: &str) -> String {
     let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
-    spaced.filter(|c| !c.is_control()).take(MESSAGE_CHARS_MAX).collect()
+    spaced.filter(|c| !ganglion_base::text::is_unsafe(*c)).take(MESSAGE_CHARS_MAX).collect()
 }
 
 /// Records the current problem and the finished rounds that the node `name` reports.

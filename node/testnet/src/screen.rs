@@ -3,6 +3,8 @@
 use std::io::{self, IsTerminal as _, Write};
 use std::time::{Duration, Instant};
 
+use ganglion_base::text;
+
 /// Pause between two reports of progress in a file or pipe.
 const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 
@@ -36,7 +38,7 @@ pub fn width() -> usize {
         .map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1))
 }
 
-/// Draws. What cannot be written is lost: nobody is looking.
+/// Draws. Text may quote workers and peers, so control characters are escaped. Write errors are ignored.
 pub struct Screen {
     show: Show,
     data: Box<dyn Write + Send>,
@@ -68,6 +70,7 @@ impl Screen {
 
     /// A step of progress or something odd.
     pub fn note(&mut self, line: &str) {
+        let line = &text::lines(line);
         match self.show {
             Show::Live => self.above(line),
             Show::Lines | Show::Quiet => drop(writeln!(self.progress, "{line}")),
@@ -86,12 +89,13 @@ impl Screen {
             self.table(lines);
         } else if self.reported.elapsed() >= PROGRESS_EVERY {
             self.reported = Instant::now();
-            let _ = write!(self.progress, "{lines}");
+            let _ = write!(self.progress, "{}", text::lines(lines));
         }
     }
 
     /// What happened in an epoch.
     pub fn sentence(&mut self, line: &str) {
+        let line = &text::lines(line);
         match self.show {
             Show::Live => self.above(line),
             Show::Lines => {
@@ -109,7 +113,7 @@ impl Screen {
         let height = terminal_size::terminal_size().map_or(50, |(_, height)| usize::from(height.0));
         let width = width();
         // A line that wraps, or one that scrolls away, could not be redrawn in place.
-        let lines: Vec<String> = text
+        let lines: Vec<String> = text::lines(text)
             .lines()
             .take(height.saturating_sub(2).max(1))
             .map(|line| line.chars().take(width).collect())

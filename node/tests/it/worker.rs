@@ -552,6 +552,12 @@ async fn the_python_example_is_a_good_miner() {
 }
 
 #[test]
+fn json_may_stand_before_a_worker_command() {
+    let listed = crate::run::Ganglion::new().ok(&["worker", "--json", "list"]);
+    assert!(listed.contains("ganglion/workers/1"), "{listed}");
+}
+
+#[test]
 fn the_check_command_measures_a_worker_and_explains_a_failure() {
     let check = |arguments: &[&str]| {
         let mut command = Command::new(ganglion());

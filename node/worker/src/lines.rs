@@ -1,5 +1,6 @@
 //! Reads lines of bounded length from a worker's pipes.
 
+use ganglion_base::text::is_unsafe;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 /// Bytes kept of each end of a line that is too long.
@@ -117,13 +118,13 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
     }
 }
 
-/// The text of a line for a log: lossy UTF-8 without control characters, cut at `chars_max`.
+/// The text of a line for a log: lossy UTF-8 without terminal and bidirectional controls, cut at `chars_max`.
 pub fn printable(line: &[u8], chars_max: usize) -> String {
     // Four bytes a character at most: a long line is not decoded in full.
     let head = &line[..line.len().min(chars_max.saturating_mul(4))];
     let text = String::from_utf8_lossy(head);
     let mut out: String =
-        text.trim_end().chars().filter(|c| !c.is_control()).take(chars_max).collect();
+        text.trim_end().chars().filter(|c| !is_unsafe(*c)).take(chars_max).collect();
     if head.len() < line.len() || text.trim_end().chars().count() > chars_max {
         out.push_str("...");
     }
@@ -197,6 +198,7 @@ mod tests {
     #[test]
     fn printable_text_has_no_control_characters_and_an_end() {
         assert_eq!(printable(b"a\x1b[31mb\r\n", 10), "a[31mb");
+        assert_eq!(printable("a\u{9b}\u{202e}\u{2028}b".as_bytes(), 10), "ab");
         assert_eq!(printable(b"abcdef", 3), "abc...");
         assert_eq!(printable(b"\xff", 3), "\u{fffd}");
     }

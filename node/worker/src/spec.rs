@@ -131,6 +131,19 @@ impl WorkerSpec {
         }
     }
 
+    /// The state directory, unless JSON cannot name it.
+    pub(crate) fn dir_for_hello(&self) -> Option<PathBuf> {
+        let dir = self.dir.as_ref()?;
+        if dir.to_str().is_none() {
+            tracing::warn!(
+                target: "ganglion::worker::process", ?dir,
+                "the worker gets no state directory, because the path is not valid UTF-8"
+            );
+            return None;
+        }
+        Some(dir.clone())
+    }
+
     /// The word of the command that tells workers apart in a log: its last.
     pub(crate) fn label(&self) -> &str {
         let word = self.command.last().map_or("", String::as_str);

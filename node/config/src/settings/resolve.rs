@@ -16,6 +16,7 @@ use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
 use crate::home::Home;
 use crate::keys::{KeyKind, PasswordSource, Prompt};
+use crate::paths;
 
 /// More than a file of all settings needs.
 const BYTES_MAX: u64 = 256 * 1024;
@@ -205,13 +206,17 @@ impl<'a> Resolver<'a> {
         parsed
     }
 
-    /// A path of the file or a default is relative to the data directory.
+    /// Expands `~`. A path of the file or a default is relative to the data directory.
     pub(super) fn path(&mut self, setting: &Setting, text: Option<String>) -> Option<PathBuf> {
-        let shown = self.shown.iter_mut().rfind(|shown| shown.key == setting.field.key)?;
-        let path = match shown.source {
-            Source::File { .. } | Source::Default => self.data_dir.join(text?),
-            Source::Flag(_) | Source::Environment(_) => PathBuf::from(text?),
+        let (text, source) = (text?, self.source(setting));
+        let path = paths::expand_home(Path::new(&text))
+            .map_err(|error| self.problem(setting, &source, &text, &error.to_string()))
+            .ok()?;
+        let path = match source {
+            Source::File { .. } | Source::Default => self.data_dir.join(path),
+            Source::Flag(_) | Source::Environment(_) => path,
         };
+        let shown = self.shown.iter_mut().rfind(|shown| shown.key == setting.field.key)?;
         shown.path = Some(path.clone());
         Some(path)
     }
@@ -256,20 +261,10 @@ impl<'a> Resolver<'a> {
         let (builtin_source, builtin_text) =
             (self.shown.last()?.source.clone(), self.last_value(&WORKER));
         let (words, command_source) = self.texts(&WORKER_COMMAND);
-        let words = match &words[..] {
-            [line] => split_words(line),
-            words => Some(words.to_vec()),
-        };
-        let Some(words) = words else {
-            let text = self.last_value(&WORKER_COMMAND);
-            self.problem(
-                &WORKER_COMMAND,
-                &command_source,
-                &text,
-                "has an unclosed quote or a trailing backslash",
-            );
-            return None;
-        };
+        let text = self.last_value(&WORKER_COMMAND);
+        let words = command_words(&words)
+            .map_err(|rule| self.problem(&WORKER_COMMAND, &command_source, &text, &rule))
+            .ok()?;
         let builtin = match builtin?.as_str() {
             "auto" => Worker::Auto,
             name => Worker::Builtin(name.to_owned()),
@@ -281,7 +276,10 @@ impl<'a> Resolver<'a> {
             self.problem(&WORKER, &builtin_source, &builtin_text, WORKER_CONFLICT);
             return None;
         }
-        Some(Worker::Command(words))
+        Some(Worker::Command(match command_source {
+            Source::File { .. } => paths::command::fall_back_to(&words, self.data_dir),
+            _ => words,
+        }))
     }
 
     /// The same between that worker and a URL.
@@ -315,6 +313,15 @@ impl<'a> Resolver<'a> {
         };
         self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(hint)));
     }
+}
+
+/// The words of a command that is given as one line or as a list.
+fn command_words(given: &[String]) -> Result<Vec<String>, String> {
+    let words = match given {
+        [line] => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
+        words => words.to_vec(),
+    };
+    paths::command::expand_home(&words).map_err(|error| error.to_string())
 }
 
 /// The strongest source first.
@@ -599,6 +606,15 @@ mod tests {
         let mut flag = Case::new("worker_command = \"python3 m.py\"\n");
         flag.args.worker = Some("knn".into());
         assert_eq!(flag.resolve().unwrap().worker, Worker::Builtin("knn".into()));
+    }
+
+    #[test]
+    fn the_files_worker_command_expands_a_tilde_and_finds_a_script_beside_the_file() {
+        let case = Case::new("worker_command = \"~/python m.py other.py\"\n");
+        let script = case.dir.path().join("m.py").display().to_string();
+        std::fs::write(&script, "").unwrap();
+        let words = vec![paths::expand_text("~/python").unwrap(), script, "other.py".into()];
+        assert_eq!(case.resolve().unwrap().worker, Worker::Command(words));
     }
 
     #[test]

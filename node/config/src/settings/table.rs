@@ -18,6 +18,14 @@ pub struct Setting {
     pub many: bool,
 }
 
+impl Setting {
+    /// Whether its value is always a path.
+    #[must_use]
+    pub fn is_path(&self) -> bool {
+        self.field.unit == "path"
+    }
+}
+
 macro_rules! setting {
     ($key:literal, $env:literal, $many:literal, $unit:literal, $bounds:literal, $default:literal, $about:literal) => {
         Setting {

@@ -1,5 +1,6 @@
 //! The process of a worker that uses a model server: a miner or a scorer, as `hello` asks.
 
+use std::io::Write as _;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -78,7 +79,7 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
             return Err(line);
         }
         if std::mem::replace(&mut said, line) != said {
-            eprintln!("waiting for {said}");
+            let _ = writeln!(std::io::stderr(), "waiting for {said}");
         }
         sleep(POLL).await;
     }

@@ -485,19 +485,21 @@ fn worker_health(workers: Workers) -> Arc<dyn Fn() -> WorkerHealth + Send + Sync
     Arc::new(move || workers.health())
 }
 
-/// Told when the process is asked to end: Ctrl-C or SIGTERM, or the end of stdin if that is wished.
+/// Resolves when standard input ends.
+pub async fn stdin_ended() {
+    let (ended, wait) = oneshot::channel();
+    std::thread::spawn(move || {
+        // Only the end of the input matters.
+        let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
+        let _ = ended.send(());
+    });
+    let _ = wait.await;
+}
+
+/// Resolves on Ctrl-C or SIGTERM and, if `with_stdin`, at the end of standard input. For programs that
+/// embed a node; they keep control of all other signals.
 pub async fn asked_to_stop(with_stdin: bool) {
     use tokio::signal::unix::{SignalKind, signal};
-    let (closed, stdin_closed) = tokio::sync::oneshot::channel();
-    if with_stdin {
-        std::thread::spawn(move || {
-            // What is written there means nothing; only its end does.
-            let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
-            let _ = closed.send(());
-        });
-    } else {
-        std::mem::forget(closed);
-    }
     let terminated = async {
         match signal(SignalKind::terminate()) {
             Ok(mut signal) => {
@@ -509,7 +511,7 @@ pub async fn asked_to_stop(with_stdin: bool) {
     tokio::select! {
         _ = tokio::signal::ctrl_c() => {}
         () = terminated => {}
-        _ = stdin_closed => {}
+        () = stdin_ended(), if with_stdin => {}
     }
 }
 

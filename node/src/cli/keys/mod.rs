@@ -106,7 +106,7 @@ impl PasswordArgs {
     /// Flag, then environment, then a person.
     pub(crate) fn source(&self) -> PasswordSource {
         let file = self.password_file.clone();
-        let file = file.or_else(|| std::env::var_os("GANGLION_PASSWORD_FILE").map(PathBuf::from));
+        let file = file.or_else(|| super::paths::variable("GANGLION_PASSWORD_FILE"));
         file.map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File)
     }
 }
@@ -385,7 +385,7 @@ impl Described {
             "public": self.public,
             "peer_id": self.peer_id,
             "encrypted": self.encrypted,
-            "path": self.path,
+            "path": self.path.to_string_lossy(),
         })
     }
 

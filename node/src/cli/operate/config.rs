@@ -69,7 +69,7 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
 fn shown_json(shown: &Shown) -> Value {
     let value = match shown.values.first() {
         _ if shown.many => json!(shown.values),
-        _ if shown.path.is_some() => json!(shown.path),
+        _ if shown.path.is_some() => json!(shown.path.as_ref().map(|path| path.to_string_lossy())),
         None => Value::Null,
         Some(value) => json!(value),
     };

@@ -1,15 +1,16 @@
 //! `ganglion init`: creates a node's data directory from a manifest and a hotkey.
 
-use std::path::PathBuf;
+use std::path::Path;
 
 use clap::Args;
+use ganglion_config::paths;
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Source};
+use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker};
 use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
@@ -21,6 +22,7 @@ use crate::{manifest, units};
 #[command(after_help = "\
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
+Relative paths, also those in --worker-command, are stored as absolute paths.
 
 Examples:
   ganglion init --manifest demo.toml --hotkey v1 --node v1
@@ -58,13 +60,13 @@ pub(crate) fn run(global: &Global, args: InitArgs) -> Result<(), Failure> {
 
 /// Checks everything first and writes afterwards, so that a failure leaves nothing half made.
 fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
-    let Some(manifest_path) = args.config.manifest.as_ref().map(PathBuf::from) else {
+    if args.config.manifest.is_none() {
         return Err(Failure::input(Code::INIT_NO_MANIFEST, "init needs the subnet's manifest"));
-    };
+    }
     let home = global.home();
     let env = |name: &str| std::env::var(name).ok();
     let config = config::resolve(&args.config, &home, &env)?;
-    let manifest = manifest::load(&manifest_path)?;
+    let manifest = manifest::load(&config.manifest)?;
     let hotkey = read_hotkey(&config, global)?;
     let data_dir = config.data_dir.clone();
     let file = data_dir.join(FILE_NAME);
@@ -72,28 +74,10 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
         return Err(files::FileError::Exists { path: file }.into());
     }
 
-    // Only what was said now is written: defaults stay defaults, the environment its own.
-    let mut given = vec![("manifest", vec![MANIFEST_NAME.to_owned()])];
-    for shown in config.shown() {
-        let values = match shown.key {
-            "manifest" => continue,
-            "hotkey" => shown.values.iter().map(|value| key_path(value)).collect(),
-            "password_file" => shown.values.iter().map(|value| absolute(value)).collect(),
-            "worker_api_key_file" | "audit_token_file"
-                if matches!(shown.source, Source::Flag(_)) =>
-            {
-                shown.values.iter().map(|value| absolute(value)).collect()
-            }
-            _ => shown.values.clone(),
-        };
-        let from_file = args.force && matches!(shown.source, Source::File { .. });
-        if matches!(shown.source, Source::Flag(_)) || from_file {
-            given.push((shown.key, values));
-        }
-    }
+    let given = stored_settings(&config, args.force)?;
     files::create_private_dir(&data_dir)?;
     // Byte for byte as the user wrote it, comments included.
-    let text = files::read_text(&manifest_path, u64::MAX)?;
+    let text = files::read_text(&config.manifest, u64::MAX)?;
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
 
@@ -125,13 +109,51 @@ fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
     })
 }
 
-/// A path that means the same from the data directory; a name stays a name.
-fn key_path(value: &str) -> String {
-    if value.contains('/') || value.ends_with(".json") { absolute(value) } else { value.to_owned() }
+/// The settings for `node.toml`: the flags, and with `keep_file` the values of the existing file.
+/// Defaults stay defaults, and the environment is not recorded.
+fn stored_settings(
+    config: &Config,
+    keep_file: bool,
+) -> Result<Vec<(&'static str, Vec<String>)>, Failure> {
+    let mut stored = vec![("manifest", vec![MANIFEST_NAME.to_owned()])];
+    for shown in config.shown().iter().filter(|shown| shown.key != "manifest") {
+        let values = match &shown.source {
+            Source::Flag(_) => portable(shown, config)?,
+            // The file may have the command as a list, but it is written as one line.
+            Source::File { .. } if keep_file && !shown.many && shown.values.len() > 1 => {
+                vec![command_line(&shown.values)]
+            }
+            Source::File { .. } if keep_file => shown.values.clone(),
+            _ => continue,
+        };
+        stored.push((shown.key, values));
+    }
+    Ok(stored)
 }
 
-fn absolute(value: &str) -> String {
-    std::path::absolute(value).map_or_else(|_| value.to_owned(), |path| path.display().to_string())
+/// A flag's value in a form that means the same in any working directory.
+fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
+    let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
+    match (shown.key, &shown.path, &config.worker) {
+        ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
+        (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
+        ("worker_command", _, Worker::Command(words)) => {
+            let words = paths::command::make_absolute(words, Path::new("."))?;
+            if let Some(word) = paths::command::ambiguous_argument(&words, Path::new(".")) {
+                output::note(&format!(
+                    "warning: if {word:?} in the worker command is in this directory, the node finds \
+                     it only when started here. Write a directory as ./NAME, or use a script that \
+                     changes to this directory."
+                ));
+            }
+            Ok(vec![command_line(&words)])
+        }
+        _ => Ok(shown.values.clone()),
+    }
+}
+
+fn command_line(words: &[String]) -> String {
+    words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
 }
 
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
@@ -141,7 +163,7 @@ fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/init/1",
-            "data_dir": config.data_dir,
+            "data_dir": config.data_dir.to_string_lossy(),
             "subnet": manifest.subnet_id().to_hex(),
             "hotkey": hotkey.to_string(),
             "uid": participant,

@@ -1,12 +1,15 @@
 //! `ganglion run`: loads the settings, manifest and hotkey, then runs the node until it is stopped.
 
+use std::time::Duration;
+
 use clap::Args;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::Manifest;
+use serde_json::json;
 
-use crate::cli::Global;
 use crate::cli::exit::Failure;
+use crate::cli::{Global, output, signals};
 use crate::config::{Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
@@ -14,12 +17,16 @@ use crate::node::{self, NodeError, Start};
 use crate::testnet::setup::MARKER;
 use crate::{files, manifest, telemetry};
 
+/// Time for a clean stop after a signal; less than systemd's unit and Docker allow. Only a start that
+/// rebuilds the database needs longer, and that is safe to interrupt.
+const STOP_GRACE: Duration = Duration::from_secs(8);
+
 /// Run a node.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The node runs until Ctrl-C or SIGTERM. Its hotkey determines its role: a validator draws
+The node runs until Ctrl-C, SIGTERM or SIGHUP. Its hotkey determines its role: a validator draws
 tasks, scores answers, sets weights and votes; a miner answers with its worker; any other key
-observes.
+observes. With --json it logs JSON lines to standard error and prints one object when it stops.
 
 Examples:
   ganglion run --node v1
@@ -42,11 +49,14 @@ pub(crate) struct RunArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
-    let mut config = super::config::resolve(global, &args.config)?;
+    let mut settings = args.config.clone();
+    settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
+    let mut config = super::config::resolve(global, &settings)?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = manifest::load(&config.manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
+    let stop = signals::intercept(STOP_GRACE);
     let (withheld, _last_lines) = telemetry::log(&config);
     if args.init {
         create(&config, &manifest)?;
@@ -66,10 +76,27 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     if config.serving.conduct != Conduct::Honest {
         tracing::warn!(conduct = ?config.serving.conduct, "this testnet node is configured to cheat users");
     }
-    let start = Start { config, manifest, hotkey, behaviour };
-    let result = runtime.block_on(node::run(start, node::asked_to_stop(args.exit_with_stdin)));
-    runtime.shutdown_timeout(std::time::Duration::from_millis(300));
-    result.map_err(Failure::from)
+    let mut report = json!({
+        "schema": "ganglion/run/1",
+        "data_dir": config.data_dir.to_string_lossy(),
+        "subnet": manifest.subnet_id().to_hex(),
+        "hotkey": hotkey.hotkey().to_string(),
+    });
+    let shutdown = async {
+        tokio::select! {
+            _ = stop.requested() => {}
+            () = node::stdin_ended(), if args.exit_with_stdin => {}
+        }
+    };
+    let result =
+        runtime.block_on(node::run(Start { config, manifest, hotkey, behaviour }, shutdown));
+    runtime.shutdown_timeout(Duration::from_millis(300));
+    result?;
+    if global.json {
+        report["signal"] = stop.received().map(signals::Signal::name).into();
+        output::print_json(&report)?;
+    }
+    Ok(())
 }
 
 /// A data directory that is there stays as it is. Settings are not written into a new one: who starts a

@@ -308,7 +308,7 @@ impl Spec {
         dir.map_or_else(|| words.clone(), |dir| super::paths::resolve(&words, dir))
     }
 
-    /// The settings, with the key file's path resolved like a command's.
+    /// The settings, with the paths of key files resolved like a command's.
     pub(crate) fn node_settings(&self) -> Settings {
         let dir =
             self.file.as_deref().and_then(|file| Path::new(file).parent()).unwrap_or(Path::new(""));
@@ -317,8 +317,18 @@ impl Spec {
                 Some(dir.join(text)).filter(|path| path.exists()).unwrap_or_else(|| text.into());
             std::path::absolute(&path).unwrap_or(path).display().to_string()
         };
-        let resolve = |(key, text): &(&'static str, String)| {
-            (*key, if *key == "worker_api_key_file" { absolute(text) } else { text.clone() })
+        // Each validator may have its own anchor key, so only the key's directory can be looked for.
+        let is_beside = |text: &String| {
+            let path = dir.join(text);
+            path.exists() || (text.contains('/') && path.parent().is_some_and(Path::is_dir))
+        };
+        let resolve = |(key, text): &(&'static str, String)| match *key {
+            "worker_api_key_file" => (*key, absolute(text)),
+            "anchor_key_file" if is_beside(text) => {
+                let path = dir.join(text);
+                (*key, std::path::absolute(&path).unwrap_or(path).display().to_string())
+            }
+            _ => (*key, text.clone()),
         };
         self.settings.iter().map(resolve).collect()
     }

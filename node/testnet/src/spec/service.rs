@@ -1,6 +1,7 @@
 //! `[[service]]` tables: servers that start and stop with the testnet.
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_config::paths;
 
 use super::field;
 
@@ -85,7 +86,7 @@ pub(super) fn take_command(found: &Found<'_>) -> Result<Vec<String>, String> {
     if words.first().is_none_or(String::is_empty) {
         Err("must name a program".into())
     } else {
-        Ok(words)
+        paths::command::expand_home(&words).map_err(|error| error.to_string())
     }
 }
 

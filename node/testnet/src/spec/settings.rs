@@ -1,6 +1,7 @@
 //! `[settings]`: how validators anchor, and how all nodes serve users.
 
 use ganglion_base::document::{Notes, Section, take};
+use ganglion_config::paths;
 use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
@@ -29,6 +30,9 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
                     Ok(number.to_string())
                 }
                 (_, true) => take::texts(found).map(|all| all.join(",")),
+                _ if setting.is_path() => {
+                    paths::expand_text(&take::text(found)?).map_err(|error| error.to_string())
+                }
                 _ => take::text(found),
             }
         });

@@ -10,12 +10,13 @@ mod prepare;
 mod start;
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::units;
 use tokio::net::UnixListener;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -70,11 +71,22 @@ enum End {
     Alone,
 }
 
-/// Runs a testnet to its end; gives a report if epochs were asked for.
+/// Runs a testnet to its end, or until SIGINT, SIGTERM or SIGHUP. Returns a report if epochs were asked for.
 ///
 /// # Errors
 /// See [`UpError`]. Whatever happens, no child is left.
 pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
+    up_until(options, next_signal()?).await
+}
+
+/// Like [`up`], but installs no signal handlers: the testnet ends when `stop` resolves to the reason.
+///
+/// # Errors
+/// As [`up`].
+pub async fn up_until(
+    options: Options,
+    stop: impl Future<Output = &'static str>,
+) -> Result<Option<Report>, UpError> {
     options.spec.check_workers()?;
     let base = setup::base_manifest(&options.spec)?;
     let layout = &options.layout;
@@ -108,11 +120,11 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     // From here on the directory is known to be ours, also if we are killed while we set it up.
     State::empty().write(layout)?;
 
-    let mut signals = watch_signals()?;
+    let mut stop = std::pin::pin!(stop);
     let has_end = options.epochs.is_some();
     let mut run = tokio::select! {
         run = Box::pin(Run::prepare(options, ganglion, base, &mut screen)) => run?,
-        how = asked_to_end(&mut signals) => {
+        how = &mut stop => {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
     };
@@ -120,7 +132,7 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
         what: "listen on the control socket".into(),
         source,
     })?;
-    let ended = run.live(&listener, signals, &mut screen).await;
+    let ended = run.live(&listener, stop, &mut screen).await;
     screen.leave();
     let seen = run.fleet.seen().clone();
     let killed = run.fleet.stop_all().await;
@@ -164,7 +176,7 @@ impl Run {
     async fn live(
         &mut self,
         listener: &UnixListener,
-        mut signals: Signals,
+        mut stop: Pin<&mut impl Future<Output = &'static str>>,
         screen: &mut Screen,
     ) -> Result<End, UpError> {
         let fleet = Arc::clone(&self.fleet);
@@ -200,7 +212,7 @@ impl Run {
                     }
                 }
                 () = fleet.down() => return Ok(End::Asked("requested by `testnet down`")),
-                how = asked_to_end(&mut signals) => return Ok(End::Asked(how)),
+                how = &mut stop => return Ok(End::Asked(how)),
             }
         }
     }
@@ -251,27 +263,22 @@ impl Run {
     }
 }
 
-/// Interrupt, termination and hang-up.
-type Signals = (Signal, Signal, Signal);
-
-fn watch_signals() -> Result<Signals, UpError> {
+/// Installs the signal handlers now; the future resolves to a description of the first signal.
+fn next_signal() -> Result<impl Future<Output = &'static str>, UpError> {
     let handler = |kind| {
         signal(kind)
             .map_err(|source| UpError::System { what: "install signal handlers".into(), source })
     };
-    Ok((
-        handler(SignalKind::interrupt())?,
-        handler(SignalKind::terminate())?,
-        handler(SignalKind::hangup())?,
-    ))
-}
-
-async fn asked_to_end(signals: &mut Signals) -> &'static str {
-    tokio::select! {
-        _ = signals.0.recv() => "interrupted",
-        _ = signals.1.recv() => "terminated",
-        _ = signals.2.recv() => "terminal closed",
-    }
+    let mut interrupt = handler(SignalKind::interrupt())?;
+    let mut terminate = handler(SignalKind::terminate())?;
+    let mut hangup = handler(SignalKind::hangup())?;
+    Ok(async move {
+        tokio::select! {
+            _ = interrupt.recv() => "interrupted",
+            _ = terminate.recv() => "terminated",
+            _ = hangup.recv() => "terminal closed",
+        }
+    })
 }
 
 #[cfg(test)]

@@ -184,7 +184,7 @@ impl Session {
             } else {
                 spec.task.clone()
             },
-            dir: spec.dir.clone(),
+            dir: spec.dir_for_hello(),
             hotkey: spec.hotkey.clone(),
             params,
             max_input_bytes: Some(spec.payloads.input),
@@ -221,6 +221,7 @@ impl Session {
         facts.start_failure = None;
         info.name = printable(info.name.as_bytes(), 64);
         info.version = printable(info.version.as_bytes(), 32);
+        info.tasks.iter_mut().for_each(|task| *task = printable(task.as_bytes(), QUOTE_CHARS_MAX));
         info.max_concurrency = info.max_concurrency.clamp(1, CONCURRENCY_MAX);
         Ok(info)
     }

@@ -1,17 +1,18 @@
 //! `ganglion testnet`: starts, inspects and controls a local subnet.
 
 mod keys;
+mod logs;
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use ganglion_config::paths;
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 use tokio::time::{Instant, sleep};
 
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output};
+use crate::cli::{Global, output, signals};
 use crate::diagnostics::Code;
 use crate::testnet::control::{self, ControlError, Order};
 use crate::testnet::layout::{Layout, Lock};
@@ -20,14 +21,16 @@ use crate::testnet::observe::Observation;
 use crate::testnet::screen::{self, Show};
 use crate::testnet::setup::State;
 use crate::testnet::spec::{self, Flags, Spec};
+use crate::testnet::table;
 use crate::testnet::up::{self, Options};
-use crate::testnet::{paths, process, table};
 use crate::{config, units};
 
 /// A testnet that was told to end has this long: nodes are killed after 5 s.
 const DOWN: Duration = Duration::from_secs(60);
-/// How often a followed log is looked at.
-const FOLLOW: Duration = Duration::from_millis(250);
+/// Time for a clean stop and the report after a signal.
+const STOP_GRACE: Duration = Duration::from_secs(30);
+/// Pause between two looks at a log or a lock.
+const POLL: Duration = Duration::from_millis(250);
 
 /// Run and inspect a complete subnet on this machine.
 #[derive(Debug, Subcommand)]
@@ -80,7 +83,7 @@ Examples:
   ganglion testnet load --operations 50 --epochs 100 --seed 7 --json")]
     Load(LoadArgs),
     /// Show the log of a node, or of all
-    Logs(LogsArgs),
+    Logs(logs::LogsArgs),
     /// Stop a running testnet from another terminal
     Down(DownArgs),
     /// Generate a manifest, keys and addresses for a testnet that other tools start
@@ -181,20 +184,6 @@ pub(crate) struct LoadArgs {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct LogsArgs {
-    /// Name of the node; all nodes if omitted
-    name: Option<String>,
-    /// Keep printing new lines until Ctrl-C
-    #[arg(short, long)]
-    follow: bool,
-    /// Number of most recent lines to show
-    #[arg(long, value_name = "N", default_value_t = 20)]
-    lines: usize,
-    #[command(flatten)]
-    dir: DirArgs,
-}
-
-#[derive(Debug, Args)]
 pub(crate) struct DownArgs {
     /// Remove its keys, logs and data too
     #[arg(long)]
@@ -215,7 +204,7 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
             TestnetCommand::Start(args) => start_node(global, args).await,
             TestnetCommand::AddMiner(args) => add_miner(global, args).await,
             TestnetCommand::Load(args) => load(global, &args),
-            TestnetCommand::Logs(args) => logs(&args).await,
+            TestnetCommand::Logs(args) => logs::run(global, &args).await,
             TestnetCommand::Down(args) => down(global, &args).await,
             TestnetCommand::Keys(args) => keys::run(global, args),
         }
@@ -246,7 +235,9 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
         epochs,
         show: Show::choose(global.json),
     };
-    let Some(report) = up::up(options).await? else { return Ok(()) };
+    let stop = signals::intercept(STOP_GRACE);
+    let stop = async { stop.requested().await.description() };
+    let Some(report) = up::up_until(options, stop).await? else { return Ok(()) };
     if global.json {
         output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?)?;
     } else {
@@ -312,7 +303,8 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::COMMAND_FORM, sentence));
     };
     // The testnet may run in another directory.
-    let command = paths::resolve(&words, std::path::Path::new("."));
+    let words = paths::command::expand_home(&words)?;
+    let command = paths::command::make_absolute(&words, std::path::Path::new("."))?;
     let value = give(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
     if global.json {
         return output::print_json(&value);
@@ -342,56 +334,6 @@ fn load(global: &Global, args: &LoadArgs) -> Result<(), Failure> {
         return output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?);
     }
     output::print(&report.text())
-}
-
-async fn logs(args: &LogsArgs) -> Result<(), Failure> {
-    let layout = args.dir.layout()?;
-    let state = known(&layout)?;
-    let all: Vec<&str> = state.nodes.iter().map(|node| node.name.as_str()).collect();
-    let names = match &args.name {
-        None => all,
-        Some(name) if all.contains(&name.as_str()) => vec![name.as_str()],
-        Some(name) => {
-            let hint = spec::did_you_mean(name, all.iter().copied());
-            return Err(Failure::input(Code::TESTNET_NODE, format!("there is no node {name:?}"))
-                .with_hint(hint));
-        }
-    };
-    let prefix = |name: &str| if args.name.is_some() { String::new() } else { format!("{name}: ") };
-    let mut followed = Vec::new();
-    for name in names {
-        let path = layout.log(name);
-        let size = std::fs::metadata(&path).map_or(0, |meta| meta.len());
-        for line in process::tail(&path, args.lines) {
-            output::print(&format!("{}{line}\n", prefix(name)))?;
-        }
-        followed.push((prefix(name), path, size));
-    }
-    if !args.follow {
-        return Ok(());
-    }
-    // Until Ctrl-C.
-    loop {
-        for (prefix, path, from) in &mut followed {
-            let text = more(path, from).await.unwrap_or_default();
-            for line in text.lines() {
-                output::print(&format!("{prefix}{line}\n"))?;
-            }
-        }
-        sleep(FOLLOW).await;
-    }
-}
-
-/// Whole lines that were written since the last look.
-async fn more(path: &std::path::Path, from: &mut u64) -> std::io::Result<String> {
-    let mut file = tokio::fs::File::open(path).await?;
-    file.seek(std::io::SeekFrom::Start(*from)).await?;
-    let mut bytes = Vec::new();
-    file.take(1 << 20).read_to_end(&mut bytes).await?;
-    let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
-    bytes.truncate(whole);
-    *from += whole as u64;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
@@ -433,24 +375,7 @@ async fn wait_for_lock(layout: &Layout) -> Result<(), Failure> {
             let sentence = "the testnet is still running after the request to stop";
             return Err(Failure::check(Code::TESTNET_LINGERS, sentence));
         }
-        sleep(FOLLOW).await;
+        sleep(POLL).await;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn a_followed_log_gives_whole_lines_once() {
-        let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("log");
-        std::fs::write(&path, "one\ntw").unwrap();
-        let mut from = 0;
-        assert_eq!(more(&path, &mut from).await.unwrap(), "one\n");
-        assert_eq!(more(&path, &mut from).await.unwrap(), "");
-        std::fs::write(&path, "one\ntwo\nthree\n").unwrap();
-        assert_eq!(more(&path, &mut from).await.unwrap(), "two\nthree\n");
-    }
 }

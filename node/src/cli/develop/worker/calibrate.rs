@@ -150,6 +150,7 @@ fn text(found: &Calibration) -> String {
     }
     let mut text = table.render();
     for reason in found.honest.iter().filter_map(|row| row.rejected.as_deref()).take(5) {
+        let reason = ganglion_base::text::line(reason);
         let _ = writeln!(text, "An honest answer was rejected: {reason}.");
     }
     text.push_str(

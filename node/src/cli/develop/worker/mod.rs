@@ -8,6 +8,7 @@ mod report;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use ganglion_config::paths;
 use serde_json::json;
 use tokio::time::interval_at;
 
@@ -15,7 +16,7 @@ use self::plan::{Plan, RoundArgs};
 use self::report::Started;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output};
+use crate::cli::{Global, output, signals};
 use crate::diagnostics::Code;
 use crate::models::{self, DEFAULT_PACK};
 use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
@@ -23,10 +24,14 @@ use crate::workers::worker_spec;
 
 /// The probe is seeded, so every check shows the same images and two models compare.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
+/// Time to end the workers after a signal.
+const STOP_GRACE: Duration = Duration::from_secs(2);
 
 /// Check a model before it mines, or run a built-in worker.
 #[derive(Debug, Args)]
-#[command(args_conflicts_with_subcommands = true)]
+// With `args_conflicts_with_subcommands`, `worker --json list` would take `list` for a worker's name.
+#[command(subcommand_negates_reqs = true)]
+#[command(override_usage = "ganglion worker [OPTIONS] <NAME>\n       ganglion worker <COMMAND>")]
 #[command(after_help = "\
 A worker is any program that answers JSON-RPC lines on standard input and output;
 docs/spec/worker.md describes the methods, and examples/python has a minimal miner.
@@ -97,18 +102,12 @@ struct CheckArgs {
 
 pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
     match (args.command, args.name) {
-        (Some(WorkerCommand::List), _) => list(global),
-        (Some(WorkerCommand::Check(args)), _) => {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            let runtime = runtime.map_err(anyhow::Error::new)?;
-            runtime.block_on(async {
-                // Dropping the check ends its workers, which do not get the terminal's Ctrl-C.
-                tokio::select! {
-                    checked = Box::pin(check(global, &args)) => checked,
-                    Ok(()) = tokio::signal::ctrl_c() => Err(Failure::check(Code::WORKER_FAILED, "the check was interrupted").with_hint("Run it again.")),
-                }
-            })
+        (Some(_), Some(name)) => {
+            let sentence = format!("the worker name {name:?} cannot be combined with a command");
+            Err(Failure::input(Code::USAGE, sentence))
         }
+        (Some(WorkerCommand::List), _) => list(global),
+        (Some(WorkerCommand::Check(args)), _) => check_until_stopped(global, &args),
         (Some(WorkerCommand::Calibrate(args)), _) => calibrate::run(global, &args),
         (None, Some(name)) => {
             let WorkerArgs { api_key_file: key_file, model, concurrency, .. } = args;
@@ -118,6 +117,22 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
         }
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }
+}
+
+/// A signal ends the workers first, and then this process.
+fn check_until_stopped(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(anyhow::Error::new)?;
+    let stop = signals::intercept(STOP_GRACE);
+    let outcome = runtime.block_on(async {
+        tokio::select! {
+            checked = Box::pin(check(global, args)) => Ok(checked),
+            signal = stop.requested() => Err(signal),
+        }
+    });
+    // This kills the workers.
+    drop(runtime);
+    outcome.unwrap_or_else(|signal| signal.exit())
 }
 
 fn list(global: &Global) -> Result<(), Failure> {
@@ -176,7 +191,7 @@ fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
             let binary = std::env::current_exe().map_err(anyhow::Error::new)?;
             Ok(models::builtin_command(&binary, name)?)
         }
-        _ => Ok(words.to_vec()),
+        _ => Ok(paths::command::expand_home(words)?),
     }
 }
 

@@ -96,13 +96,15 @@ fn to_file(
     name.push(".part");
     let part = PathBuf::from(name);
     let mut file = BufWriter::new(File::create(&part).map_err(io)?);
-    let moved = write(&mut file).inspect_err(|_| {
+    let written = write(&mut file).and_then(|moved| {
+        let file = file.into_inner().map_err(|error| io(error.into_error()))?;
+        file.sync_all().and_then(|()| std::fs::rename(&part, path)).map_err(io)?;
+        Ok(moved)
+    });
+    written.inspect_err(|_| {
         // The failure is what is reported.
         let _ = std::fs::remove_file(&part);
-    })?;
-    let file = file.into_inner().map_err(|error| io(error.into_error()))?;
-    file.sync_all().and_then(|()| std::fs::rename(&part, path)).map_err(io)?;
-    Ok(moved)
+    })
 }
 
 pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {

@@ -124,11 +124,14 @@ fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> V
     let round_cut = |value: Option<ganglion_storage::RoundCut>| {
         value.map(|one| json!({"round": one.round, "cut": hex::encode(one.cut)}))
     };
+    let texts = |paths: &[std::path::PathBuf]| -> Vec<String> {
+        paths.iter().map(|path| path.display().to_string()).collect()
+    };
     let damage: Vec<String> =
         [log_error, mark_error, applied.trouble.clone()].into_iter().flatten().collect();
     json!({
         "schema": "ganglion/db-info/1",
-        "data_dir": config.data_dir,
+        "data_dir": config.data_dir.to_string_lossy(),
         "subnet": subnet,
         "running": holder,
         "formats": {"tables": SCHEMA, "certificate_log": certificate_log::FORMAT},
@@ -150,10 +153,10 @@ fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> V
         "standing": standing(seen).0,
         "standing_means": standing(seen).1,
         "snapshots": seen.snapshots,
-        "set_aside": seen.set_aside,
+        "set_aside": texts(&seen.set_aside),
         "forks": seen.forks.iter().map(|(epoch, proof)| json!({"epoch": epoch, "proof_holds": proof}))
             .collect::<Vec<_>>(),
-        "strays": seen.strays,
+        "strays": texts(&seen.strays),
         "damage": damage,
     })
 }

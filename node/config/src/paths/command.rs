@@ -1,0 +1,138 @@
+//! Paths among the words of a worker's or service's command. No shell runs these commands.
+
+use std::path::Path;
+
+use super::{PathError, absolute_text, expand_text};
+
+/// Expands `~` at the start of each word, and after the `=` of `NAME=VALUE` or `--option=VALUE`.
+///
+/// # Errors
+/// For `~user/`, and when there is no home directory.
+pub fn expand_home(command: &[String]) -> Result<Vec<String>, PathError> {
+    // An argument such as `~5` is not a path.
+    let is_path = |text: &str| text == "~" || (text.starts_with('~') && text.contains('/'));
+    let expand = |word: &String| match assignment(word) {
+        _ if is_path(word) => expand_text(word),
+        Some((name, value)) if is_path(value) => Ok(format!("{name}={}", expand_text(value)?)),
+        _ => Ok(word.clone()),
+    };
+    command.iter().map(expand).collect()
+}
+
+/// Makes the words absolute that are paths relative to `dir`, so that the command runs anywhere.
+///
+/// # Errors
+/// When such a path cannot be written as absolute text.
+pub fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
+    let absolute = |(index, word): (usize, &String)| match assignment(word) {
+        // A bare program name is looked up in PATH, as in a shell.
+        _ if index == 0 && !word.contains('/') => Ok(word.clone()),
+        _ if is_relative_path(word, dir) => absolute_text(&dir.join(word)),
+        Some((name, value)) if is_relative_path(value, dir) => {
+            Ok(format!("{name}={}", absolute_text(&dir.join(value))?))
+        }
+        _ => Ok(word.clone()),
+    };
+    command.iter().enumerate().map(absolute).collect()
+}
+
+/// Makes the paths absolute that exist in `dir` but not in the working directory, which comes first.
+#[must_use]
+pub(crate) fn fall_back_to(command: &[String], dir: &Path) -> Vec<String> {
+    let find = |(index, word): (usize, &String)| {
+        let is_path = word.contains('/') || (index > 0 && word.contains('.'));
+        let found = Some(dir.join(word)).filter(|found| is_path && found.exists());
+        let found = found.filter(|_| !Path::new(word).exists());
+        found.and_then(|found| absolute_text(&found).ok()).unwrap_or_else(|| word.clone())
+    };
+    command.iter().enumerate().map(find).collect()
+}
+
+/// An argument that [`make_absolute`] left alone but that may refer to something in `dir`: a bare
+/// directory name, a Python module, or a file inside a shell script's text.
+#[must_use]
+pub fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> {
+    let is_local = |name: &&str| {
+        let module = name.split('.').next().unwrap_or_default();
+        let names = [(*name).to_owned(), module.to_owned(), format!("{module}.py")];
+        !name.starts_with('/') && names.iter().any(|one| !one.is_empty() && dir.join(one).exists())
+    };
+    let arguments = command.iter().skip(1).filter(|word| !word.starts_with('/'));
+    arguments.flat_map(|word| word.split([' ', '='])).find(is_local)
+}
+
+fn assignment(word: &str) -> Option<(&str, &str)> {
+    word.split_once('=').filter(|(name, _)| !name.contains(char::is_whitespace))
+}
+
+fn is_relative_path(word: &str, dir: &Path) -> bool {
+    let path = Path::new(word);
+    if word.is_empty() || path.is_absolute() {
+        return false;
+    }
+    let found = dir.join(path);
+    if found.exists() {
+        // The name of a directory may as well be a subcommand or a model's name.
+        return found.is_file() || word.contains('/') || word == "." || word == "..";
+    }
+    // A file that is yet to be created. `org/model` and a shell script's text are not.
+    let is_explicit = path.starts_with(".") || path.starts_with("..");
+    let has_directory = word.contains('/') && found.parent().is_some_and(Path::is_dir);
+    (is_explicit || has_directory) && !word.contains(char::is_whitespace)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::settings::split_words;
+
+    fn project() -> tempfile::TempDir {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::create_dir(dir.path().join("model")).unwrap();
+        for name in ["miner.py", "run", "my notes", "model/w.bin"] {
+            std::fs::write(dir.path().join(name), "").unwrap();
+        }
+        dir
+    }
+
+    #[test]
+    fn relative_paths_become_absolute_and_other_words_stay() {
+        let dir = project();
+        for (command, expected) in [
+            ("python3 miner.py 'my notes' other.py", "python3|D/miner.py|D/my notes|other.py"),
+            ("run run", "run|D/run"),
+            ("./run ./new model/new org/name", "D/run|D/new|D/model/new|org/name"),
+            ("x --w=model/w.bin F=run --n=3 --e= ''", "x|--w=D/model/w.bin|F=D/run|--n=3|--e=|"),
+            ("x model model/ . /bin/sh http://a/b", "x|model|D/model/|D|/bin/sh|http://a/b"),
+            ("sh -c './run --w=miner.py'", "sh|-c|./run --w=miner.py"),
+        ] {
+            let found = make_absolute(&split_words(command).unwrap(), dir.path()).unwrap();
+            assert_eq!(found.join("|").replace(dir.path().to_str().unwrap(), "D"), expected);
+        }
+    }
+
+    #[test]
+    fn arguments_that_may_depend_on_the_directory_are_found() {
+        let dir = project();
+        for (command, expected) in [
+            ("python3 miner.py --size 0.5 --w=model/w.bin", None),
+            ("python3 -m miner", Some("miner")),
+            ("python3 -m model.serve", Some("model.serve")),
+            ("x --weights=model", Some("model")),
+            ("sh -c 'exec python3 miner.py'", Some("miner.py")),
+        ] {
+            let words = make_absolute(&split_words(command).unwrap(), dir.path()).unwrap();
+            assert_eq!(ambiguous_argument(&words, dir.path()), expected, "{command}");
+        }
+    }
+
+    #[test]
+    fn a_tilde_is_expanded_in_words_and_values() {
+        let words = split_words("~/run --w=~/w ~5 'cd ~/x' 'a b=~/c'").unwrap();
+        let [run, weights] = ["~/run", "~/w"].map(|path| expand_text(path).unwrap());
+        let expected = [&run, &format!("--w={weights}"), "~5", "cd ~/x", "a b=~/c"];
+        assert_eq!(expand_home(&words).unwrap(), expected);
+        assert!(run.starts_with('/'), "{run}");
+        assert!(matches!(expand_home(&["~other/run".into()]), Err(PathError::OtherUser(_))));
+    }
+}

@@ -1,0 +1,121 @@
+//! Paths as users write them: with a `~` that no shell expanded, or relative to the working directory.
+
+pub mod command;
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+
+/// Why a path cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum PathError {
+    /// It begins with `~user`.
+    #[error("cannot expand {0:?}: only ~ and ~/ are supported, not ~user")]
+    OtherUser(PathBuf),
+    /// It begins with `~`, and the user has no home directory.
+    #[error("cannot expand {0:?}: HOME is not set to an absolute path")]
+    NoHome(PathBuf),
+    /// It has to be stored or passed on as text.
+    #[error("cannot use {0:?} here: the path is not valid UTF-8")]
+    NotText(PathBuf),
+    /// It is relative, and the working directory is gone.
+    #[error("cannot make {0:?} absolute: {1}")]
+    Relative(PathBuf, std::io::Error),
+}
+
+impl Diagnose for PathError {
+    fn code(&self) -> Code {
+        Code::USAGE
+    }
+
+    fn fault(&self) -> Fault {
+        Fault::Input
+    }
+
+    fn hint(&self) -> String {
+        match self {
+            Self::NotText(_) => "Rename it, or give the absolute path of a symbolic link to it.",
+            _ => "Write the path in full.",
+        }
+        .into()
+    }
+}
+
+/// Replaces a leading `~` with the user's home directory.
+///
+/// # Errors
+/// For `~user`, and when there is no home directory.
+pub fn expand_home(path: &Path) -> Result<PathBuf, PathError> {
+    expand(path, std::env::home_dir)
+}
+
+fn expand(path: &Path, home: impl FnOnce() -> Option<PathBuf>) -> Result<PathBuf, PathError> {
+    if !path.as_os_str().as_encoded_bytes().starts_with(b"~") {
+        return Ok(path.into());
+    }
+    let rest = path.strip_prefix("~").map_err(|_| PathError::OtherUser(path.into()))?;
+    let home = home().filter(|home| home.is_absolute());
+    let mut expanded = home.ok_or_else(|| PathError::NoHome(path.into()))?;
+    expanded.extend(rest);
+    if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        expanded.push("");
+    }
+    Ok(expanded)
+}
+
+/// [`expand_home`] for a path that is kept as text.
+///
+/// # Errors
+/// As [`expand_home`] and [`into_text`].
+pub fn expand_text(path: &str) -> Result<String, PathError> {
+    into_text(expand_home(Path::new(path))?)
+}
+
+/// The path as text that means the same in any working directory. Symbolic links are kept: the
+/// interpreter of a virtual environment is one.
+///
+/// # Errors
+/// When the working directory is gone, and as [`into_text`].
+pub fn absolute_text(path: &Path) -> Result<String, PathError> {
+    into_text(std::path::absolute(path).map_err(|error| PathError::Relative(path.into(), error))?)
+}
+
+/// The path as text, without loss.
+///
+/// # Errors
+/// When it is not UTF-8.
+pub fn into_text(path: PathBuf) -> Result<String, PathError> {
+    path.into_os_string().into_string().map_err(|path| PathError::NotText(path.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_leading_tilde_is_expanded() {
+        for (path, expected) in [
+            ("~", "/h"),
+            ("~/", "/h/"),
+            ("~/a/b", "/h/a/b"),
+            ("~//a/", "/h/a/"),
+            ("~/../a", "/h/../a"),
+            ("./~/a", "./~/a"),
+            ("a/~", "a/~"),
+            ("", ""),
+        ] {
+            let found = expand(Path::new(path), || Some("/h".into())).unwrap();
+            assert_eq!(found.as_os_str(), expected, "{path}");
+        }
+    }
+
+    #[test]
+    fn another_user_or_a_missing_home_is_refused() {
+        let refused = expand(Path::new("~other/a"), || Some("/h".into()));
+        assert!(matches!(refused, Err(PathError::OtherUser(_))), "{refused:?}");
+        for home in [None, Some(""), Some("~"), Some("relative")] {
+            let refused = expand(Path::new("~/a"), || home.map(Into::into));
+            assert!(matches!(refused, Err(PathError::NoHome(_))), "{home:?}: {refused:?}");
+        }
+    }
+}

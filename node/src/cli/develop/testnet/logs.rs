@@ -1,0 +1,148 @@
+//! `ganglion testnet logs`: prints and follows the logs of a testnet's nodes.
+
+use std::io::{self, Write as _};
+use std::os::fd::AsFd as _;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_base::text;
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
+use tokio::net::unix::pipe::Sender;
+use tokio::time::timeout;
+
+use super::{DirArgs, POLL, known};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::testnet::{process, spec};
+
+#[derive(Debug, Args)]
+pub(crate) struct LogsArgs {
+    /// Name of the node; all nodes if omitted
+    name: Option<String>,
+    /// Keep printing new lines until Ctrl-C; with --json, one object per line
+    #[arg(short, long)]
+    follow: bool,
+    /// Number of most recent lines to show
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    lines: usize,
+    #[command(flatten)]
+    dir: DirArgs,
+}
+
+/// One node's log, and how many of its bytes were read.
+struct Log {
+    node: String,
+    path: PathBuf,
+    read: u64,
+}
+
+pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure> {
+    let mut logs = select(args)?;
+    let mut lines = Vec::new();
+    for log in &logs {
+        let tail = process::tail(&log.path, args.lines);
+        lines.extend(tail.into_iter().map(|line| (log.node.clone(), line)));
+    }
+    if global.json && !args.follow {
+        let lines: Vec<_> = lines.iter().map(|(node, line)| entry(node, line)).collect();
+        return output::print_json(&json!({"schema": "ganglion/testnet-logs/1", "lines": lines}));
+    }
+    let render = |(node, line): (String, String)| match (global.json, &args.name) {
+        (true, _) => format!("{}\n", text::json(&entry(&node, &line).to_string())),
+        (false, Some(_)) => format!("{}\n", text::lines(&line)),
+        (false, None) => format!("{node}: {}\n", text::lines(&line)),
+    };
+    loop {
+        let text: String = lines.drain(..).map(render).collect();
+        if !args.follow {
+            return output::print(&text);
+        }
+        if !print_to_reader(&text)? || timeout(POLL, reader_gone()).await.is_ok() {
+            return Ok(());
+        }
+        for log in &mut logs {
+            let text = more(&log.path, &mut log.read).await.unwrap_or_default();
+            lines.extend(text.lines().map(|line| (log.node.clone(), line.to_owned())));
+        }
+    }
+}
+
+fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
+    let layout = args.dir.layout()?;
+    let state = known(&layout)?;
+    let all: Vec<&str> = state.nodes.iter().map(|node| node.name.as_str()).collect();
+    let names = match &args.name {
+        None => all,
+        Some(name) if all.contains(&name.as_str()) => vec![name.as_str()],
+        Some(name) => {
+            let hint = spec::did_you_mean(name, all.iter().copied());
+            return Err(Failure::input(Code::TESTNET_NODE, format!("there is no node {name:?}"))
+                .with_hint(hint));
+        }
+    };
+    let log = |name: &str| {
+        let path = layout.log(name);
+        let read = std::fs::metadata(&path).map_or(0, |meta| meta.len());
+        Log { node: name.to_owned(), path, read }
+    };
+    Ok(names.into_iter().map(log).collect())
+}
+
+fn entry(node: &str, line: &str) -> Value {
+    json!({"node": node, "line": line})
+}
+
+/// Prints `text`, and returns whether standard output still has a reader.
+fn print_to_reader(text: &str) -> Result<bool, Failure> {
+    let mut out = io::stdout().lock();
+    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
+        Err(error) => {
+            let sentence = format!("cannot write to standard output: {error}");
+            Err(Failure::environment(Code::OUTPUT, sentence))
+        }
+    }
+}
+
+/// Resolves when standard output is a pipe that lost its reader, so that `logs -f | grep -m1 WORD` also
+/// ends while the logs are quiet.
+async fn reader_gone() {
+    // The checked constructor would make standard output non-blocking. Nothing is written through this.
+    match io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked) {
+        Ok(out) => drop(out.ready(Interest::ERROR).await),
+        // A regular file cannot be watched.
+        Err(_) => std::future::pending().await,
+    }
+}
+
+/// The complete lines that were written after the offset `from`, which moves past them.
+async fn more(path: &Path, from: &mut u64) -> io::Result<String> {
+    let mut file = tokio::fs::File::open(path).await?;
+    file.seek(io::SeekFrom::Start(*from)).await?;
+    let mut bytes = Vec::new();
+    file.take(1 << 20).read_to_end(&mut bytes).await?;
+    let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
+    bytes.truncate(complete);
+    *from += complete as u64;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_followed_log_gives_whole_lines_once() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("log");
+        std::fs::write(&path, "one\ntw").unwrap();
+        let mut from = 0;
+        assert_eq!(more(&path, &mut from).await.unwrap(), "one\n");
+        assert_eq!(more(&path, &mut from).await.unwrap(), "");
+        std::fs::write(&path, "one\ntwo\nthree\n").unwrap();
+        assert_eq!(more(&path, &mut from).await.unwrap(), "two\nthree\n");
+    }
+}

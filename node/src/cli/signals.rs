@@ -1,0 +1,194 @@
+//! Signal handling for every command.
+//!
+//! By default SIGHUP, SIGINT, SIGQUIT and SIGTERM end the process by that signal, as for any Unix
+//! program. The handler exists to undo a password prompt's terminal mode first, and because a
+//! container's first process gets no default action.
+//!
+//! A command that has something to finish calls [`intercept`]. The first SIGHUP, SIGINT or SIGTERM is
+//! then a request to stop. SIGQUIT, a second Ctrl-C or the end of the grace period force the exit.
+//!
+//! A signal that was ignored at start, as under `nohup`, stays ignored. Shells ignore SIGINT and SIGQUIT
+//! in a script's background jobs only to keep the keyboard away, so those still accept `kill -INT`.
+
+use std::ffi::c_int;
+use std::fs::File;
+use std::io::{self, IsTerminal as _};
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock, OnceLock};
+use std::time::{Duration, Instant};
+
+use rustix::termios::{self, LocalModes, OptionalActions, Termios};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::iterator::SignalsInfo;
+use signal_hook::iterator::exfiltrator::WithRawSiginfo;
+use tokio::sync::watch;
+
+/// Linux's `si_code` of a signal from the terminal.
+const SI_KERNEL: c_int = 0x80;
+/// Wrappers such as `timeout` deliver one signal twice. A repeat within this time is not a second Ctrl-C.
+const DUPLICATE: Duration = Duration::from_millis(50);
+
+/// The last signal, or 0. The handler itself writes it, so it is current when `raise` returns.
+static RECEIVED: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
+static INTERCEPTED: OnceLock<Stop> = OnceLock::new();
+/// The controlling terminal and its mode at start.
+static TERMINAL: OnceLock<(File, Termios)> = OnceLock::new();
+
+/// A signal that asks the process to end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Signal(c_int);
+
+impl Signal {
+    /// Its name, such as `SIGTERM`.
+    pub(crate) fn name(self) -> &'static str {
+        signal_hook::low_level::signal_name(self.0).unwrap_or("a signal")
+    }
+
+    /// What happened, for a message.
+    pub(crate) const fn description(self) -> &'static str {
+        match self.0 {
+            SIGINT => "interrupted",
+            SIGHUP => "terminal closed",
+            _ => "terminated",
+        }
+    }
+
+    /// Ends the process by this signal, so that a calling shell also stops its loop or script.
+    pub(crate) fn exit(self) -> ! {
+        restore_terminal();
+        // The first process of a container cannot be killed by its own signal.
+        if std::process::id() != 1 {
+            let _ = signal_hook::low_level::emulate_default_handler(self.0);
+        }
+        signal_hook::low_level::exit(128 + self.0)
+    }
+}
+
+/// Requests to stop, for a command that called [`intercept`].
+#[derive(Debug)]
+pub(crate) struct Stop {
+    signal: watch::Sender<Option<Signal>>,
+    grace: Duration,
+}
+
+impl Stop {
+    /// The signal that asked to stop, if one has arrived.
+    pub(crate) fn received(&self) -> Option<Signal> {
+        *self.signal.borrow()
+    }
+
+    /// Waits for a request to stop; returns at once if one has arrived.
+    pub(crate) async fn requested(&self) -> Signal {
+        let mut changes = self.signal.subscribe();
+        loop {
+            if let Some(signal) = self.received() {
+                return signal;
+            }
+            // The sender is in `self`, so this cannot fail.
+            let _ = changes.changed().await;
+        }
+    }
+}
+
+/// From now on a signal asks the command to stop, and ends the process only after `grace`.
+pub(crate) fn intercept(grace: Duration) -> &'static Stop {
+    INTERCEPTED.get_or_init(|| Stop { signal: watch::Sender::new(None), grace })
+}
+
+/// Installs the handlers. After an error, signals keep their default actions.
+pub(super) fn install() -> io::Result<()> {
+    let mut signals = SignalsInfo::<WithRawSiginfo>::new([0; 0])?;
+    let handle = signals.handle();
+    let is_background_job = is_ignored(SIGINT) && is_ignored(SIGQUIT);
+    save_terminal();
+    std::thread::Builder::new().name("signals".into()).spawn(move || {
+        let mut first = None;
+        for info in signals.forever() {
+            let is_ignored = is_background_job
+                && info.si_signo == SIGINT
+                && (info.si_code == SI_KERNEL || INTERCEPTED.get().is_none());
+            if !is_ignored {
+                handle_signal(Signal(info.si_signo), &mut first);
+            }
+        }
+    })?;
+    for signal in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
+        if !is_ignored(signal) {
+            let number = signal.unsigned_abs() as usize;
+            signal_hook::flag::register_usize(signal, Arc::clone(&RECEIVED), number)?;
+            handle.add_signal(signal)?;
+        }
+    }
+    if is_background_job { handle.add_signal(SIGINT) } else { Ok(()) }
+}
+
+/// Ends the process if a signal has arrived that no command intercepts. Ctrl-C at a password prompt
+/// also makes the prompt fail, and that error must not win the race against the signal thread.
+pub(super) fn exit_if_pending() {
+    let signal = c_int::try_from(RECEIVED.load(Ordering::SeqCst)).unwrap_or(0);
+    if signal != 0 && INTERCEPTED.get().is_none() {
+        Signal(signal).exit();
+    }
+}
+
+/// `first` is when the request to stop arrived.
+fn handle_signal(signal: Signal, first: &mut Option<Instant>) {
+    let Some(stop) = INTERCEPTED.get().filter(|_| signal.0 != SIGQUIT) else { signal.exit() };
+    match first {
+        Some(at) if signal.0 == SIGINT && at.elapsed() > DUPLICATE => signal.exit(),
+        Some(_) => {}
+        None => {
+            let now = *first.insert(Instant::now());
+            stop.signal.send_replace(Some(signal));
+            let deadline = std::thread::Builder::new().spawn(move || {
+                while let Some(left) = stop.grace.checked_sub(now.elapsed()) {
+                    std::thread::park_timeout(left);
+                }
+                signal.exit()
+            });
+            // Without that thread the command still stops, only with no deadline.
+            drop(deadline);
+        }
+    }
+}
+
+/// Whether this process ignores `signal`. Safe Rust cannot ask `sigaction`.
+fn is_ignored(signal: c_int) -> bool {
+    let status = std::fs::read("/proc/self/status").unwrap_or_default();
+    let status = String::from_utf8_lossy(&status);
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    match mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()) {
+        Some(mask) => (mask >> (signal - 1)) & 1 == 1,
+        // Without /proc: a child inherits ignored signals, and survives them.
+        None if signal == SIGHUP => Command::new("/bin/sh")
+            .args(["-c", "kill -s HUP $$"])
+            .stdin(Stdio::null())
+            .status()
+            .is_ok_and(|status| status.success()),
+        None => false,
+    }
+}
+
+fn save_terminal() {
+    // Passwords are asked for only if standard input is a terminal.
+    if io::stdin().is_terminal()
+        && let Ok(terminal) = File::open("/dev/tty")
+        && let Ok(mode) = termios::tcgetattr(&terminal)
+    {
+        let _ = TERMINAL.set((terminal, mode));
+    }
+}
+
+/// Undoes the mode of a password prompt, but not that of a pager or of the shell in the foreground.
+fn restore_terminal() {
+    let Some((terminal, mode)) = TERMINAL.get() else { return };
+    let off_at_prompt = LocalModes::ECHO | LocalModes::ICANON | LocalModes::ISIG;
+    let at_prompt =
+        termios::tcgetattr(terminal).is_ok_and(|now| !now.local_modes.intersects(off_at_prompt));
+    if at_prompt && termios::tcgetpgrp(terminal) == Ok(rustix::process::getpgrp()) {
+        // The part of a password that was typed must not reach the shell.
+        let _ = termios::tcflush(terminal, termios::QueueSelector::IFlush);
+        let _ = termios::tcsetattr(terminal, OptionalActions::Now, mode);
+    }
+}
