@@ -137,6 +137,13 @@ def hyperparameters(table):
     return values
 
 
+def consensus_mode(table):
+    """Field 31 is optional, so it is encoded even if it is zero."""
+    if "liquid_alpha_consensus_mode" not in table:
+        return b""
+    return varint(31 << 3) + varint(("current", "previous", "auto").index(table["liquid_alpha_consensus_mode"]))
+
+
 def merkle(leaves):
     nodes = [blake3(b"\0" + leaf) for leaf in leaves]
     while len(nodes) > 1:
@@ -153,6 +160,7 @@ def derive(text):
         members = participants(text, manifest)
         rules = hyperparameters(manifest["hyperparameters"])
         named = dict(zip((name for name, _ in HYPERPARAMETERS), rules))
+        rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"])]
         phases = [manifest["phases"][name] for name in PHASES]
         task = manifest["task"]
         task = [
@@ -168,7 +176,7 @@ def derive(text):
     except (KeyError, ValueError, TypeError, AttributeError, StopIteration, ArithmeticError) as error:
         raise NoManifest(f"it is no manifest: {error!r}") from None
     subnet = tagged("ganglion/subnet", encode(
-        1, name, salt, genesis_time, epoch_ms, message(phases), message(task), message(rules),
+        1, name, salt, genesis_time, epoch_ms, message(phases), message(task), rules,
         [encode(*one) for one in members],
         [encode(coldkey, balance) for coldkey, balance in sorted(balances.items())], owner, parent,
     ))
@@ -183,7 +191,7 @@ def derive(text):
         seed = tail or bytes(32)
         row = encode(hotkey, coldkey, role, stake, int(role == 1), 0, 0, seed, 0, 0, TAKE_MAX)
         rows[3].append((uid.to_bytes(2, "big"), row))
-    rows[12] = [(b"", encode(message(rules), epoch_ms, message(phases)))]
+    rows[12] = [(b"", encode(rules, epoch_ms, message(phases)))]
 
     def stage(table):
         return merkle([len(key).to_bytes(2, "big") + key + value for key, value in rows[table]])

@@ -55,7 +55,8 @@ impl Topic {
         match self {
             Self::Agreement => limits::AGREEMENT_BYTES,
             Self::Peers => RECORD_BYTES,
-            Self::Tasks | Self::Outputs | Self::Weights | Self::Ops => limits::ITEM_BYTES,
+            Self::Ops => limits::REGISTRY_ITEM_BYTES,
+            Self::Tasks | Self::Outputs | Self::Weights => limits::ITEM_BYTES,
         }
     }
 

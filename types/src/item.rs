@@ -216,7 +216,9 @@ impl Body {
             Kind::Weights => Self::Weights(Canonical::from_bytes(bytes, limit)?),
             Kind::WeightCommit => Self::WeightCommit(Canonical::from_bytes(bytes, limit)?),
             Kind::WeightReveal => Self::WeightReveal(Canonical::from_bytes(bytes, limit)?),
-            Kind::RegistryOp => Self::RegistryOp(Canonical::from_bytes(bytes, limit)?),
+            Kind::RegistryOp => {
+                Self::RegistryOp(Canonical::from_bytes(bytes, limits::REGISTRY_ITEM_BYTES)?)
+            }
             Kind::Evidence => Self::Evidence(Box::new(Canonical::from_bytes(bytes, limit)?)),
             Kind::TaskBatch => Self::TaskBatch(Canonical::from_bytes(bytes, limit)?),
             Kind::OutputCommit => Self::OutputCommit(Canonical::from_bytes(bytes, limit)?),

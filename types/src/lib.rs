@@ -72,7 +72,9 @@ pub use ids::{
 };
 pub use item::{Body, Item, Kind};
 pub use list::{InclusionList, ListBody};
-pub use manifest::{GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec, Timing};
+pub use manifest::{
+    ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec, Timing,
+};
 pub use merkle::MerkleProof;
 pub use op::{Operation, RegistryOp};
 pub use parameters::{Change, Parameter, ParameterClass, Parameters};

@@ -1,7 +1,10 @@
 //! Size and count limits for network messages. `docs/spec/limits.md` shows how they are derived.
 
-/// Bytes of one signed item on the wire: the largest is an output batch of inline payloads.
+/// Bytes of one signed item on the wire, such as an output batch of inline payloads. Only a registry
+/// snapshot may be larger.
 pub const ITEM_BYTES: usize = 128 * 1024;
+/// Bytes of the largest item: a registry snapshot with [`EXTERNAL_MEMBERS_MAX`] members of 96 bytes.
+pub const REGISTRY_ITEM_BYTES: usize = 256 * 1024;
 /// Bytes of one agreement message: a proposal with the largest cut.
 pub const AGREEMENT_BYTES: usize = 256 * 1024;
 /// Bytes of one request or response.
@@ -43,8 +46,10 @@ pub const LIST_OPERATIONS: usize = 256;
 pub const LIST_OBSERVATIONS: usize = LIST_OPERATIONS / 2;
 /// Snapshots of another chain's registry that one list may name: no more can be observed by 1/3 each.
 pub const LIST_SNAPSHOTS: usize = 2;
-/// Members of another chain's registry: a snapshot stays within [`ITEM_BYTES`], and four times what subtensor allows.
+/// Members of another chain's registry, unless the manifest sets `registry.max_uids`.
 pub const EXTERNAL_MEMBERS: usize = 1024;
+/// Largest `registry.max_uids`, and the most uids that subtensor allows.
+pub const EXTERNAL_MEMBERS_MAX: usize = 2500;
 /// Parameters that one revision may change.
 pub const REVISION_CHANGES: usize = 32;
 /// Evidence one list may name.
@@ -90,7 +95,7 @@ pub const PUSH_MESSAGES: usize = 64;
 pub const SECTIONS: usize = 3;
 /// Ids of one section in one answer about differences: 34 KiB.
 pub const SECTION_IDS: usize = 1_024;
-/// Bytes of items and messages in one trade, each way: eight of the largest items.
+/// Bytes of items and messages in one trade, each way: four of the largest items.
 pub const RECONCILIATION_BYTES: usize = 1024 * 1024;
 
 /// Former name of [`RECONCILIATION_BYTES`].

@@ -4,7 +4,7 @@
 //! The number is the field number in the published `Hyperparameters`; 100 is the epoch length and 101
 //! to 108 are the phases (`docs/spec/manifest.md`).
 
-use crate::manifest::{Hyperparameters, Manifest, Timing, Violation};
+use crate::manifest::{ConsensusMode, Hyperparameters, Manifest, Timing, Violation};
 use crate::{Rao, proto};
 
 /// One parameter's new value.
@@ -72,8 +72,8 @@ impl Parameters {
         Parameter::of(number).map(|parameter| (parameter.read)(self))
     }
 
-    /// Changes one parameter. `false`, and no change, for an unknown number or for a value that its
-    /// field cannot hold; bounds are told by [`violations`](Self::violations).
+    /// Changes one parameter. `false`, and no change, for an unknown number, for a value that its
+    /// field cannot hold, or for an optional field that the manifest omits; bounds are told by [`violations`](Self::violations).
     #[must_use]
     pub fn set(&mut self, change: &Change) -> bool {
         Parameter::of(change.parameter).is_some_and(|one| (one.write)(self, change.value))
@@ -187,6 +187,24 @@ impl Word for Rao {
     }
 }
 
+/// An absent mode reads as the default and stays absent: in such a subnet the number is unknown, as
+/// it is to nodes that predate the mode.
+impl Word for Option<ConsensusMode> {
+    fn to_word(self) -> u64 {
+        self.unwrap_or_default().number().into()
+    }
+
+    fn from_word(word: u64) -> Option<Self> {
+        ConsensusMode::from_number(word).map(Some)
+    }
+
+    fn put(&mut self, word: u64) -> bool {
+        let Some(mode) = self.and(Self::from_word(word)) else { return false };
+        *self = mode;
+        true
+    }
+}
+
 macro_rules! parameter {
     ($number:literal, $name:literal, $class:ident, $($field:ident).+) => {
         Parameter {
@@ -242,6 +260,12 @@ impl Parameter {
         parameter!(28, "unbonding_epochs", Committee, hyperparameters.unbonding_epochs),
         parameter!(29, "slash_fraction", Committee, hyperparameters.slash_fraction),
         parameter!(30, "revision_delay", Committee, hyperparameters.revision_delay),
+        parameter!(
+            31,
+            "liquid_alpha_consensus_mode",
+            Owner,
+            hyperparameters.liquid_alpha_consensus_mode
+        ),
         parameter!(100, "epoch_length", Committee, timing.epoch_ms),
         parameter!(101, "phases.commit_deadline", Committee, timing.phases.commit_deadline),
         parameter!(102, "phases.margin", Committee, timing.phases.margin),
@@ -275,7 +299,11 @@ mod tests {
 
     fn parameters() -> Parameters {
         let timing = Timing { epoch_ms: 10_000, phases: Phases::default() };
-        Parameters { hyperparameters: Hyperparameters::default(), timing }
+        let hyperparameters = Hyperparameters {
+            liquid_alpha_consensus_mode: Some(ConsensusMode::Current),
+            ..Hyperparameters::default()
+        };
+        Parameters { hyperparameters, timing }
     }
 
     #[test]
@@ -301,7 +329,7 @@ mod tests {
     /// A hyperparameter's number is the tag that it is encoded under.
     #[test]
     fn numbers_are_those_of_the_published_fields() {
-        let before = Hyperparameters::default().to_proto().encode_to_vec();
+        let before = parameters().hyperparameters.to_proto().encode_to_vec();
         for one in Parameter::ALL.iter().filter(|one| one.number < 100) {
             let mut changed = parameters();
             let value = 1 - changed.get(one.number).unwrap().min(1);
@@ -335,5 +363,17 @@ mod tests {
             assert!(!all.set(&Change { parameter, value }), "{parameter}");
         }
         assert_eq!(all, parameters());
+    }
+
+    #[test]
+    fn the_consensus_mode_changes_only_if_the_manifest_has_it() {
+        let change = |value| Change { parameter: 31, value };
+        let mut with = parameters();
+        assert!(with.set(&change(2)) && !with.set(&change(3)));
+        assert_eq!(with.hyperparameters.liquid_alpha_consensus_mode, Some(ConsensusMode::Auto));
+        let mut without = Parameters { hyperparameters: Hyperparameters::default(), ..with };
+        assert!(!without.set(&change(0)) && !without.set(&change(1)));
+        assert_eq!(without.hyperparameters, Hyperparameters::default());
+        assert_eq!(without.get(31), Some(0));
     }
 }

@@ -77,8 +77,9 @@ pub struct ExternalMember {
 
 /// The registry of one subnet of another chain, as it stood in one block.
 ///
-/// Invariants, once decoded or made: at most [`limits::EXTERNAL_MEMBERS`] members, strictly rising by uid, each below
-/// [`limits::UIDS`], no hotkey twice, stakes together below [`Rao::SUPPLY_MAX`].
+/// Invariants, once decoded or made: at most [`limits::EXTERNAL_MEMBERS_MAX`] members, strictly rising by uid, each below
+/// [`limits::UIDS`], no hotkey twice, stakes together below [`Rao::SUPPLY_MAX`]. A subnet admits only
+/// snapshots within its own [limit](crate::Hyperparameters::registry_limit).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExternalRegistry {
     genesis: Digest,
@@ -132,8 +133,8 @@ impl ExternalRegistry {
         netuid: u16,
         members: Vec<ExternalMember>,
     ) -> Result<Self, DecodeError> {
-        if members.len() > limits::EXTERNAL_MEMBERS {
-            return Err(DecodeError::field("members", "has too many entries"));
+        if members.len() > limits::EXTERNAL_MEMBERS_MAX {
+            return Err(DecodeError::field("members", "must have at most 2500 entries"));
         }
         if !members.is_sorted_by(|a, b| a.uid < b.uid) {
             return Err(DecodeError::field("members", "must be strictly ascending by uid"));
@@ -227,8 +228,8 @@ impl Canonical for ExternalRegistry {
     }
 
     fn from_proto(proto: proto::ExternalRegistry) -> Result<Self, DecodeError> {
-        if proto.members.len() > limits::EXTERNAL_MEMBERS {
-            return Err(DecodeError::field("members", "has too many entries"));
+        if proto.members.len() > limits::EXTERNAL_MEMBERS_MAX {
+            return Err(DecodeError::field("members", "must have at most 2500 entries"));
         }
         let members = proto.members.iter().map(from_proto).collect::<Result<_, _>>()?;
         let block = (proto.height, codec::hash32("block", &proto.block, Digest::new)?);
@@ -262,6 +263,7 @@ fn from_proto(member: &proto::ExternalMember) -> Result<ExternalMember, DecodeEr
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Body, Epoch, Item, Operation, RegistryOp, SubnetId};
 
     fn member(uid: u16, key: u8, stake: u64) -> ExternalMember {
         ExternalMember {
@@ -320,7 +322,7 @@ mod tests {
 
     #[test]
     fn what_no_registry_can_be_is_refused() {
-        let many = (0..1_025_u16).map(|uid| ExternalMember {
+        let many = (0..2_501_u16).map(|uid| ExternalMember {
             hotkey: Hotkey::new(*tagged_hash("x", &[&uid.to_be_bytes()]).as_bytes()),
             ..member(uid, 0, 1)
         });
@@ -339,6 +341,21 @@ mod tests {
                 other => panic!("{other:?}"),
             }
         }
-        assert_eq!(registry(many.take(1_024).collect()).unwrap().members().len(), 1_024);
+        assert_eq!(registry(many.take(2_500).collect()).unwrap().members().len(), 2_500);
+    }
+
+    #[test]
+    fn the_largest_snapshot_fits_one_item() {
+        let widest = |uid: u16| ExternalMember {
+            hotkey: Hotkey::new(*tagged_hash("x", &[&uid.to_be_bytes()]).as_bytes()),
+            registered_at: u64::MAX,
+            ..member(uid, 0, Rao::SUPPLY_MAX.get() / 2_501)
+        };
+        let registry = registry((1_596..4_096).map(widest).collect()).unwrap();
+        let operation = Operation::ProvideRegistry { registry };
+        let op = RegistryOp { signer: [1; 32], nonce: 0, valid_until: Epoch::new(9), operation };
+        let item = Item::unsigned(SubnetId::new([2; 32]), Body::RegistryOp(op));
+        assert!(item.encoded_len() > limits::ITEM_BYTES);
+        assert_eq!(Item::from_bytes(&item.to_bytes(), limits::REGISTRY_ITEM_BYTES), Ok(item));
     }
 }

@@ -137,6 +137,21 @@ fn what_the_runtime_encodes_is_what_we_decode() {
 }
 
 #[test]
+fn a_registry_of_2500_uids_is_read_and_a_larger_one_is_refused() {
+    let metadata = golden::metadata();
+    let read = |uids: u16| {
+        let hotkey = |uid: u16| Value::from_bytes(uid.to_be_bytes().repeat(16));
+        let mut given = lists(&vec![ROWS[0]; uids.into()]);
+        given.retain(|(name, _)| *name != "hotkeys");
+        given.push(("hotkeys", Value::unnamed_composite((0..uids).map(hotkey))));
+        registry(&answer(&metadata, given), &metadata, PLACE, 11)
+    };
+    assert_eq!(read(2_500).unwrap().members().len(), 2_500);
+    let error = read(2_501).unwrap_err().to_string();
+    assert!(error.contains("at most 2500"), "{error}");
+}
+
+#[test]
 fn what_is_no_registry_is_refused_by_name() {
     let metadata = golden::metadata();
     let refused = |bytes: &[u8], netuid| registry(bytes, &metadata, PLACE, netuid).unwrap_err();

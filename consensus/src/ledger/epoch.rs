@@ -77,6 +77,9 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
     let paid = split(shared, &claimed);
 
     state.bonds.clone_from(&output.bonds);
+    if state.hyperparameters().liquid_alpha_consensus_mode.is_some() {
+        state.consensus = Some(output.consensus.clone());
+    }
     state.chain.last_mechanism_step = state.next_epoch();
     let permits = state.external_permits().unwrap_or(output.new_validator_permit.clone());
     grant_permits(state, &permits);
@@ -125,7 +128,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let hidden = rules.commit_reveal_weights_enabled;
     let commits: Vec<u64> =
         (0..state.uid_count()).map(|uid| oldest(Uid::new(uid)).unwrap_or(u64::MAX)).collect();
-    yuma::run(&EpochInput {
+    let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
         last_mechanism_step_block: state.chain.last_mechanism_step.get(),
@@ -153,7 +156,9 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
             alpha_high: rules.alpha_high,
             alpha_sigmoid_steepness: rules.alpha_sigmoid_steepness,
         },
-    })
+    };
+    let mode = rules.liquid_alpha_consensus_mode.unwrap_or_default();
+    yuma::run_with_mode(&input, mode, state.consensus.as_deref().unwrap_or_default())
 }
 
 fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<Share> {

@@ -7,6 +7,7 @@ use ganglion_types::{
     Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, limits,
 };
 
+use super::admission::Inadmissible;
 use super::state::{Newcomer, Participant, State, index};
 use crate::yuma::SparseRow;
 
@@ -36,6 +37,15 @@ impl State {
     #[must_use]
     pub fn registry_digest(&self) -> Digest {
         self.external.as_ref().map_or(Digest::ZERO, |external| external.point.digest)
+    }
+
+    /// Checks a snapshot against the subnet's limit on members.
+    ///
+    /// # Errors
+    /// [`Inadmissible::RegistrySize`].
+    pub fn admit_registry_size(&self, registry: &ExternalRegistry) -> Result<(), Inadmissible> {
+        let (members, limit) = (registry.members().len(), self.hyperparameters().registry_limit());
+        if members > limit { Err(Inadmissible::RegistrySize { members, limit }) } else { Ok(()) }
     }
 
     /// Permits by uid as that chain gives them, to validators whose hotkey signed for itself, at most a committee; the most

@@ -32,6 +32,7 @@ mod external;
 #[path = "../../tests/fixture/mod.rs"]
 mod fixture;
 mod former;
+mod hotkey_changes;
 mod preflight;
 mod receipt;
 mod result;
@@ -54,6 +55,7 @@ pub use execute::{
 };
 pub use external::External;
 pub use former::Former;
+pub use hotkey_changes::HotkeyChanges;
 pub use preflight::{Preflight, preflight};
 pub use receipt::{Failure, Outcome, Receipt};
 pub use result::{EpochResult, ResultHeader, ResultRow};

@@ -137,7 +137,9 @@ impl State {
 
     fn changed(&self, mut parameters: Parameters, changes: &[Change]) -> Option<Parameters> {
         let set = changes.iter().all(|change| parameters.set(change));
-        let room = parameters.hyperparameters.max_allowed_uids >= self.uid_count();
+        let rules = &parameters.hyperparameters;
+        // With `registry.max_uids`, that field bounds the uids instead.
+        let room = rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
         (set && room && parameters.violations(&self.manifest).is_empty()).then_some(parameters)
     }
 

@@ -178,6 +178,8 @@ pub struct State {
     pub(super) slots: Vec<Option<Participant>>,
     pub(super) weights: Vec<SparseRow>,
     pub(super) bonds: Vec<SparseRow>,
+    /// The last epoch's consensus by uid, if the manifest has a consensus mode; `None` at genesis.
+    pub(super) consensus: Option<Vec<u16>>,
     pub(super) commits: BTreeMap<CommitKey, Commit>,
     pub(super) delegations: BTreeMap<(Uid, Coldkey), Rao>,
     pub(super) entering: BTreeMap<(Hotkey, Coldkey), Rao>,
@@ -246,6 +248,7 @@ impl State {
             accounts,
             weights: vec![SparseRow::new(); slots.len()],
             bonds: vec![SparseRow::new(); slots.len()],
+            consensus: None,
             commits: BTreeMap::new(),
             delegations: BTreeMap::new(),
             entering: BTreeMap::new(),
@@ -534,6 +537,9 @@ impl State {
     /// Clears all that was said by and about a uid: its rows and its columns.
     pub(super) fn forget(&mut self, uid: Uid) {
         self.silence(uid);
+        if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
+            *value = 0;
+        }
         let bonds = if injected::is(Bug::BondsInherited) { &mut [][..] } else { &mut self.bonds };
         for row in self.weights.iter_mut().chain(bonds) {
             row.retain(|(target, _)| *target != uid.get());

@@ -11,6 +11,7 @@ use super::matrix::{ColumnDivisors, ColumnSums, Row, Rows};
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Shares<'a> {
     pub(super) active_stake: &'a [Q],
+    /// The consensus that liquid alpha uses.
     pub(super) consensus: &'a [Q],
     pub(super) incentive: &'a [Q],
 }

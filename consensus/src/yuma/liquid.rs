@@ -1,12 +1,25 @@
 //! Liquid alpha: bonds that move faster the further a validator is from consensus
 //! (`docs/spec/yuma.md`, "Liquid alpha").
 
+use ganglion_types::ConsensusMode;
+
 use super::fixed::{Q, exp, reciprocal};
-use super::input::Hyperparameters;
+use super::input::{EpochInput, Hyperparameters};
 use super::matrix::{ColumnSums, Row, Rows};
 
 /// Exponentials evaluated together; four keep the multiplier busy and fit the registers.
 const LANES: usize = 4;
+
+/// The stored consensus, padded or cut to the current uids, if `mode` selects it and there is one.
+pub(super) fn previous_consensus(
+    input: &EpochInput<'_>,
+    mode: ConsensusMode,
+    stored: &[u16],
+) -> Option<Vec<Q>> {
+    let is_selected = mode.uses_previous(input.parameters.bonds_penalty) && !stored.is_empty();
+    let padded = stored.iter().copied().chain(std::iter::repeat(0));
+    is_selected.then(|| padded.take(usize::from(input.n)).map(Q::proportion).collect())
+}
 
 /// The new bonds. Only entries of `weights` produce one, in their order: a prior bond without a
 /// weight is lost, one with an explicit zero weight decays.

@@ -30,6 +30,8 @@ mod weights;
 
 pub use input::{EpochInput, Hyperparameters, SparseRow, YumaError};
 
+use ganglion_types::ConsensusMode;
+
 use bonds::{Bonds, Shares};
 use fixed::Q;
 use weights::Judgement;
@@ -83,6 +85,20 @@ pub struct EpochOutput {
 /// # Errors
 /// [`YumaError`] when the input is malformed or leaves the range of the specified arithmetic.
 pub fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
+    run_with_mode(input, ConsensusMode::Current, &[])
+}
+
+/// Runs one epoch in which `mode` selects the consensus for liquid alpha.
+///
+/// `stored` is [`EpochOutput::consensus`] of the previous epoch, of any length; empty if there is none.
+///
+/// # Errors
+/// As [`run`].
+pub fn run_with_mode(
+    input: &EpochInput<'_>,
+    mode: ConsensusMode,
+    stored: &[u16],
+) -> Result<EpochOutput, YumaError> {
     input.validate()?;
     let stake = stake::normalised(input)?;
     let active = stake::activity(input);
@@ -96,8 +112,9 @@ pub fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
 
     let penalty = Q::proportion(input.parameters.bonds_penalty);
     let bond_weights = weights::for_bonds(masked, &consensus, penalty);
-    let shares =
-        Shares { active_stake: &active_stake, consensus: &consensus, incentive: &incentive };
+    let previous = liquid::previous_consensus(input, mode, stored);
+    let selected = previous.as_ref().unwrap_or(&consensus);
+    let shares = Shares { active_stake: &active_stake, consensus: selected, incentive: &incentive };
     let Bonds { stored, dividends } =
         bonds::update(input, bond_weights, &shares, &new_validator_permit)?;
 

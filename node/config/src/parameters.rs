@@ -3,7 +3,7 @@
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::document::Field;
 use ganglion_base::units;
-use ganglion_types::{Change, Parameter, Rao};
+use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
 use crate::manifest::fields;
 
@@ -69,6 +69,7 @@ enum Form {
     Units,
     Duration,
     Flag,
+    Mode,
     Number,
 }
 
@@ -81,13 +82,14 @@ fn field(parameter: &Parameter) -> Option<&'static Field> {
         }
         None => (&fields::HYPERPARAMETERS, parameter.name),
     };
-    all.iter().find(|field| field.key == key)
+    all.iter().chain([&fields::LIQUID_ALPHA_CONSENSUS_MODE]).find(|field| field.key == key)
 }
 
 fn form(parameter: &Parameter) -> Form {
     match unit(parameter) {
         "duration" => Form::Duration,
         "true or false" => Form::Flag,
+        "mode" => Form::Mode,
         unit if unit.starts_with("units") => Form::Units,
         _ => Form::Number,
     }
@@ -106,6 +108,8 @@ pub fn show(parameter: &Parameter, value: u64) -> String {
         Form::Units => Rao::new(value).to_string(),
         Form::Duration => units::show_ms(value),
         Form::Flag => (value != 0).to_string(),
+        Form::Mode => ConsensusMode::from_number(value)
+            .map_or_else(|| value.to_string(), |mode| mode.name().into()),
         Form::Number => value.to_string(),
     }
 }
@@ -125,6 +129,7 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         Form::Units => value.parse::<Rao>().ok().map(Rao::get),
         Form::Duration => units::parse_ms(value).ok(),
         Form::Flag => value.parse::<bool>().ok().map(u64::from),
+        Form::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
         Form::Number => value.replace('_', "").parse().ok(),
     };
     let field = field(parameter);
@@ -171,6 +176,7 @@ mod tests {
             ("emission=12.5", 1, 12_500_000_000, "12.5"),
             ("kappa=32_767", 2, 32_767, "32767"),
             ("yuma3_enabled=false", 3, 0, "false"),
+            ("liquid_alpha_consensus_mode=auto", 31, 2, "auto"),
             ("min_burn=0.000000001", 26, 1, "0.000000001"),
             ("epoch_length=\"1m30s\"", 100, 90_000, "1m30s"),
             (" phases.vote = 60", 107, 60, "60"),
@@ -189,6 +195,7 @@ mod tests {
             ("kappa=half", "invalid value \"half\" for kappa", "u16 fraction"),
             ("emission=-1", "invalid value \"-1\" for emission", "units"),
             ("epoch_length=10", "invalid value \"10\" for epoch_length", "2s to 24h"),
+            ("liquid_alpha_consensus_mode=1", "invalid value \"1\"", "current, previous or auto"),
             ("yuma3_enabled=1", "invalid value \"1\" for yuma3_enabled", "true or false"),
         ] {
             let error = parse(text).unwrap_err();

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use ganglion_consensus::agreement::Watermark;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_http::stranded_text;
 use ganglion_p2p as p2p;
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
@@ -326,6 +326,9 @@ impl Host for NodeHost {
         let start = Instant::now();
         self.tally = Tally::of(commit, &self.view.state());
         self.keeper.commit(commit)?;
+        let changes =
+            HotkeyChanges::between(&self.view.state(), &commit.state, &commit.bundle.items);
+        self.view.update(|view| _ = changes.apply(&mut view.scores));
         self.metrics.store_commit(start.elapsed());
         self.keeper.prune(&commit.state)?;
         self.compact(&commit.state);

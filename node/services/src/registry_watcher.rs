@@ -111,6 +111,11 @@ impl RegistryWatcher {
             Ok(registry) => registry,
             Err(error) => return self.failed(error),
         };
+        // Reading takes time: what counts is the epoch that is open now.
+        let state = Arc::clone(&self.view.now().state);
+        if let Err(reason) = state.admit_registry_size(&registry) {
+            return self.failed(reason.to_string());
+        }
         counter!(READS, "result" => "read").increment(1);
         gauge!(HEIGHT, "of" => "read").set(registry.height() as f64);
         let digest = registry.digest();
@@ -119,8 +124,6 @@ impl RegistryWatcher {
             digest: Some(digest.to_hex()),
             error: None,
         });
-        // Reading takes time: what counts is the epoch that is open now.
-        let state = Arc::clone(&self.view.now().state);
         let taken = state.external().map(|external| external.point);
         if let Some(point) = taken {
             gauge!(HEIGHT, "of" => "taken").set(point.height as f64);
@@ -326,6 +329,22 @@ mod tests {
         assert_eq!(taken.drain(), []);
         observer.observe().await;
         assert_eq!(names(&taken.drain()).len(), 2);
+    }
+
+    #[tokio::test]
+    async fn a_registry_above_the_limit_is_not_reported_and_the_error_names_the_field() {
+        let first = registry(300, [60, 40]).members()[0];
+        let member = |uid: u16| {
+            let hotkey = Hotkey::new(*tagged_hash("miner", &[&uid.to_be_bytes()]).as_bytes());
+            ExternalMember { uid: Uid::new(uid), hotkey, ..first }
+        };
+        let members = (0..1_025).map(member).collect();
+        let large = ExternalRegistry::new(GENESIS, (300, Digest::ZERO), 11, members).unwrap();
+        let (mut observer, taken) = observer(1, &following(SOURCE), vec![Ok(large)]);
+        observer.observe().await;
+        assert_eq!(taken.drain(), []);
+        let error = seen_now(&observer.seen()).error.unwrap();
+        assert!(error.contains("1025 uids") && error.contains("registry.max_uids"), "{error}");
     }
 
     #[tokio::test]

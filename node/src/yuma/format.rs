@@ -1,7 +1,8 @@
 //! The vector format: the cases read from each line and the results written for them.
 
 use ganglion_consensus::yuma::{EpochInput, EpochOutput, Hyperparameters, SparseRow};
-use serde::de::DeserializeOwned;
+use ganglion_types::ConsensusMode;
+use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::error::{Location, Rule, VectorError};
@@ -143,6 +144,18 @@ state! {
     optional {
         stake_frac: Vec<u64>,
         commit_blocks: Vec<u64>,
+        liquid_alpha_consensus_mode: Mode,
+        previous_consensus: Vec<u16>,
+    }
+}
+
+/// A [`ConsensusMode`], written as its name.
+#[derive(Clone, Copy, Debug)]
+struct Mode(ConsensusMode);
+
+impl<'de> Deserialize<'de> for Mode {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        String::deserialize(from)?.parse().map(Self).map_err(D::Error::custom)
     }
 }
 
@@ -203,9 +216,16 @@ impl State {
         })
     }
 
+    /// The consensus mode of liquid alpha, and the consensus stored by the previous step.
+    pub(super) fn consensus_mode(&self) -> (ConsensusMode, &[u16]) {
+        let mode = self.liquid_alpha_consensus_mode.map(|mode| mode.0).unwrap_or_default();
+        (mode, self.previous_consensus.as_deref().unwrap_or_default())
+    }
+
     /// Takes over what the next epoch reads from the last one.
     pub(super) fn advance(&mut self, output: &EpochOutput) {
         self.bonds.clone_from(&output.bonds);
+        self.previous_consensus = Some(output.consensus.clone());
         self.validator_permit.clone_from(&output.new_validator_permit);
     }
 }

@@ -113,12 +113,14 @@ impl Player {
     fn play(&mut self, set: StepState) -> Result<EpochOutput, VectorError> {
         set.apply(&mut self.state).map_err(|rule| self.refuse(rule))?;
         let input = self.state.input().map_err(|rule| self.refuse(rule))?;
-        let output = yuma::run(&input).map_err(|source| VectorError::Epoch {
-            place: self.place.clone(),
-            case: self.id.clone(),
-            step: self.step,
-            source,
-        })?;
+        let (mode, stored) = self.state.consensus_mode();
+        let output =
+            yuma::run_with_mode(&input, mode, stored).map_err(|source| VectorError::Epoch {
+                place: self.place.clone(),
+                case: self.id.clone(),
+                step: self.step,
+                source,
+            })?;
         self.state.advance(&output);
         self.step += 1;
         Ok(output)

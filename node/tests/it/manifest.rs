@@ -394,6 +394,31 @@ fn a_manifest_without_participants_is_written_to_be_edited() {
 }
 
 #[test]
+fn the_consensus_mode_and_the_registry_limit_are_optional_and_shown() {
+    let (ganglion, text) = subnet();
+    let show =
+        |text: &str| ganglion.json(&["subnet", "show", &ganglion.file("m.toml", text, 0o644)]);
+    let mode = "liquid_alpha_consensus_mode";
+    assert!(show(&text)["hyperparameters"][mode].is_null());
+    let flag = "--liquid-alpha-consensus-mode";
+    let new = ["subnet", "new", "--name", "a", "--participants", "entries.toml", flag, "auto"];
+    let written = ganglion.ok(&[&new[..], &["--out", "-"]].concat());
+    assert_eq!(show(&written)["hyperparameters"][mode], "auto");
+    let unknown = written.replace("_mode = \"auto\"", "_mode = \"latest\"");
+    let problems = ganglion::manifest::parse("m.toml", &unknown).unwrap_err();
+    assert_eq!(problems.list[0].field, format!("hyperparameters.{mode}"));
+
+    let genesis = "07".repeat(32);
+    let registry = format!(
+        "{text}\n[registry]\nsource = \"substrate\"\ngenesis = \"{genesis}\"\nnetuid = 1\nevery = 100\n"
+    );
+    assert_eq!(show(&registry)["registry"]["max_uids"], 1_024);
+    assert_eq!(show(&format!("{registry}max_uids = 2500\n"))["registry"]["max_uids"], 2_500);
+    let problems = ganglion::manifest::parse("m.toml", &format!("{registry}max_uids = 2501\n"));
+    assert_eq!(problems.unwrap_err().list[0].field, "registry.max_uids");
+}
+
+#[test]
 fn the_manifest_page_tells_every_field_as_the_program_does() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/spec/manifest.md");
     let page = fs::read_to_string(page).unwrap();
@@ -405,6 +430,7 @@ fn the_manifest_page_tells_every_field_as_the_program_does() {
         .chain(&fields::TASK_LIMITS)
         .chain(&fields::HYPERPARAMETERS)
         .chain(&fields::REGISTRY)
+        .chain([&fields::LIQUID_ALPHA_CONSENSUS_MODE, &fields::REGISTRY_MAX_UIDS])
         .chain(&fields::PARTICIPANT)
         .chain(&fields::ACCOUNT);
     let mut missing = String::new();

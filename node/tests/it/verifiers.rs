@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use ganglion::proof::ProofFile;
 use ganglion_consensus::ledger::State;
-use ganglion_types::{CutId, Hyperparameters, Manifest, Rao};
+use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Rao};
 use serde_json::Value;
 
 use crate::proof::{LAST, lived, proof};
@@ -63,8 +63,10 @@ pub(crate) fn second_opinions(
 fn both_verifiers_derive_one_genesis_from_a_manifest() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();
-    let changes: [fn(&mut Manifest); 5] = [
+    let changes: [fn(&mut Manifest); 7] = [
         |_| (),
+        |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Current),
+        |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Auto),
         |one| one.owner = Some(coldkey(1)),
         |one| one.parent = Some(CutId::new([7; 32])),
         |one| {

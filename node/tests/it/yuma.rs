@@ -317,3 +317,33 @@ fn a_reader_that_leaves_early_is_no_failure() {
     assert_eq!((text(&start), text(&output.stderr)), ("{\"id\":".to_owned(), String::new()));
     assert_eq!(output.status.code(), Some(0));
 }
+
+#[test]
+fn the_consensus_mode_selects_the_vector_that_liquid_alpha_uses() {
+    // The bond on the miner after each of two steps; the second starts without bonds again.
+    let bonds = |fields: Value| -> Vec<u64> {
+        let input = changed(|case| {
+            (case["input"]["yuma3"], case["input"]["liquid_alpha"]) = (json!(true), json!(true));
+            case["input"].as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+            case["steps"] = json!([{}, {"set": {"bonds": [[], []]}}]);
+        });
+        let output: Value = serde_json::from_slice(&yuma(&["run", "-"], &input).stdout).unwrap();
+        let steps = output["steps"].as_array().unwrap();
+        steps.iter().map(|step| step["bonds"][0][0][1].as_u64().unwrap()).collect()
+    };
+    let with = |mode: &str, stored: &[u16]| {
+        bonds(json!({"liquid_alpha_consensus_mode": mode, "previous_consensus": stored}))
+    };
+    let current = bonds(json!({}));
+    assert_eq!(with("current", &[9]), current);
+    assert_eq!(with("previous", &[]), current, "nothing stored");
+    assert_eq!(with("previous", &[0, 65_535, 7]), current, "cut to two uids");
+    let padded = with("previous", &[9]);
+    assert!(current[0] < 46_100 && padded[0] > 58_800, "{current:?} {padded:?}");
+    assert_eq!(padded[1], current[1], "the first step stored its consensus");
+    assert_eq!(with("auto", &[9]), padded);
+    let constant = bonds(json!({"liquid_alpha": false}));
+    assert_eq!(with("previous", &[0, 0, 7])[0], constant[0], "all zero after the cut");
+    let unknown = changed(|case| case["input"]["liquid_alpha_consensus_mode"] = json!("latest"));
+    assert_refused(&unknown, &["liquid_alpha_consensus_mode", "current, previous or auto"]);
+}

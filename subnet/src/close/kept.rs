@@ -58,7 +58,9 @@ impl Participant {
         for entry in &log {
             match entry.split_first() {
                 Some((&ITEM, bytes)) => {
-                    let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) else { continue };
+                    let Ok(item) = Item::from_bytes(bytes, limits::REGISTRY_ITEM_BYTES) else {
+                        continue;
+                    };
                     self.close.logged.insert(Digest::new(*item.id().as_bytes()));
                     if item.kind() == Kind::InclusionList {
                         // A cut that was voted for cites it.

@@ -88,7 +88,7 @@ impl Participant {
     }
 
     pub(crate) fn check_item(&mut self, from: Option<Hotkey>, item: Item) -> Result<(), Rejection> {
-        if !intake::is_defined(&item, &self.config.manifest.task) {
+        if !intake::is_defined(&item, &self.config.manifest) {
             return Err(Rejection::Malformed);
         }
         self.check_epoch(&item)?;
@@ -115,13 +115,13 @@ impl Participant {
     /// Decodes an item of a peer's response; `None` if it is malformed in this subnet.
     pub(crate) fn decode_item(&self, item: proto::Item) -> Option<Item> {
         let item = Item::from_proto(item).ok()?;
-        intake::is_defined(&item, &self.config.manifest.task).then_some(item)
+        intake::is_defined(&item, &self.config.manifest).then_some(item)
     }
 
     /// Decodes an epoch of a peer's response; `None` if it, or one of its items, is malformed.
     pub(crate) fn decode_epoch(&self, epoch: proto::EpochBundle) -> Option<EpochBundle> {
-        let (epoch, task) = (EpochBundle::from_proto(epoch).ok()?, &self.config.manifest.task);
-        epoch.items.iter().all(|item| intake::is_defined(item, task)).then_some(epoch)
+        let (epoch, manifest) = (EpochBundle::from_proto(epoch).ok()?, &self.config.manifest);
+        epoch.items.iter().all(|item| intake::is_defined(item, manifest)).then_some(epoch)
     }
 
     fn check_meaning(&mut self, item: &Item) -> Result<(), Rejection> {

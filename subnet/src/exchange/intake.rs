@@ -12,8 +12,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::{
-    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Operation, Payload, RegistryOp,
-    SubnetId, TaskSpec, limits,
+    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Manifest, Operation, Payload,
+    RegistryOp, SubnetId, TaskSpec, limits,
 };
 
 use crate::effect::Verdict;
@@ -154,21 +154,27 @@ pub const fn size_limit(item: &Item) -> usize {
     let usual = size_max(item.kind());
     let Body::RegistryOp(op) = item.body() else { return usual };
     match op.operation {
-        Operation::ProvideRegistry { .. } => limits::ITEM_BYTES,
+        Operation::ProvideRegistry { .. } => limits::REGISTRY_ITEM_BYTES,
         Operation::ReviseTaskParams { .. } => usual.saturating_add(limits::TASK_PARAMS_BYTES),
         _ => usual,
     }
 }
 
-/// Whether the subnet's protocol has this item. A bundle, or a revision of task params, is malformed
-/// unless the manifest enables it: older nodes cannot decode it, and all nodes must treat it alike.
+/// Whether the subnet's protocol has this item. A bundle, a revision of task params or a registry of
+/// more than 1,024 members is malformed unless the manifest enables it: older nodes cannot decode
+/// it, and all nodes must treat it alike.
 #[must_use]
-pub fn is_defined(item: &Item, task: &TaskSpec) -> bool {
-    let revises_params = matches!(
-        item.body(),
-        Body::RegistryOp(RegistryOp { operation: Operation::ReviseTaskParams { .. }, .. })
-    );
-    (!revises_params || task.params.is_some()) && fits_round_format(item.body(), task)
+pub fn is_defined(item: &Item, manifest: &Manifest) -> bool {
+    let Body::RegistryOp(RegistryOp { operation, .. }) = item.body() else {
+        return fits_round_format(item.body(), &manifest.task);
+    };
+    match operation {
+        Operation::ReviseTaskParams { .. } => manifest.task.params.is_some(),
+        Operation::ProvideRegistry { registry } => {
+            registry.members().len() <= manifest.hyperparameters.registry_limit()
+        }
+        _ => true,
+    }
 }
 
 /// Form, subnet and kind: everything that needs no state.
@@ -176,7 +182,9 @@ pub fn is_defined(item: &Item, task: &TaskSpec) -> bool {
 /// # Errors
 /// The first check that fails.
 pub fn decode(bytes: &[u8], subnet: &SubnetId, channel: Channel) -> Result<Item, Rejection> {
-    let item = Item::from_bytes(bytes, limits::ITEM_BYTES).map_err(|e| Rejection::from(&e))?;
+    let limit =
+        if channel == Channel::Ops { limits::REGISTRY_ITEM_BYTES } else { limits::ITEM_BYTES };
+    let item = Item::from_bytes(bytes, limit).map_err(|e| Rejection::from(&e))?;
     check_form(&item, bytes.len(), subnet, channel)?;
     Ok(item)
 }

@@ -1,6 +1,6 @@
 //! Canonical encoding of a manifest. The subnet id is the hash of these bytes.
 
-use super::{GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec};
+use super::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey};
 use crate::registry::RegistrySource;
@@ -203,6 +203,10 @@ impl Hyperparameters {
             unbonding_epochs: self.unbonding_epochs,
             slash_fraction: self.slash_fraction.into(),
             revision_delay: self.revision_delay,
+            liquid_alpha_consensus_mode: self
+                .liquid_alpha_consensus_mode
+                .map(ConsensusMode::number),
+            registry_max_uids: self.registry_max_uids.map(u32::from),
         }
     }
 
@@ -212,6 +216,11 @@ impl Hyperparameters {
     /// Names a field that does not fit 16 bits. Bounds are checked by [`Manifest::violations`].
     pub fn from_proto(proto: proto::Hyperparameters) -> Result<Self, DecodeError> {
         let narrow = codec::u16_field;
+        let mode = |number: u32| {
+            ConsensusMode::from_number(number.into())
+                .ok_or(DecodeError::field("liquid_alpha_consensus_mode", "must be 0, 1 or 2"))
+        };
+        let max_uids = |uids| narrow("registry_max_uids", uids);
         Ok(Self {
             emission: Rao::new(proto.emission),
             kappa: narrow("kappa", proto.kappa)?,
@@ -247,6 +256,8 @@ impl Hyperparameters {
             unbonding_epochs: proto.unbonding_epochs,
             slash_fraction: narrow("slash_fraction", proto.slash_fraction)?,
             revision_delay: proto.revision_delay,
+            liquid_alpha_consensus_mode: proto.liquid_alpha_consensus_mode.map(mode).transpose()?,
+            registry_max_uids: proto.registry_max_uids.map(max_uids).transpose()?,
         })
     }
 }
@@ -271,7 +282,16 @@ mod tests {
         let input = with(TaskSpec { max_input_bytes: Some(65_536), ..TaskSpec::default() });
         let output = with(TaskSpec { max_output_bytes: Some(65_536), ..TaskSpec::default() });
         let params = with(TaskSpec { params: Some(TaskParams::default()), ..TaskSpec::default() });
-        for other in [other, followed, input, output, params] {
+        let rules = |liquid_alpha_consensus_mode, registry_max_uids| Manifest {
+            hyperparameters: Hyperparameters {
+                liquid_alpha_consensus_mode,
+                registry_max_uids,
+                ..manifest.hyperparameters
+            },
+            ..manifest.clone()
+        };
+        let (mode, uids) = (rules(Some(ConsensusMode::Current), None), rules(None, Some(2_500)));
+        for other in [other, followed, input, output, params, mode, uids] {
             assert_eq!(Manifest::from_bytes(&other.to_bytes(), 1 << 20).as_ref(), Ok(&other));
             assert_ne!(other.subnet_id(), manifest.subnet_id());
         }

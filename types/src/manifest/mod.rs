@@ -3,9 +3,11 @@
 //! The subnet id is the hash of the canonical manifest, so no registrar is needed: the manifest
 //! alone identifies the subnet. `docs/spec/manifest.md` lists every field with its unit and bounds.
 
+mod consensus_mode;
 mod encoding;
 mod rules;
 
+pub use consensus_mode::{ConsensusMode, UnknownConsensusMode};
 pub use rules::Violation;
 
 use crate::codec::{Canonical, DecodeError};
@@ -230,6 +232,19 @@ pub struct Hyperparameters {
     pub slash_fraction: u16,
     /// Epochs between the approval of a revision and its first epoch.
     pub revision_delay: u64,
+    /// The consensus that liquid alpha uses. `None` means [`ConsensusMode::Current`] and cannot be
+    /// revised, because such a subnet does not store its consensus.
+    pub liquid_alpha_consensus_mode: Option<ConsensusMode>,
+    /// `registry.max_uids` of the manifest file: see [`Self::registry_limit`]. It cannot be revised.
+    pub registry_max_uids: Option<u16>,
+}
+
+impl Hyperparameters {
+    /// The most members that a snapshot of an external registry may have.
+    #[must_use]
+    pub fn registry_limit(&self) -> usize {
+        self.registry_max_uids.map_or(limits::EXTERNAL_MEMBERS, usize::from)
+    }
 }
 
 impl Default for Hyperparameters {
@@ -266,6 +281,8 @@ impl Default for Hyperparameters {
             unbonding_epochs: 100,
             slash_fraction: 3_277,
             revision_delay: 10,
+            liquid_alpha_consensus_mode: None,
+            registry_max_uids: None,
         }
     }
 }

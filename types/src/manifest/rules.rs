@@ -67,6 +67,14 @@ impl Manifest {
         }
     }
     fn check_registry(&self, found: &mut Vec<Violation>) {
+        if let Some(uids) = self.hyperparameters.registry_max_uids {
+            if self.registry.is_none() {
+                let hint = "remove it, or name the chain in [registry]";
+                reject(found, "registry.max_uids", "requires an external registry", hint);
+            } else if !(1..=limits::EXTERNAL_MEMBERS_MAX).contains(&usize::from(uids)) {
+                reject(found, "registry.max_uids", "must be 1 to 2500", "use 2500");
+            }
+        }
         let Some(source) = &self.registry else { return };
         if !(1..=RegistrySource::EVERY_MAX).contains(&source.every) {
             let rule = "must be 1 to 200 blocks: the chain's nodes prune older state";
@@ -388,7 +396,7 @@ fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {
 #[cfg(test)]
 mod tests {
     use super::super::tests::manifest;
-    use crate::{Coldkey, Rao};
+    use crate::{Coldkey, Digest, Rao, RegistrySource};
 
     #[test]
     fn each_kind_of_invalid_name_gets_its_own_hint() {
@@ -419,6 +427,19 @@ mod tests {
         };
         assert!(!refused(64, 16 << 20) && !refused(1_024, 1));
         assert!(refused(65, 16 << 20) && refused(1, (16 << 20) + 1) && refused(1, 0));
+    }
+
+    #[test]
+    fn the_registry_limit_is_bounded_and_needs_a_registry() {
+        let source = RegistrySource { genesis: Digest::ZERO, netuid: 1, every: 100 };
+        let refused = |registry, uids| {
+            let mut manifest = manifest();
+            manifest.registry = registry;
+            manifest.hyperparameters.registry_max_uids = Some(uids);
+            manifest.violations().iter().any(|one| one.field == "registry.max_uids")
+        };
+        assert!(!refused(Some(source), 1) && !refused(Some(source), 2_500));
+        assert!(refused(Some(source), 0) && refused(Some(source), 2_501) && refused(None, 2_500));
     }
 
     #[test]

@@ -302,7 +302,12 @@ pub enum Inadmissible {
         take: u16,
     },
     /// A revision of what no revision changes, or to a value that the parameter cannot hold.
-    #[error("parameter {} may not be revised, or cannot be {}", change.parameter, change.value)]
+    #[error(
+        "parameter {} may not be revised, or cannot be {}; an optional parameter can be revised \
+         only if the manifest has it",
+        change.parameter,
+        change.value
+    )]
     Change {
         /// The change.
         change: Change,
@@ -389,6 +394,17 @@ pub enum Inadmissible {
     /// A revision of task params in a subnet that was created without any.
     #[error("the subnet's manifest has no [task.params], so they cannot be revised")]
     NoTaskParams,
+    /// A snapshot with more members than the manifest allows.
+    #[error(
+        "the registry has {members} uids, but the subnet allows {limit}: a larger registry needs \
+         registry.max_uids, at most 2500, in the manifest of a new subnet"
+    )]
+    RegistrySize {
+        /// Members of the snapshot.
+        members: usize,
+        /// The subnet's limit.
+        limit: usize,
+    },
 }
 
 impl Inadmissible {
@@ -444,6 +460,7 @@ impl Inadmissible {
             Self::StaleWork { .. } => "stale_work",
             Self::LittleWork { .. } => "little_work",
             Self::NoTaskParams => "no_task_params",
+            Self::RegistrySize { .. } => "registry_size",
         }
     }
 
@@ -463,6 +480,7 @@ impl Inadmissible {
                 | Self::NoRegistry
                 | Self::NoTaskParams
                 | Self::OtherRegistry { .. }
+                | Self::RegistrySize { .. }
                 | Self::Take { .. }
                 | Self::Change { .. }
                 | Self::WeakKey { .. }

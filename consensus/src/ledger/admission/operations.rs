@@ -71,7 +71,10 @@ const fn changes_registry(operation: &Operation) -> bool {
 fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let source = state.manifest().registry.ok_or(Inadmissible::NoRegistry)?;
     let (height, fits) = match &op.operation {
-        Operation::ProvideRegistry { registry } => (registry.height(), source.has(registry)),
+        Operation::ProvideRegistry { registry } => {
+            state.admit_registry_size(registry)?;
+            (registry.height(), source.has(registry))
+        }
         Operation::ObserveRegistry { point } => (point.height, true),
         _ => return Ok(()),
     };

@@ -8,7 +8,7 @@ use ganglion_types::{
 use super::super::fixture::{Subnet, coldkey, element, hot, hotkey};
 use super::super::receipt::Outcome;
 use super::super::state::State;
-use super::super::{Member, admissible, select};
+use super::super::{HotkeyChanges, Member, admissible, select};
 use super::tests::{MAX, close, genesis, outcome, run};
 use super::*;
 
@@ -387,4 +387,60 @@ fn whatever_members_read_the_books_hold_and_the_chain_is_followed() {
         }
     }
     assert!(taken > 60 && members > 1_000, "{taken} snapshots taken, {members} permits");
+}
+
+/// The validator, followed by miners with made-up keys.
+fn crowd(uids: u16) -> ExternalRegistry {
+    let first = member(0, 0, 50);
+    let miner = |uid: u16| {
+        let key = *ganglion_types::sign::tagged_hash("miner", &[&uid.to_be_bytes()]).as_bytes();
+        let (hotkey, coldkey) = (Hotkey::new(key), Coldkey::new(key));
+        ExternalMember { uid: Uid::new(uid), hotkey, coldkey, permit: false, ..first }
+    };
+    snapshot(100, &[first].into_iter().chain((1..uids).map(miner)).collect::<Vec<_>>())
+}
+
+#[test]
+fn more_than_1024_members_are_refused_with_the_name_of_the_field() {
+    let subnet = followed(&[10], 0);
+    let state = genesis(&subnet);
+    assert_eq!(refusal(&state, &subnet.show(0, 1, &crowd(1_024))), "admissible");
+    let reason = admissible(&state, &subnet.show(0, 1, &crowd(1_025))).unwrap_err();
+    assert_eq!(reason.name(), "registry_size");
+    assert!(reason.to_string().contains("registry.max_uids"), "{reason}");
+}
+
+#[test]
+fn a_registry_of_2500_uids_is_adopted_paid_stored_and_leaves_revisions_possible() {
+    let subnet = Subnet::with(&[10], 0, |manifest| {
+        manifest.registry = Some(RegistrySource { genesis: GENESIS, netuid: 11, every: 100 });
+        manifest.hyperparameters.registry_max_uids = Some(2_500);
+    });
+    let items = subnet.said(&[0], 1, &crowd(2_500));
+    assert_eq!(select(&genesis(&subnet), &items).len(), 2);
+    let state = close(&genesis(&subnet), &items);
+    assert_eq!(state.uid_count(), 2_500);
+    let back = State::from_rows(state.manifest().clone(), state.head(), &state.rows());
+    assert_eq!(back.as_ref(), Ok(&state));
+    let row: Vec<(u16, u16)> = (1..2_500).map(|uid| (uid, MAX)).collect();
+    let revision = subnet.revise(0, 0, 0, &[(2, 40_000)]);
+    let executed = run(&state, &[subnet.weights(0, 2, 1, &row), revision.clone()]);
+    assert!(!executed.result.row(Uid::new(2_499)).unwrap().paid.is_zero());
+    assert_eq!(outcome(&executed, &revision), Outcome::Applied);
+}
+
+#[test]
+fn local_data_follows_a_hotkey_swap_or_a_move_but_not_a_new_registration() {
+    let subnet = followed(&[10], 0);
+    let old = |uid, number| ExternalMember { registered_at: 50, ..member(uid, number, 5) };
+    let members: Vec<ExternalMember> = (0..6).map(|uid| old(uid, uid)).collect();
+    let before = close(&genesis(&subnet), &subnet.said(&[0], 1, &snapshot(100, &members)));
+    let swapped = ExternalMember { hotkey: hotkey(11), ..old(1, 1) };
+    let registered_again = ExternalMember { hotkey: hotkey(12), registered_at: 101, ..old(2, 2) };
+    let (other_owner, moved) = (old(3, 13), old(4, 5));
+    let members = [old(0, 0), swapped, registered_again, other_owner, moved];
+    let items = subnet.said(&[0], 2, &snapshot(200, &members));
+    let mut data: BTreeMap<Hotkey, u16> = (0..6).map(|number| (hotkey(number), number)).collect();
+    assert!(HotkeyChanges::between(&before, &close(&before, &items), &items).apply(&mut data));
+    assert_eq!(data, [(hotkey(0), 0), (hotkey(11), 1), (hotkey(5), 5)].into());
 }

@@ -368,6 +368,8 @@ impl Execution {
 }
 
 #[cfg(test)]
+mod consensus_mode_tests;
+#[cfg(test)]
 mod external_tests;
 #[cfg(test)]
 mod operation_tests;

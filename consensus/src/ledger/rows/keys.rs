@@ -35,6 +35,9 @@ impl Key for () {
 /// The key of the task params in the table of parameters.
 pub(super) const TASK_PARAMS: &[u8] = &[1];
 
+/// The key of the stored consensus in the chain table.
+pub(super) const CONSENSUS: &[u8] = &[2];
+
 /// A public key is its own row key, and is shown as an address.
 macro_rules! public_key {
     ($key:ident, $rule:literal) => {

@@ -25,13 +25,14 @@ mod keys;
 mod read;
 mod values;
 
-use keys::{Key, TASK_PARAMS};
+use keys::{CONSENSUS, Key, TASK_PARAMS};
 use values::Value;
 
 /// A table of state rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Table {
-    /// One row with an empty key: [`Chain`].
+    /// One row with an empty key: [`Chain`]. If the manifest has a consensus mode, the last epoch's
+    /// consensus is a second row, with the key `0x02`.
     Chain,
     /// By coldkey: [`Account`].
     Accounts,
@@ -139,6 +140,7 @@ impl Table {
             K::from_key(key).map(|key| key.show())
         }
         let shown = match self {
+            Self::Chain if key == CONSENSUS => Some("consensus".into()),
             Self::Parameters if key == TASK_PARAMS => Some("task params".into()),
             Self::Chain | Self::Parameters | Self::External => show::<()>(key),
             Self::Accounts => show::<Coldkey>(key),
@@ -212,6 +214,7 @@ pub enum StateError {
 #[derive(Clone, Copy, PartialEq)]
 enum Cell<'a> {
     Chain(&'a Chain),
+    Consensus(&'a Vec<u16>),
     Account(&'a Account),
     Participant(&'a Participant),
     Sparse(&'a SparseRow),
@@ -228,6 +231,7 @@ impl Cell<'_> {
     fn to_bytes(self) -> Vec<u8> {
         match self {
             Self::Chain(value) => value.to_bytes(),
+            Self::Consensus(value) => value.to_bytes(),
             Self::Account(value) => value.to_bytes(),
             Self::Participant(value) => value.to_bytes(),
             Self::Sparse(value) => value.to_bytes(),
@@ -291,7 +295,11 @@ fn differ<'a>(
 impl State {
     fn table(&self, table: Table) -> Rows<'_> {
         match table {
-            Table::Chain => only_row(Cell::Chain(&self.chain)),
+            Table::Chain => {
+                let stored = self.consensus.iter();
+                let stored = stored.map(|values| (CONSENSUS.to_vec(), Cell::Consensus(values)));
+                Box::new(only_row(Cell::Chain(&self.chain)).chain(stored))
+            }
             Table::Accounts => rows_of(&self.accounts, Cell::Account),
             Table::Participants => {
                 let rows = self.participants();

@@ -12,7 +12,7 @@ use super::super::external::External;
 use super::super::former::Former;
 use super::super::revision::Revision;
 use super::super::state::{Account, Chain, Participant, State, index};
-use super::keys::{Key, TASK_PARAMS};
+use super::keys::{CONSENSUS, Key, TASK_PARAMS};
 use super::values::Value;
 use super::{RowKey, StateError, Table};
 use crate::yuma::SparseRow;
@@ -23,6 +23,7 @@ const PAST_THE_LAST: &str = "is past the last uid that the subnet may have";
 #[derive(Default)]
 struct Reader {
     chain: BTreeMap<(), Chain>,
+    consensus: Option<Vec<u16>>,
     accounts: BTreeMap<Coldkey, Account>,
     participants: BTreeMap<Uid, Participant>,
     weights: BTreeMap<Uid, SparseRow>,
@@ -51,6 +52,10 @@ fn put<K: Key, V: Value>(
 impl Reader {
     fn row(&mut self, table: Table, key: &[u8], bytes: &[u8]) -> Result<(), &'static str> {
         match table {
+            Table::Chain if key == CONSENSUS => {
+                self.consensus = Some(Value::from_bytes(bytes)?);
+                Ok(())
+            }
             Table::Chain => put(&mut self.chain, key, bytes),
             Table::Accounts => put(&mut self.accounts, key, bytes),
             Table::Participants => put(&mut self.participants, key, bytes),
@@ -81,6 +86,7 @@ impl Reader {
             accounts: self.accounts,
             weights: dense(Table::Weights, self.weights, &slots)?,
             bonds: dense(Table::Bonds, self.bonds, &slots)?,
+            consensus: self.consensus,
             commits: self.commits,
             delegations: self.delegations,
             entering: self.entering,
@@ -130,6 +136,7 @@ impl State {
         self.check_commits()?;
         self.check_stake()?;
         self.check_task_params()?;
+        self.check_consensus()?;
         if self.external.is_some() && !self.follows() {
             return Err(bad(Table::External, &(), "is in a subnet that keeps its own registry"));
         }
@@ -159,6 +166,17 @@ impl State {
             (None, None, Some((id, _))) => Err(bad(Table::Revisions, id, UNEXPECTED)),
             _ => Ok(()),
         }
+    }
+
+    /// Consensus is stored after every epoch, exactly if the manifest has a consensus mode.
+    fn check_consensus(&self) -> Result<(), StateError> {
+        let has_mode = self.manifest.hyperparameters.liquid_alpha_consensus_mode.is_some();
+        let rule = match (has_mode && self.epoch() > Epoch::GENESIS, &self.consensus) {
+            (true, None) => "is missing",
+            (false, Some(_)) => "is in a state that stores no consensus",
+            _ => return Ok(()),
+        };
+        Err(StateError::Row { table: Table::Chain, key: CONSENSUS.to_vec(), rule })
     }
 
     fn check_participants(&self) -> Result<(), StateError> {

@@ -2,7 +2,7 @@
 
 use ganglion_types::{
     Change, Coldkey, CutId, Digest, Epoch, ExternalPoint, Hotkey, Hyperparameters, Parameters,
-    Phases, Rao, Role, TaskParams, Timing, Uid, proto,
+    Phases, Rao, Role, TaskParams, Timing, Uid, limits, proto,
 };
 use prost::Message;
 
@@ -167,6 +167,22 @@ impl Value for SparseRow {
             .map(|(uid, value)| Some((narrow(uid)?, narrow(value)?)))
             .collect::<Option<_>>()?;
         row.is_sorted_by(|a, b| a.0 < b.0).then_some(row)
+    }
+}
+
+/// The stored consensus.
+impl Value for Vec<u16> {
+    type Proto = proto::ConsensusRow;
+
+    fn to_proto(&self) -> proto::ConsensusRow {
+        proto::ConsensusRow { values: self.iter().copied().map(u32::from).collect() }
+    }
+
+    fn from_proto(proto: proto::ConsensusRow) -> Option<Self> {
+        if !(1..=limits::UIDS).contains(&proto.values.len()) {
+            return None;
+        }
+        proto.values.into_iter().map(|value| value.try_into().ok()).collect()
     }
 }
 

@@ -475,7 +475,18 @@ pub(super) const REVISION_DELAY: Field = field!(
     ""
 );
 
-/// Fields of `[hyperparameters]`.
+/// The optional field of `[hyperparameters]`.
+pub const LIQUID_ALPHA_CONSENSUS_MODE: Field = field!(
+    "liquid_alpha_consensus_mode",
+    "mode",
+    "current, previous or auto",
+    "\"current\"",
+    "Which epoch's consensus liquid alpha uses; auto is previous if bonds_penalty is 65535, \
+     otherwise current. Can be revised later only if the manifest has this field.",
+    "liquid alpha's consensus mode, auto"
+);
+
+/// Required fields of `[hyperparameters]`.
 pub const HYPERPARAMETERS: [Field; 30] = [
     EMISSION,
     KAPPA,
@@ -543,7 +554,18 @@ pub(super) const REGISTRY_EVERY: Field = field!(
     ""
 );
 
-/// Fields of `[registry]`.
+/// The optional field of `[registry]`.
+pub const REGISTRY_MAX_UIDS: Field = field!(
+    "max_uids",
+    "participants",
+    "1 to 2500",
+    "1024",
+    "Largest registry that the subnet adopts. Cannot be revised, so use 2500 if the registry may \
+     grow.",
+    "max_allowed_uids, at most 2500"
+);
+
+/// Required fields of `[registry]`.
 pub const REGISTRY: [Field; 4] =
     [REGISTRY_SOURCE, REGISTRY_GENESIS, REGISTRY_NETUID, REGISTRY_EVERY];
 

@@ -92,8 +92,8 @@ pub fn load_genesis(path: &Path) -> Result<Genesis, ManifestError> {
 mod tests {
     use ed25519_dalek::SigningKey;
     use ganglion_types::{
-        Coldkey, CutId, Digest, GenesisParticipant, Hyperparameters, Phases, Rao, RegistrySource,
-        Role, TaskSpec, sign,
+        Coldkey, ConsensusMode, CutId, Digest, GenesisParticipant, Hyperparameters, Phases, Rao,
+        RegistrySource, Role, TaskSpec, sign,
     };
     use proptest::prelude::*;
 
@@ -140,6 +140,7 @@ mod tests {
             unbonding_epochs: e.0.1,
             slash_fraction: j.3,
             revision_delay: e.0.2,
+            ..Hyperparameters::default()
         })
     }
 
@@ -167,6 +168,8 @@ mod tests {
             word in "[a-z0-9-]{1,64}",
             limits in prop::array::uniform2(prop::option::of(1..=1_u32 << 20)),
             params in prop::option::of(params::tests::any_params()),
+            mode in prop::option::of(prop::sample::select(&ConsensusMode::ALL[..])),
+            max_uids in prop::option::of(1..=2_500_u16),
         ) -> Manifest {
             let stakes = std::iter::once(Some(1)).chain(stakes);
             let participants: Vec<_> =
@@ -193,7 +196,11 @@ mod tests {
                     max_output_bytes: limits[1],
                     params,
                 },
-                hyperparameters,
+                hyperparameters: Hyperparameters {
+                    liquid_alpha_consensus_mode: mode,
+                    registry_max_uids: max_uids.filter(|_| owned),
+                    ..hyperparameters
+                },
                 owner: owned.then(|| participants[0].coldkey),
                 parent: owned.then(|| CutId::new(salt.repeat(2).try_into().unwrap())),
                 registry: owned.then(|| RegistrySource {

@@ -33,8 +33,9 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let parent = root.read(notes_ref, &fields::PARENT, take::bytes);
     let phases = read_phases(notes_ref, &mut root);
     let task = read_task(notes_ref, &mut root);
-    let hyperparameters = read_hyperparameters(notes_ref, &mut root);
-    let registry = read_registry(notes_ref, &mut root);
+    let mut hyperparameters = read_hyperparameters(notes_ref, &mut root);
+    let (registry, max_uids) = read_registry(notes_ref, &mut root).unzip();
+    hyperparameters.registry_max_uids = max_uids.flatten();
     let (genesis, paths) = read_genesis(notes_ref, &mut root);
     root.finish(notes_ref);
 
@@ -138,6 +139,13 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
 
 fn read_hyperparameters(notes: &mut Notes, root: &mut Section<'_>) -> Hyperparameters {
     let mut table = section(notes, root, "hyperparameters");
+    let required = read_required_hyperparameters(notes, &mut table);
+    let mode = table.read(notes, &fields::LIQUID_ALPHA_CONSENSUS_MODE, take::parsed);
+    table.finish(notes);
+    Hyperparameters { liquid_alpha_consensus_mode: mode, ..required }
+}
+
+fn read_required_hyperparameters(notes: &mut Notes, table: &mut Section<'_>) -> Hyperparameters {
     let d = Hyperparameters::default();
     let mut boolean = |field: &Field, default: bool| {
         table.require(notes, field, take::boolean).unwrap_or(default)
@@ -170,7 +178,7 @@ fn read_hyperparameters(notes: &mut Notes, root: &mut Section<'_>) -> Hyperparam
     let mut small = |field: &Field, default: u16| {
         table.require(notes, field, take::number(field.unit, 0, 65_535)).unwrap_or(default)
     };
-    let parameters = Hyperparameters {
+    Hyperparameters {
         emission,
         kappa: small(&fields::KAPPA, d.kappa),
         yuma3_enabled,
@@ -204,13 +212,15 @@ fn read_hyperparameters(notes: &mut Notes, root: &mut Section<'_>) -> Hyperparam
         unbonding_epochs,
         slash_fraction: small(&fields::SLASH_FRACTION, d.slash_fraction),
         revision_delay,
-    };
-    table.finish(notes);
-    parameters
+        ..d
+    }
 }
 
-/// `[registry]`, which only subnets have that another chain registers participants for.
-fn read_registry(notes: &mut Notes, root: &mut Section<'_>) -> Option<RegistrySource> {
+/// The optional table `[registry]`: the chain, and `max_uids` if it is given.
+fn read_registry(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+) -> Option<(RegistrySource, Option<u16>)> {
     let mut table = root.table(notes, "registry");
     if table.is_absent() {
         return None;
@@ -230,9 +240,12 @@ fn read_registry(notes: &mut Notes, root: &mut Section<'_>) -> Option<RegistrySo
     let field = fields::REGISTRY_EVERY;
     let every = take::number(field.unit, 1, RegistrySource::EVERY_MAX);
     let every = table.require(notes, &field, every);
+    let field = fields::REGISTRY_MAX_UIDS;
+    let max_uids = take::number(field.unit, 1, limits::EXTERNAL_MEMBERS_MAX as u64);
+    let max_uids = table.read(notes, &field, max_uids);
     table.finish(notes);
     let genesis = Digest::new(genesis?);
-    Some(RegistrySource { genesis, netuid: netuid?, every: every? })
+    Some((RegistrySource { genesis, netuid: netuid?, every: every? }, max_uids))
 }
 
 /// Reads the genesis tables, and where in the file each uid stands, such as `validator[0]`.

@@ -161,6 +161,10 @@ fn hyperparameters(text: &mut String, manifest: &Manifest) {
     line(text, &fields::ALPHA_LOW, h.alpha_low);
     line(text, &fields::ALPHA_HIGH, h.alpha_high);
     line(text, &fields::ALPHA_SIGMOID_STEEPNESS, h.alpha_sigmoid_steepness);
+    match h.liquid_alpha_consensus_mode {
+        Some(mode) => line(text, &fields::LIQUID_ALPHA_CONSENSUS_MODE, quoted(mode.name())),
+        None => absent(text, &fields::LIQUID_ALPHA_CONSENSUS_MODE),
+    }
     line(text, &fields::BONDS_MOVING_AVG, h.bonds_moving_avg);
     line(text, &fields::BONDS_PENALTY, h.bonds_penalty);
     line(text, &fields::ACTIVITY_CUTOFF, h.activity_cutoff);
@@ -198,6 +202,9 @@ fn registry(text: &mut String, manifest: &Manifest) {
     line(text, &fields::REGISTRY_GENESIS, quoted(&source.genesis.to_hex()));
     line(text, &fields::REGISTRY_NETUID, source.netuid);
     line(text, &fields::REGISTRY_EVERY, source.every);
+    if let Some(uids) = manifest.hyperparameters.registry_max_uids {
+        line(text, &fields::REGISTRY_MAX_UIDS, uids);
+    }
 }
 
 fn line(text: &mut String, field: &Field, value: impl std::fmt::Display) {

@@ -33,6 +33,8 @@ impl Facts {
             state.participants().filter(|(_, one)| one.role == Role::Miner).map(|(uid, one)| {
                 // After a restart there is no result yet, and a miner's emission is proportional to its incentive.
                 let incentive = match &now.result {
+                    // The result still describes the uid's previous holder.
+                    Some(result) if one.registered_at >= result.header.epoch => 0,
                     Some(result) => result.row(uid).map_or(0, |row| row.incentive.into()),
                     None => one.emission.get().min(u64::MAX / 100),
                 };

@@ -1,8 +1,9 @@
 //! A validator's service factors: how well each miner serves users, as its probes show.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_types::Hotkey;
 use tokio::sync::Notify;
 
@@ -28,6 +29,8 @@ struct Record {
 #[derive(Debug, Default)]
 pub(crate) struct Service {
     records: Mutex<BTreeMap<Hotkey, Record>>,
+    /// The state whose hotkeys `records` uses.
+    state: Mutex<Option<Arc<State>>>,
     /// Notified when this validator has made a round's tasks.
     pub(crate) round_began: Notify,
 }
@@ -35,6 +38,14 @@ pub(crate) struct Service {
 impl Service {
     fn records(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Record>> {
         self.records.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Moves the records to the hotkeys of `state`, so that a rotation does not reset a factor.
+    pub(crate) fn follow(&self, state: &Arc<State>) {
+        let mut last = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(before) = last.replace(Arc::clone(state)) {
+            HotkeyChanges::between(&before, state, &[]).apply(&mut self.records());
+        }
     }
 
     /// The `registered` miners that are worth probing; forgets all others. A miner that is absent from
@@ -88,6 +99,11 @@ impl Service {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_services::fixture::{close, genesis, hotkey, key};
+    use ganglion_types::{
+        Body, Coldkey, Epoch, Item, Manifest, Operation, Rao, RegistryOp, op, sign,
+    };
+
     use super::*;
 
     const MINER: Hotkey = Hotkey::new([1; 32]);
@@ -102,6 +118,24 @@ mod tests {
         }
         service.round_scored(|_| true);
         assert_eq!([MINER, cheat].map(|miner| service.factor(&miner).0), [1.0, AFTER_FAILURE]);
+    }
+
+    #[test]
+    fn a_factor_follows_its_miner_through_a_rotation() {
+        let mut manifest = Manifest::clone(genesis(true).manifest());
+        manifest.hyperparameters.min_balance = Rao::ZERO;
+        let (service, state) =
+            (Service::default(), Arc::new(State::genesis(manifest.into()).unwrap()));
+        let (from, to, signer) = (hotkey(3), hotkey(4), *hotkey(103).as_bytes());
+        service.follow(&state);
+        service.record(from, 0, Err("cheap".into()));
+        let consent = op::consent_hash(state.subnet(), &Coldkey::new(signer), &to);
+        let operation =
+            Operation::RotateHotkey { from, to, consent: sign::sign(&key(4), consent.as_bytes()) };
+        let rotation = RegistryOp { signer, nonce: 0, valid_until: Epoch::new(9), operation };
+        let rotation = Item::sign(*state.subnet(), Body::RegistryOp(rotation), &key(103));
+        service.follow(&close(&state, vec![rotation]).state);
+        assert_eq!([from, to].map(|miner| service.factor(&miner).0), [1.0, AFTER_FAILURE]);
     }
 
     #[test]

@@ -60,6 +60,7 @@ impl JobContext {
             self.blobs.bundles.set_samples(Arc::clone(&inputs));
             self.set_made(Some(Made { job, inputs, secrets, answers: Mutex::default() }));
             self.report(|round| round.made(count));
+            self.workers.service().follow(&self.state);
             self.workers.service().round_began.notify_one();
             Ok(payloads)
         };

@@ -50,6 +50,7 @@ pub const fn inadmissible(rule: &Inadmissible) -> Code {
         Inadmissible::NoTaskParams => Code::RULE_NO_TASK_PARAMS,
         Inadmissible::NoRegistry => Code::RULE_NO_REGISTRY,
         Inadmissible::OtherRegistry { .. } => Code::RULE_OTHER_REGISTRY,
+        Inadmissible::RegistrySize { .. } => Code::RULE_REGISTRY_SIZE,
         Inadmissible::OldRegistry { .. } => Code::RULE_OLD_REGISTRY,
         Inadmissible::NoSeat { .. } => Code::RULE_NO_SEAT,
         Inadmissible::WeakKey { .. } => Code::RULE_WEAK_KEY,

@@ -111,6 +111,9 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let proven = proven.collect::<Result<BTreeSet<Hotkey>, Failure>>()?;
     let registry = read(args, genesis)?;
     let listed = registry.listed(&proven);
+    if listed.len() > ganglion_types::limits::EXTERNAL_MEMBERS {
+        output::note("A subnet needs registry.max_uids in its manifest to follow over 1024 uids.");
+    }
     match global.json {
         true => output::print_json(&report(&registry, &listed)),
         false => output::print(&text(&registry, &listed)),

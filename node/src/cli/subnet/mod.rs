@@ -10,7 +10,9 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_types::{GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role};
+use ganglion_types::{
+    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role,
+};
 use serde_json::{Value, json};
 
 use super::common::address;
@@ -131,6 +133,10 @@ pub(crate) struct NewArgs {
     /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
     #[arg(long)]
     scorer: Option<String>,
+    /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is
+    /// current and cannot be revised
+    #[arg(long, value_name = "MODE")]
+    liquid_alpha_consensus_mode: Option<ConsensusMode>,
     #[command(flatten)]
     flags: task::TaskFlags,
 }
@@ -205,7 +211,10 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         epoch_ms,
         phases,
         task,
-        hyperparameters: Hyperparameters::default(),
+        hyperparameters: Hyperparameters {
+            liquid_alpha_consensus_mode: args.liquid_alpha_consensus_mode,
+            ..Hyperparameters::default()
+        },
         participants: genesis.participants,
         accounts: genesis.accounts,
         owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
@@ -337,6 +346,11 @@ fn show_head(text: &mut String, manifest: &Manifest) {
     if let Some(parent) = manifest.parent {
         let _ = writeln!(text, "restarts   from cut {parent}");
     }
+    if let Some(source) = manifest.registry {
+        let limit = manifest.hyperparameters.registry_limit();
+        let _ = writeln!(text, "registry   netuid {}, at most {limit} uids", source.netuid);
+        let _ = writeln!(text, "           of the chain 0x{}", source.genesis.to_hex());
+    }
 }
 
 fn show_times(text: &mut String, manifest: &Manifest) {
@@ -414,6 +428,10 @@ fn show_rules(text: &mut String, manifest: &Manifest) {
         };
         let _ = writeln!(text, "  {:30} {value:>20}  {}", field.key, field.unit);
     }
+    if let Some(mode) = manifest.hyperparameters.liquid_alpha_consensus_mode {
+        let field = manifest::fields::LIQUID_ALPHA_CONSENSUS_MODE;
+        let _ = writeln!(text, "  {:30} {:>20}  {}", field.key, mode.name(), field.unit);
+    }
 }
 
 fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
@@ -442,6 +460,12 @@ fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
         "accounts": accounts.collect::<Vec<_>>(),
         "owner": manifest.owner.map(|owner| owner.to_string()),
         "parent": manifest.parent.map(|parent| parent.to_hex()),
+        "registry": manifest.registry.map(|source| json!({
+            "genesis": source.genesis.to_hex(),
+            "netuid": source.netuid,
+            "every": source.every,
+            "max_uids": manifest.hyperparameters.registry_limit(),
+        })),
         "committee": {
             "stake_rao": output::rao_json(committee.total()),
             "to_certify_rao": output::rao_json(committee.to_certify()),
@@ -475,6 +499,7 @@ fn hyperparameters_json(h: &Hyperparameters) -> Value {
         "alpha_low": h.alpha_low,
         "alpha_high": h.alpha_high,
         "alpha_sigmoid_steepness": h.alpha_sigmoid_steepness,
+        "liquid_alpha_consensus_mode": h.liquid_alpha_consensus_mode.map(ConsensusMode::name),
         "bonds_moving_avg": h.bonds_moving_avg,
         "bonds_penalty": h.bonds_penalty,
         "activity_cutoff": h.activity_cutoff,

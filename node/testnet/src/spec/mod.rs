@@ -376,11 +376,9 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
     let mut given: Option<TaskParams> = None;
     let mut parent = root.table(notes, "manifest");
     let task_fields = [&fields::TASK[..], &fields::TASK_LIMITS].concat();
-    let tables: [(&'static str, &[Field]); 3] = [
-        ("phases", &fields::PHASES),
-        ("task", &task_fields),
-        ("hyperparameters", &fields::HYPERPARAMETERS),
-    ];
+    let rules = [&fields::HYPERPARAMETERS[..], &[fields::LIQUID_ALPHA_CONSENSUS_MODE]].concat();
+    let tables: [(&'static str, &[Field]); 3] =
+        [("phases", &fields::PHASES), ("task", &task_fields), ("hyperparameters", &rules)];
     for (table, known) in tables {
         let mut section = parent.table(notes, table);
         for field in known {

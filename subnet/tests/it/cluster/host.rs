@@ -87,7 +87,7 @@ impl TestHost {
 
     /// A commit is said once its row is durable, a reveal once the commit's epoch is certified.
     fn check_weights(&mut self, bytes: &[u8]) {
-        let item = Item::from_bytes(bytes, limits::ITEM_BYTES).unwrap();
+        let item = Item::from_bytes(bytes, limits::REGISTRY_ITEM_BYTES).unwrap();
         let epoch = match item.body() {
             Body::WeightCommit(commit) => {
                 let sealed = self.local.get(LOCAL_SEALED).expect("the row is not durable");

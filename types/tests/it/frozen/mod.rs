@@ -317,6 +317,12 @@ fn lines() -> Vec<Line> {
     lines.extend(proofs::lines());
     lines.extend(rpc::lines());
     lines.extend(workloads::lines());
+    let mut extended = following;
+    extended.hyperparameters.liquid_alpha_consensus_mode =
+        Some(ganglion_types::ConsensusMode::Auto);
+    extended.hyperparameters.registry_max_uids = Some(2_500);
+    let id = Digest::new(*extended.subnet_id().as_bytes());
+    lines.push(line("manifest/consensus_mode_and_max_uids", &extended, Some(id)));
     lines
 }
 

@@ -125,6 +125,8 @@ area! { RULES "Ledger rules"
     RULE_OTHER_REGISTRY "rule-other-registry"
         "The report is about a different registry than the one the subnet follows."
         "Compare the node's registry_rpc with the chain that `ganglion subnet show` names.";
+    RULE_REGISTRY_SIZE "rule-registry-size" "The registry has more uids than the subnet allows."
+        "Create the subnet with max_uids = 2500 in the manifest's [registry] table.";
     RULE_OLD_REGISTRY "rule-old-registry" "The report is about a block whose registry was already adopted."
         "Wait for a newer block, which is adopted automatically.";
     RULE_NO_SEAT "rule-no-seat" "The hotkey is not a committee member."
