@@ -125,7 +125,9 @@ impl Participant {
     #[must_use]
     pub fn new(config: Config, state: State, mut recovered: Recovered) -> Option<Self> {
         let me = config.key.as_ref().map(sign::hotkey_of);
-        let scores = recovered.scores.as_deref().and_then(Scores::from_bytes).unwrap_or_default();
+        let mut scores =
+            recovered.scores.as_deref().and_then(Scores::from_bytes).unwrap_or_default();
+        scores.resume(&state);
         let sealed = recovered.sealed.as_deref().and_then(SealedRows::from_bytes);
         let committee = committee_of(&state)?;
         let closing = state.next_epoch();
@@ -392,6 +394,10 @@ impl Participant {
         let id = cut.id();
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
         let state = executed.into_state(id);
+        // Saved first: after a restart, the state alone would not show a swap in an external registry.
+        if self.scores.follow(&self.state, &state, &items) {
+            self.save_scores();
+        }
         let rows = state.changed_rows(&self.state);
         let latency_ms = (!fetched).then(|| self.now.mono.saturating_sub(self.deadline));
         let stake_seen = (self.close.stake_seen(&self.committee), self.committee.total_stake());
@@ -448,7 +454,6 @@ impl Participant {
         self.differences.epoch_passed();
         self.pool.settle(&settled, &self.state);
         self.retry_evidence();
-        self.settle_scores();
         // What a peer claims never keeps a node that keeps up from going on.
         if self.saw_last || !self.sync.is_behind(self.state.epoch()) {
             if let Some(feedback) = feedback {
@@ -457,11 +462,6 @@ impl Participant {
             let deadline = self.schedule.next_deadline(lists_held, self.now.mono);
             self.open_window(self.now.mono, deadline);
         }
-    }
-
-    fn settle_scores(&mut self) {
-        let state = &self.state;
-        self.scores.retain(|hotkey| state.uid_of(hotkey).is_some());
     }
 
     /// The watermark of a list: this height has begun to be signed.

@@ -190,6 +190,8 @@ impl Round {
         for row in averages.as_chunks::<40>().0 {
             let (miner, average) = row.split_at(32);
             let average = u64::from_be_bytes(average.try_into().unwrap_or_default());
+            // The top bit marks a suspended average, which counts as 0.
+            let average = if average >> 63 == 0 { average } else { 0 };
             all += average;
             let miner = wire::key(miner);
             if answered.contains_key(&miner) || self.fetches.values().any(|one| *one == miner) {

@@ -1,7 +1,7 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
 //! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner` and `weights`; [`tasks`] and [`scores`] keep their state.
+//! `miner`, `weights` and `withdrawal`; [`tasks`] and [`scores`] keep their state.
 
 pub mod commit_reveal;
 pub mod event;
@@ -10,6 +10,7 @@ pub mod scores;
 pub mod tasks;
 mod validator;
 mod weights;
+mod withdrawal;
 
 use ganglion_consensus::ledger::EpochResult;
 use ganglion_types::{Epoch, Role};

@@ -4,18 +4,42 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::ledger::RowRules;
 use ganglion_types::weights::max_upscale;
-use ganglion_types::{Hotkey, TaskSpec};
+use ganglion_types::{Epoch, Hotkey, TaskSpec};
+
+mod stored;
 
 /// Moving averages in billionths, by hotkey.
 ///
-/// `ema' = ema * (1 - alpha) + alpha * score`, each factor in millionths, rounded toward zero. A
-/// hotkey that leaves its uid is forgotten.
+/// `ema' = ema * (1 - alpha) + alpha * score`, each factor in millionths, rounded toward zero. An
+/// average follows its miner to a new hotkey, and is deleted when the registration ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scores {
-    averages: BTreeMap<Hotkey, u64>,
-    /// Void rounds since the last one that counted, in this process.
+    averages: BTreeMap<Hotkey, Average>,
+    /// Void rounds since the last one that counted.
     void: u32,
+    /// The first and the last silent round since a miner last scored above 0.
+    silence: Option<(Epoch, Epoch)>,
+    /// The epoch whose state has the hotkeys of `averages`; genesis if unknown.
+    epoch: Epoch,
 }
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Average {
+    value: u64,
+    /// Set by a long silence. The average then counts as 0 until its miner scores again, so one
+    /// miner's return does not restore the pay of the others.
+    suspended: bool,
+}
+
+impl Average {
+    const fn effective(&self) -> u64 {
+        if self.suspended { 0 } else { self.value }
+    }
+}
+
+/// Epochs after the first silent round from which another one suspends all averages. Together with
+/// the default `activity_cutoff` of 14, it ends the miners' pay within 25 epochs.
+pub const SILENT_EPOCHS: u64 = 8;
 
 /// Void rounds in a row: the next one counts, whoever answered it.
 pub const VOID_ROUNDS: u32 = 8;
@@ -30,18 +54,47 @@ impl Scores {
     pub fn fold(&mut self, hotkey: Hotkey, score: i64, alpha: u32) -> u64 {
         let score = u64::try_from(score).unwrap_or(0).min(MILLION);
         let alpha = u64::from(alpha).min(MILLION);
-        let average = self.averages.entry(hotkey).or_insert(0);
-        let kept = average.saturating_mul(MILLION.saturating_sub(alpha)) / MILLION;
+        let average = self.averages.entry(hotkey).or_default();
+        average.suspended &= score == 0;
+        let kept = average.value.saturating_mul(MILLION.saturating_sub(alpha)) / MILLION;
         // 10^6 * 10^6 / 10^3 = billionths.
         let added = alpha.saturating_mul(score) / 1_000;
-        *average = kept.saturating_add(added).min(ONE);
-        *average
+        average.value = kept.saturating_add(added).min(ONE);
+        average.value
     }
 
     /// A miner's average in billionths.
     #[must_use]
     pub fn get(&self, hotkey: &Hotkey) -> u64 {
-        self.averages.get(hotkey).copied().unwrap_or(0)
+        self.averages.get(hotkey).map_or(0, |average| average.value)
+    }
+
+    fn effective(&self, hotkey: &Hotkey) -> u64 {
+        self.averages.get(hotkey).map_or(0, Average::effective)
+    }
+
+    /// Notes a round in which no miner answered, or none scored above 0. Returns whether that
+    /// suspends an average that had counted so far.
+    pub(crate) fn note_silence(&mut self, epoch: Epoch) -> bool {
+        let (first, last) = self.silence.unwrap_or((epoch, epoch));
+        self.silence = Some((first, last.max(epoch)));
+        if !self.is_silent() {
+            return false;
+        }
+        let had_weight = self.averages.values().any(|average| average.effective() > 0);
+        self.averages.values_mut().for_each(|average| average.suspended = true);
+        had_weight
+    }
+
+    /// Notes a round in which a miner scored above 0.
+    pub(crate) const fn end_silence(&mut self) {
+        self.silence = None;
+    }
+
+    /// Whether the miners have been silent for [`SILENT_EPOCHS`].
+    pub(crate) fn is_silent(&self) -> bool {
+        self.silence
+            .is_some_and(|(first, last)| last.get().saturating_sub(first.get()) >= SILENT_EPOCHS)
     }
 
     /// Whether a round that these miners answered counts: whether they hold at least half of all
@@ -51,8 +104,8 @@ impl Scores {
     /// registered, however many, keep nobody's work from counting. Call once per round, and only for
     /// one that was answered at all.
     pub fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
-        let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.get(&hotkey)));
-        let all = self.averages.values().fold(0u64, |sum, average| sum.saturating_add(*average));
+        let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.effective(&hotkey)));
+        let all = self.averages.values().fold(0u64, |sum, one| sum.saturating_add(one.effective()));
         let counts = held.saturating_mul(2) >= all || self.void >= VOID_ROUNDS;
         self.void = if counts { 0 } else { self.void.saturating_add(1) };
         counts
@@ -75,7 +128,7 @@ impl Scores {
     ) -> Vec<(u16, u16)> {
         let mut row: Vec<(u16, u64)> = miners
             .iter()
-            .map(|(uid, hotkey)| (*uid, power(self.get(hotkey), task.score_power)))
+            .map(|(uid, hotkey)| (*uid, power(self.effective(hotkey), task.score_power)))
             .filter(|entry| entry.1 > 0)
             .collect();
         row.sort_unstable();
@@ -83,30 +136,6 @@ impl Scores {
         let mut row = max_upscale(&row);
         row.retain(|entry| entry.1 > 0);
         row
-    }
-
-    /// Rows for the store: hotkey 32 bytes, average u64 BE.
-    #[must_use]
-    pub fn to_bytes(&self) -> Vec<u8> {
-        let rows = self.averages.iter();
-        rows.flat_map(|(hotkey, average)| {
-            hotkey.as_bytes().iter().copied().chain(average.to_be_bytes())
-        })
-        .collect()
-    }
-
-    /// Reads what [`Scores::to_bytes`] wrote; `None` if it did not.
-    #[must_use]
-    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        if bytes.len().checked_rem(40) != Some(0) {
-            return None;
-        }
-        let averages = bytes.chunks_exact(40).map(|row| {
-            let (hotkey, average) = row.split_at_checked(32)?;
-            let average = u64::from_be_bytes(average.try_into().ok()?);
-            Some((Hotkey::from_slice(hotkey)?, average.min(ONE)))
-        });
-        Some(Self { averages: averages.collect::<Option<_>>()?, void: 0 })
     }
 }
 
@@ -236,8 +265,9 @@ mod tests {
     fn published(averages: &[u64], power: u32, rules: &RowRules) -> Vec<(u16, u16)> {
         let miners: Vec<(u16, Hotkey)> =
             (1..).zip(averages).map(|(uid, _)| (uid.into(), hotkey(uid))).collect();
-        let averages = miners.iter().zip(averages).map(|((_, key), average)| (*key, *average));
-        let scores = Scores { averages: averages.collect(), void: 0 };
+        let averages = averages.iter().map(|value| Average { value: *value, suspended: false });
+        let averages = miners.iter().map(|(_, key)| *key).zip(averages).collect();
+        let scores = Scores { averages, ..Scores::default() };
         fitted(scores.weights(&miners, &task(power), rules.limit), rules)
     }
 
@@ -326,6 +356,11 @@ mod tests {
         scores.fold(hotkey(2), 300_000, 100_000);
         assert_eq!(Scores::from_bytes(&scores.to_bytes()), Some(scores.clone()));
         assert_eq!(Scores::from_bytes(&scores.to_bytes()[1..]), None);
+        let released = [&[1; 32][..], &70_000_000_u64.to_be_bytes()].concat();
+        assert_eq!(Scores::from_bytes(&released).unwrap().get(&hotkey(1)), 70_000_000);
+        assert!(!scores.counts(std::iter::empty()));
+        assert_eq!([3, 11].map(|epoch| scores.note_silence(Epoch::new(epoch))), [false, true]);
+        assert_eq!(Scores::from_bytes(&scores.to_bytes()), Some(scores.clone()));
         scores.retain(|key| *key == hotkey(2));
         assert_eq!(scores.get(&hotkey(1)), 0);
     }

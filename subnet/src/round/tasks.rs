@@ -152,6 +152,12 @@ impl Round {
         self.seen.values()
     }
 
+    /// Whether a validator has published tasks and no miner has committed to answers.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        let has = |kind| self.seen.keys().any(|(seen, _)| *seen == kind);
+        has(Kind::TaskBatch) && !has(Kind::OutputCommit)
+    }
+
     /// Miner: a batch to answer; false once the answers are committed.
     pub fn ask(&mut self, batch: ItemId, job: JobId, tasks: &TaskBatch) -> bool {
         if self.committed.is_some() || self.asked.len() >= Self::ASKED {

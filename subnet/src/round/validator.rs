@@ -3,6 +3,7 @@
 use ganglion_types::{Body, Digest, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::event::{Absence, RoundEvent, VoidReason};
+use super::scores::SILENT_EPOCHS;
 use super::tasks::{Made, ROUND, mean_scores};
 use crate::effect::{Effect, MinerScore, Report};
 use crate::input::{Channel, Job, JobId};
@@ -97,6 +98,10 @@ impl Participant {
             miners.iter().filter_map(|(_, miner)| Some((*miner, self.round.absence(miner)?)));
         self.report_round(RoundEvent::Absent(absent.collect()));
         let responses = self.round.responses(&miners);
+        if responses.iter().flat_map(|response| &response.outputs).all(Payload::is_empty) {
+            self.note_silence();
+            self.save_scores();
+        }
         let job = self.new_job();
         self.round.scoring = Some(job);
         let due = self.window.saturating_add(self.schedule.weights);
@@ -123,7 +128,19 @@ impl Participant {
             None if responses.is_empty() => VoidReason::NoAnswers,
             None => VoidReason::NoScores,
         };
+        match &means {
+            Some(means) if means.iter().any(|(_, _, score)| *score > 0) => {
+                self.scores.end_silence()
+            }
+            Some(_) => self.note_silence(),
+            // A scorer that gives no score says nothing about the miners.
+            None => {}
+        }
+        let is_scored = means.is_some();
         let Some(means) = means.filter(|_| self.scores.counts(answered.into_iter())) else {
+            if is_scored {
+                self.save_scores();
+            }
             self.report_round(RoundEvent::Void(reason));
             self.report(Report::Scored { miners: Vec::new(), void: true });
             return;
@@ -136,8 +153,21 @@ impl Participant {
                 MinerScore { hotkey, tasks, score, average }
             })
             .collect();
+        self.save_scores();
+        self.report(Report::Scored { miners, void: false });
+    }
+
+    fn note_silence(&mut self) {
+        if self.scores.note_silence(self.closing()) {
+            self.report(Report::Odd(format!(
+                "no miner has scored above 0 for more than {SILENT_EPOCHS} epochs: this validator \
+                 gives miners no weight until one does. `ganglion rounds` shows the cause"
+            )));
+        }
+    }
+
+    pub(crate) fn save_scores(&mut self) {
         let value = self.scores.to_bytes();
         self.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
-        self.report(Report::Scored { miners, void: false });
     }
 }

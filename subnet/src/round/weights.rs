@@ -5,6 +5,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Body, Weights};
 
 use super::scores::fitted;
+use super::withdrawal::withdrawal_row;
 use crate::behaviour::Behaviour;
 use crate::effect::Report;
 use crate::input::Channel;
@@ -18,10 +19,18 @@ impl Participant {
         }
         let Some(task_preimage) = self.seed_element() else { return };
         let Some((uid, _)) = self.own_entry() else { return };
-        let rules = RowRules::to_write(&self.state, uid);
-        let entries = self.row_to_publish(&rules);
-        if entries.is_empty() || !self.is_fit(&entries, &rules) {
-            return;
+        let entries = if self.scores.is_silent() {
+            withdrawal_row(&self.state, uid)
+        } else if self.round.made.is_none() && self.round.is_unanswered() {
+            // Without tasks of its own, a validator sees silence only in the others' rounds.
+            Vec::new()
+        } else {
+            let rules = RowRules::to_write(&self.state, uid);
+            let row = self.row_to_publish(&rules);
+            if row.is_empty() || self.is_fit(&row, &rules) { row } else { Vec::new() }
+        };
+        if entries.is_empty() {
+            return self.renew_seed_chain(task_preimage);
         }
         if self.state.hyperparameters().commit_reveal_weights_enabled {
             return self.commit_to(entries, task_preimage);

@@ -14,6 +14,8 @@ mod pool;
 mod reconciliation;
 mod registry;
 mod revision;
+mod rotation;
 mod rounds;
 mod silence;
+mod silent_miners;
 mod syncing;

@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
+use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::scores::Scores;
 use ganglion_subnet::{Behaviour, Config, Effect, Input, Now, Participant, Recovered};
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{
-    Body, Canonical as _, Digest, Epoch, ExternalMember, ExternalRegistry, Item, Operation, Rao,
-    RegistryOp, RegistrySource, Role, Uid, proto, seed, sign,
+    Body, Canonical as _, Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Item, Operation,
+    Rao, RegistryOp, RegistrySource, Role, Uid, limits, proto, seed, sign,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, chain_start, coldkey, key, manifest};
@@ -200,4 +202,52 @@ fn a_chain_that_nobody_can_read_leaves_the_last_snapshot() {
     assert_eq!(cluster.state(0).registry_digest(), registry.digest());
     assert!(cluster.host(0).rounds.values().all(|round| *round == 0));
     cluster.assert_one_cut_per_epoch();
+}
+
+#[test]
+fn a_snapshot_of_2500_uids_reaches_every_node_by_gossip_or_by_syncing() {
+    let mut manifest = Arc::unwrap_or_clone(cluster(85).manifest);
+    manifest.hyperparameters.registry_max_uids = Some(2_500);
+    let mut cluster = Cluster::new(85, manifest, &[50, 90], 1);
+    assert!(cluster.run_to_epoch(&VALIDATORS, 1, 3 * EPOCH_MS));
+    let idle = member(6, 7, 0);
+    let miners = (6..2_500_u16).map(|uid| {
+        let hotkey = Hotkey::new(*sign::tagged_hash("miner", &[&uid.to_be_bytes()]).as_bytes());
+        ExternalMember { uid: Uid::new(uid), hotkey, ..idle }
+    });
+    let members =
+        snapshot(300, [28, 26, 24, 22], None).members().iter().copied().chain(miners).collect();
+    let registry = ExternalRegistry::new(GENESIS, (300, Digest::ZERO), 11, members).unwrap();
+    assert!(registry.to_bytes().len() > limits::ITEM_BYTES);
+    cluster.kill(6);
+    cluster.deaf.insert(3);
+    for at in [0, 1] {
+        observe(&mut cluster, at, &registry, at == 0);
+    }
+    assert!(cluster.run_to_epoch(&VALIDATORS, 3, 4 * EPOCH_MS));
+    cluster.start(6);
+    assert!(cluster.run_to_epoch(&[6], 3, 2 * EPOCH_MS));
+    assert!((0..7).all(|at| cluster.state(at).uid_count() == 2_500));
+    cluster.assert_one_cut_per_epoch();
+}
+
+#[test]
+fn an_average_follows_a_hotkey_swap_on_the_chain_but_not_a_new_registration() {
+    let mut cluster = cluster(86);
+    let first = snapshot(300, [28, 26, 24, 22], None);
+    let mut members = first.members().to_vec();
+    let [swapped, registered] = [20, 21].map(|byte| sign::hotkey_of(&key(byte)));
+    members[4].hotkey = swapped;
+    (members[5].hotkey, members[5].registered_at) = (registered, 350);
+    let second = ExternalRegistry::new(GENESIS, (400, Digest::ZERO), 11, members).unwrap();
+    for (epoch, registry) in [(1, first), (2, second)] {
+        assert!(cluster.run_to_epoch(&VALIDATORS, epoch, 3 * EPOCH_MS));
+        for at in VALIDATORS {
+            observe(&mut cluster, at, &registry, at == 0);
+        }
+    }
+    assert!(cluster.run_to_epoch(&VALIDATORS, 3, 2 * EPOCH_MS));
+    let scores = Scores::from_bytes(&cluster.host(0).local[LOCAL_SCORES]).unwrap();
+    assert!(scores.get(&swapped) > 0);
+    assert_eq!([registered, cluster.nodes[4].hotkey].map(|hotkey| scores.get(&hotkey)), [0, 0]);
 }

@@ -84,7 +84,7 @@ pub(crate) struct Node {
     /// Counts restarts, so that what was meant for a former process is lost.
     life: u64,
     /// Percent of tasks a miner answers rightly.
-    skill: u64,
+    pub(crate) skill: u64,
     asked: BTreeMap<AnswerToken, (usize, AskId, &'static str)>,
     next_token: u64,
     /// Tasks made by job, with their right answers.

@@ -8,7 +8,7 @@ use ganglion_types::{Digest, Payload};
 
 use super::{Cluster, Event};
 
-/// The bundles of all nodes, and the ways in which miners fail.
+/// The bundles of all nodes, and the ways in which workers and transfers fail.
 #[derive(Debug, Default)]
 pub(crate) struct Workers {
     bundles: BTreeMap<Digest, Vec<u8>>,
@@ -16,6 +16,14 @@ pub(crate) struct Workers {
     pub(crate) withholding: BTreeSet<usize>,
     /// By miner and validator: milliseconds after its deadline at which a `Forward` job returns.
     pub(crate) overruns: BTreeMap<(usize, usize), u64>,
+    /// Validators that can fetch no bundle.
+    pub(crate) unable_to_fetch: BTreeSet<usize>,
+    /// Miners whose answers are all empty.
+    pub(crate) empty: BTreeSet<usize>,
+    /// Validators whose worker makes no tasks.
+    pub(crate) without_tasks: BTreeSet<usize>,
+    /// Validators whose worker gives no scores.
+    pub(crate) without_scores: BTreeSet<usize>,
 }
 
 impl Workers {
@@ -53,6 +61,15 @@ impl Cluster {
     pub(super) fn work(&mut self, at: usize, job: Job) {
         let bundled = self.manifest.task.uses_bundles();
         let (after, input) = match job {
+            Job::MakeTasks { job, .. } if self.workers.without_tasks.contains(&at) => {
+                (30, Input::TasksMade { job, inputs: Vec::new() })
+            }
+            Job::Forward { job, inputs, .. } if self.workers.empty.contains(&at) => {
+                (100, Input::Forwarded { job, outputs: vec![Payload::EMPTY; inputs.len()] })
+            }
+            Job::Score { job, .. } if self.workers.without_scores.contains(&at) => {
+                (50, Input::Scored { job, scores: Vec::new() })
+            }
             Job::MakeTasks { job, seed, count, .. } => {
                 let rights: Vec<u8> =
                     (0..count).map(|n| seed.as_bytes()[n as usize % 32] % 10).collect();
@@ -69,7 +86,9 @@ impl Cluster {
             }
             Job::Fetch { job, miner, digest: bundle, deadline_ms, .. } => {
                 let from = self.nodes.iter().position(|node| node.hotkey == miner).unwrap();
-                if self.workers.withholding.contains(&from) {
+                if self.workers.withholding.contains(&from)
+                    || self.workers.unable_to_fetch.contains(&at)
+                {
                     (deadline_ms, Input::Fetched { job, outputs: Vec::new() })
                 } else {
                     let blob = |digit: &u8| Payload::Blob { digest: digest(*digit), size: 1 };

@@ -1,0 +1,77 @@
+//! How a validator ends the pay of miners that have all gone silent (`docs/spec/tasks.md`, "Silence").
+//!
+//! The ledger keeps a validator's last weights in force and admits no empty vector. A validator
+//! therefore abstains, which lets its weights lapse at `activity_cutoff` and cannot harm miners that
+//! other validators still reach. Once most stake abstains, it signs a vector of vacant uids: otherwise
+//! a minority that keeps signing would be the only active stake, and would decide alone.
+
+use ganglion_consensus::ledger::{RowRules, State};
+use ganglion_types::{Body, Digest, Operation, RegistryOp, Role, Uid, seed};
+
+use super::scores::fitted;
+use crate::input::Channel;
+use crate::participant::Participant;
+
+/// Epochs by which the weights of a validator that signs as often as it may can lag, beyond
+/// `weights_rate_limit`: one for commit-reveal, and one for a missed cut.
+const WEIGHTS_LAG: u64 = 2;
+/// Epochs without weights after which a validator renews its task-seed chain.
+const RENEW_AFTER: u64 = seed::GAP_MAX / 2;
+
+/// The vector with which `signer` withdraws its weights; empty if it should only abstain.
+pub(super) fn withdrawal_row(state: &State, signer: Uid) -> Vec<(u16, u16)> {
+    let members = || state.participants().filter(|(_, one)| one.is_member());
+    if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
+        return Vec::new();
+    }
+    let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
+    let abstaining = members().filter(|(uid, one)| {
+        let is_stale = one.last_update.get().saturating_add(lag) < state.next_epoch().get();
+        *uid == signer || is_stale || !pays_a_miner(state, *uid)
+    });
+    let stake = abstaining.fold(0u128, |sum, (_, one)| sum.saturating_add(one.stake.get().into()));
+    if stake.saturating_mul(3) <= u128::from(state.committee_stake().get()).saturating_mul(2) {
+        return Vec::new();
+    }
+    vacant_row(state, signer).unwrap_or_default()
+}
+
+fn pays_a_miner(state: &State, validator: Uid) -> bool {
+    let is_miner =
+        |uid| state.participant(Uid::new(uid)).is_some_and(|one| one.role == Role::Miner);
+    state.weights(validator).iter().any(|(uid, weight)| *weight > 0 && is_miner(*uid))
+}
+
+/// An admissible vector that gives weight only to vacant uids, which the ledger drops from it.
+fn vacant_row(state: &State, signer: Uid) -> Option<Vec<(u16, u16)>> {
+    let mut rules = RowRules::to_write(state, signer);
+    if state.hyperparameters().commit_reveal_weights_enabled {
+        // A reveal may also name uids that do not exist yet.
+        rules.count = rules.count.max(state.parameters_to_come().hyperparameters.max_allowed_uids);
+    }
+    let needed = usize::try_from(rules.least_sum().div_ceil(u16::MAX.into())).ok()?;
+    // The highest are the last to be registered.
+    let vacant = (0..rules.count).rev().filter(|uid| state.participant(Uid::new(*uid)).is_none());
+    let row = fitted(vacant.take(needed).map(|uid| (uid, u16::MAX)).collect(), &rules);
+    rules.admit(&row).is_ok().then_some(row)
+}
+
+impl Participant {
+    /// Keeps the task-seed chain usable while no weights reveal its elements. After [`seed::GAP_MAX`]
+    /// such epochs, the validator could not score miners that return. `element` is this epoch's.
+    pub(super) fn renew_seed_chain(&mut self, element: Digest) {
+        let Some((_, member)) = self.own_entry() else { return };
+        if self.closing().get().saturating_sub(member.seed_epoch.get()) < RENEW_AFTER {
+            return;
+        }
+        let op = RegistryOp {
+            signer: *member.hotkey.as_bytes(),
+            nonce: member.nonce,
+            valid_until: self.closing(),
+            operation: Operation::Serve { role: Role::Validator, seed_tail: Some(element) },
+        };
+        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
+            self.pool_own(item, "renewal of the task-seed chain");
+        }
+    }
+}
