@@ -75,7 +75,7 @@ async fn whoever_sends_four_rejected_messages_is_no_longer_heard() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_message_of_the_largest_size_arrives_and_one_more_byte_is_refused() {
     let (a, mut b, mut c) = line().await;
-    for topic in [Topic::Outputs, Topic::Agreement] {
+    for topic in [Topic::Outputs, Topic::Ops, Topic::Agreement] {
         let largest = vec![7; topic.limit()];
         a.handle.publish(topic, largest.clone()).unwrap();
         assert!(b.judge(Verdict::Accept).await == (topic, largest.clone()));
