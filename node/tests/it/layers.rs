@@ -177,6 +177,7 @@ const LAYERS: &[Layer] = &[
             "thiserror",
             "toml_edit",
             "tracing-subscriber",
+            "unicode-normalization",
             "zeroize",
         ],
         build: &[],

@@ -14,6 +14,7 @@ use chacha20poly1305::aead::{Aead as _, Payload};
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use ganglion_base::files;
 use ganglion_base::files::Access;
+use ganglion_base::text::plain_spaces;
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize as _, Zeroizing};
 
@@ -29,6 +30,9 @@ const MEMORY_KIB_MAX: u32 = 1024 * 1024;
 const PASSES_MAX: u32 = 16;
 
 const ASSOCIATED: &[u8] = b"ganglion/1 key file";
+
+const BITTENSOR: &str =
+    "it is from a Bittensor wallet, whose keys are sr25519 by default; Ganglion uses ed25519";
 
 /// A key file as it stands on disk: readable without its password, except for the secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -153,6 +157,10 @@ impl KeyFile {
     /// The text of a key file; `path` is what errors call it.
     pub fn parse(path: &Path, text: &str) -> Result<Self, KeyError> {
         let format = |reason: String| KeyError::Format { path: path.into(), reason };
+        if text.contains("\"ss58Address\"") {
+            return Err(format(BITTENSOR.into()));
+        }
+        let text = &*Zeroizing::new(plain_spaces(text).into_owned());
 
         #[derive(Deserialize)]
         struct Versioned {
@@ -225,16 +233,18 @@ impl KeyFile {
                 let ciphertext = hex::decode(ciphertext)
                     .map_err(|_| format("its ciphertext is not hexadecimal"))?;
                 let wrong = || KeyError::WrongPassword { path: path.into() };
-                let password = password.bytes().ok_or_else(wrong)?;
-                let key = stretch(password, &salt_bytes, *memory_kib, *passes)
-                    .ok_or_else(|| format("its key derivation parameters are invalid"))?;
-                let opened = XChaCha20Poly1305::new(key.as_slice().into())
-                    .decrypt(
-                        &XNonce::from(nonce_bytes),
-                        Payload { msg: &ciphertext, aad: &associated(self.kind, &public) },
-                    )
-                    .map(Zeroizing::new)
-                    .map_err(|_| wrong())?;
+                let (nonce, aad) = (XNonce::from(nonce_bytes), associated(self.kind, &public));
+                let mut opened = None;
+                for form in password.forms() {
+                    let key = stretch(form, &salt_bytes, *memory_kib, *passes)
+                        .ok_or_else(|| format("its key derivation parameters are invalid"))?;
+                    let cipher = XChaCha20Poly1305::new(key.as_slice().into());
+                    opened = cipher.decrypt(&nonce, Payload { msg: &ciphertext, aad: &aad }).ok();
+                    if opened.is_some() {
+                        break;
+                    }
+                }
+                let opened = Zeroizing::new(opened.ok_or_else(wrong)?);
                 if opened.len() != seed.len() {
                     return Err(wrong());
                 }
@@ -316,6 +326,35 @@ mod tests {
         assert!(matches!(open(&file, "correct horsE"), Err(KeyError::WrongPassword { .. })));
         let unasked = file.open(Path::new("k.json"), &Password::none());
         assert!(matches!(unasked, Err(KeyError::WrongPassword { .. })));
+    }
+
+    /// A key as release 0.1.0 encrypted it: with the password's bytes as they were given.
+    fn sealed_verbatim(password: &str) -> KeyFile {
+        let (salt, nonce, memory_kib, passes) = ([1; 16], [2; 24], 8, 1);
+        let key = stretch(password.as_bytes(), &salt, memory_kib, passes).unwrap();
+        let aad = associated(KeyKind::Hotkey, &pair().public());
+        let ciphertext = XChaCha20Poly1305::new(key.as_slice().into())
+            .encrypt(&XNonce::from(nonce), Payload { msg: pair().seed().as_slice(), aad: &aad });
+        let crypto = Crypto::Argon2id {
+            memory_kib,
+            passes,
+            salt: hex::encode(salt),
+            aead: AeadName::XChaCha20Poly1305,
+            nonce: hex::encode(nonce),
+            ciphertext: hex::encode(ciphertext.unwrap()),
+        };
+        KeyFile { crypto, ..KeyFile::seal(KeyKind::Hotkey, &pair(), &Password::none()).unwrap() }
+    }
+
+    #[test]
+    fn a_key_encrypted_with_any_form_of_a_password_opens_with_every_form() {
+        let forms = ["caf\u{e9}", "cafe\u{301}", "\u{feff}caf\u{e9}", "\u{feff}cafe\u{301}"];
+        for file in forms.map(sealed_verbatim) {
+            for form in forms {
+                assert_eq!(open(&file, form).unwrap().public(), pair().public());
+            }
+            assert!(matches!(open(&file, "cafe"), Err(KeyError::WrongPassword { .. })));
+        }
     }
 
     #[test]

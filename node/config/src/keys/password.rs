@@ -1,9 +1,11 @@
-//! Reads a key file's password from a file, standard input or the terminal.
+//! Reads a key file's password from a file or the terminal, and normalizes it.
 
-use std::io::{IsTerminal as _, Read as _};
+use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
-use ganglion_base::files;
+use ganglion_base::files::{self, FileError};
+use ganglion_base::text;
+use unicode_normalization::UnicodeNormalization as _;
 use zeroize::Zeroizing;
 
 use super::KeyError;
@@ -11,9 +13,13 @@ use super::KeyError;
 /// A password file holds one line.
 const FILE_BYTES_MAX: u64 = 4 * 1024;
 
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
 /// A password, wiped from memory when dropped, or the explicit absence of one.
+///
+/// It holds the normalized form first, then the other forms that an existing key may be encrypted with.
 #[derive(Clone)]
-pub struct Password(Option<Zeroizing<String>>);
+pub struct Password(Vec<Zeroizing<String>>);
 
 impl Password {
     /// A password of at least one character.
@@ -21,29 +27,68 @@ impl Password {
     /// # Errors
     /// When it is empty.
     pub fn new(text: impl Into<String>) -> Result<Self, KeyError> {
-        let text = Zeroizing::new(text.into());
-        if text.is_empty() {
+        let given = Zeroizing::new(text.into());
+        if given.is_empty() {
             return Err(KeyError::EmptyPassword);
         }
-        Ok(Self(Some(text)))
+        let bare = given.trim_start_matches(BYTE_ORDER_MARK).trim_end_matches('\r');
+        let (nfc, nfd) = (collect("", bare.nfc()), collect("", bare.nfd()));
+        // Release 0.1.0 encrypted with the text as it was given, including a file's byte-order mark.
+        let marked = [&nfc, &nfd].map(|form| collect(BYTE_ORDER_MARK, form.chars()));
+        // An editor may have added blanks since the key was made.
+        let trimmed = collect("", text::trim(&nfc).chars());
+        let mut forms = Vec::new();
+        for form in [nfc, given, nfd, trimmed].into_iter().chain(marked) {
+            if !form.is_empty() && !forms.contains(&form) {
+                forms.push(form);
+            }
+        }
+        Ok(Self(forms))
     }
 
     /// No password: the key is stored unencrypted.
     #[must_use]
     pub const fn none() -> Self {
-        Self(None)
+        Self(Vec::new())
     }
 
-    /// Its bytes, `None` without one.
+    /// The bytes that encrypt a new key: Unicode NFC without a byte-order mark. `None` without a password.
     #[must_use]
     pub fn bytes(&self) -> Option<&[u8]> {
-        self.0.as_ref().map(|text| text.as_bytes())
+        self.forms().next()
     }
+
+    /// Whether it begins or ends with white space, which is part of the password.
+    #[must_use]
+    pub fn is_padded(&self) -> bool {
+        self.0.first().is_some_and(|form| text::trim(form).len() < form.len())
+    }
+
+    /// The at most six forms to try on an existing key, the likeliest first.
+    pub(super) fn forms(&self) -> impl Iterator<Item = &[u8]> {
+        self.0.iter().map(|form| form.as_bytes())
+    }
+
+    /// Refuses the password of a file that an editor saved empty, but with a byte-order mark.
+    fn for_new_key(self) -> Result<Self, KeyError> {
+        match self.0.first() {
+            Some(form) if form.starts_with(BYTE_ORDER_MARK) => Err(KeyError::EmptyPassword),
+            _ => Ok(self),
+        }
+    }
+}
+
+/// Allocates once, so that growing leaves no copy of the password behind.
+fn collect(prefix: &str, chars: impl Iterator<Item = char> + Clone) -> Zeroizing<String> {
+    let length = prefix.len() + chars.clone().map(char::len_utf8).sum::<usize>();
+    let mut form = Zeroizing::new(String::with_capacity(length));
+    form.extend(prefix.chars().chain(chars));
+    form
 }
 
 impl std::fmt::Debug for Password {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(if self.0.is_some() { "Password(hidden)" } else { "Password(none)" })
+        f.write_str(if self.0.is_empty() { "Password(none)" } else { "Password(hidden)" })
     }
 }
 
@@ -75,12 +120,12 @@ impl PasswordSource {
     pub fn fresh(&self) -> Result<Password, KeyError> {
         match self {
             Self::None => Ok(Password::none()),
-            Self::File(path) => read_file(path),
+            Self::File(path) => read_file(path)?.for_new_key(),
             Self::Ask(prompt) => {
                 require_terminal(*prompt, None)?;
-                let first = ask("New password: ")?;
-                let password = Password::new(first.as_str())?;
-                if *ask("Repeat password: ")? != *first {
+                let password = Password::new(ask("New password: ")?.as_str())?.for_new_key()?;
+                let repeated = Password::new(ask("Repeat password: ")?.as_str());
+                if !repeated.is_ok_and(|repeated| repeated.bytes() == password.bytes()) {
                     return Err(KeyError::PasswordsDiffer);
                 }
                 Ok(password)
@@ -119,8 +164,12 @@ fn ask(question: &str) -> Result<Zeroizing<String>, KeyError> {
 
 fn read_file(path: &Path) -> Result<Password, KeyError> {
     files::require_private(path)?;
-    let text = Zeroizing::new(files::read_text(path, FILE_BYTES_MAX)?);
-    Password::new(text.lines().next().unwrap_or_default())
+    let bytes = Zeroizing::new(files::read_bytes(path, FILE_BYTES_MAX)?);
+    // UTF-8 is taken as it is, because an existing key's password may include the byte-order mark.
+    let content =
+        str::from_utf8(&bytes).map(str::to_owned).ok().or_else(|| text::decode(bytes.to_vec()));
+    let content = Zeroizing::new(content.ok_or_else(|| FileError::NotText { path: path.into() })?);
+    Password::new(content.lines().next().unwrap_or_default())
 }
 
 /// Reads a secret from a file that is closed to others, or from standard input for `-`.
@@ -132,11 +181,7 @@ pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyError> {
         files::require_private(path)?;
         return Ok(Zeroizing::new(files::read_text(path, FILE_BYTES_MAX)?));
     }
-    let mut text = Zeroizing::new(String::new());
-    std::io::stdin().take(FILE_BYTES_MAX).read_to_string(&mut text).map_err(|source| {
-        files::FileError::Io { verb: "read", path: "standard input".into(), source }
-    })?;
-    Ok(text)
+    Ok(Zeroizing::new(files::read_stdin(FILE_BYTES_MAX)?))
 }
 
 #[cfg(test)]
@@ -149,17 +194,30 @@ mod tests {
     fn the_first_line_of_a_file_is_the_password() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("password");
-        for (content, password) in
-            [("secret", "secret"), ("secret\n", "secret"), ("a b \r\nrest\n", "a b ")]
-        {
+        for (content, password) in [
+            ("secret", "secret"),
+            ("secret\n", "secret"),
+            ("a b \r\nrest\n", "a b "),
+            ("\u{feff}e\u{301}\r\n", "\u{e9}"),
+        ] {
             write_atomic(&path, content.as_bytes(), Access::Private, true).unwrap();
             let source = PasswordSource::File(path.clone());
             assert_eq!(source.fresh().unwrap().bytes(), Some(password.as_bytes()));
         }
-        for empty in ["", "\n", "\nsecret"] {
+        for empty in ["", "\n", "\nsecret", "\u{feff}", "\u{feff}\r\n"] {
             write_atomic(&path, empty.as_bytes(), Access::Private, true).unwrap();
             let refused = PasswordSource::File(path.clone()).fresh();
             assert!(matches!(refused, Err(KeyError::EmptyPassword)), "{empty:?}");
+        }
+    }
+
+    #[test]
+    fn the_form_that_was_given_is_always_tried() {
+        for given in
+            ["a", "\u{feff}", "\u{feff}\u{feff}a", "a\r", " ", "\u{e9}e\u{301} ", "\u{212b}"]
+        {
+            let password = Password::new(given).unwrap();
+            assert!(password.forms().any(|form| form == given.as_bytes()), "{given:?}");
         }
     }
 

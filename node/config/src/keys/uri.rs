@@ -31,7 +31,7 @@ impl SecretUri {
     /// # Errors
     /// Names what is wrong without repeating the secret.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
-        let text = text.trim();
+        let text = ganglion_base::text::trim(text);
         let (text, passphrase) = text.split_once(SEPARATOR).map_or((text, ""), |parts| parts);
         let (phrase, path) = text.split_at(text.find('/').unwrap_or(text.len()));
         let chain_codes = junctions(path)?;

@@ -138,7 +138,7 @@ pub(crate) fn hotkey(config: &Config) -> Result<Hotkey, Failure> {
 
 fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
-    let text = files::read_text(&args.file, FILE_BYTES_MAX)?;
+    let text = files::read_json_text(&args.file, FILE_BYTES_MAX)?;
     let file = HistoryFile::parse(&text)?;
     let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
     let local = file.local()?;

@@ -1,6 +1,8 @@
 //! `ganglion keys`: creates, imports, shows and exports key files.
 
 pub(crate) mod history;
+mod lookup;
+mod secret;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -10,14 +12,19 @@ use ganglion_types::Hotkey;
 use serde_json::{Value, json};
 
 use self::history::HistoryCommand;
+use self::lookup::key_name;
 use super::exit::Failure;
 use super::{Global, output};
 use crate::diagnostics::Code;
 use crate::files;
 use crate::keys::{
     KeyError, KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, Prompt, SecretUri,
-    WordCount, peer_id, read_secret,
+    WordCount, peer_id,
 };
+
+/// Shown whenever a key is created or imported.
+const SCHEME_NOTE: &str = "This is an ed25519 key. Bittensor wallets use sr25519 by default, so the same phrase or\n\
+                           seed gives a different address there. Use only the address that Ganglion shows.";
 
 /// Create, import and inspect hotkeys and coldkeys.
 #[derive(Debug, Subcommand)]
@@ -26,6 +33,9 @@ pub(crate) enum KeysCommand {
     #[command(after_help = "\
 The phrase is shown once, on standard error. It is the only copy besides the key file.
 
+Keys are ed25519. Bittensor wallets use sr25519 by default, so the same phrase gives a different
+address there.
+
 Examples:
   ganglion keys new --role hotkey --name v1 --password-file pw.txt
   ganglion keys new --role coldkey --name treasury --words 24
@@ -33,7 +43,9 @@ Examples:
     New(NewArgs),
     /// Create a key file from a phrase, a secret seed or a development account
     #[command(after_help = "\
-The same phrase gives the same ed25519 account in Substrate's tools.
+Keys are ed25519. Bittensor wallets use sr25519 by default, so a wallet's phrase or seed gives a
+different address here, and its key files cannot be imported. Substrate's tools give the same
+address if you choose the scheme ed25519.
 
 Examples:
   ganglion keys import --role coldkey --name old --mnemonic-file phrase.txt
@@ -50,7 +62,8 @@ A validator reveals one element of this chain per epoch, going backwards from th
 cannot be predicted but can be verified later. The chain depends only on the hotkey and the index.
 Increase the index when a chain is used up, after 65,536 epochs.")]
     SeedTail(SeedTailArgs),
-    /// Print a key's secret seed, to back it up or to use it in Substrate's tools
+    /// Print a key's secret seed, to back it up or to use it as an ed25519 key in Substrate's tools
+    #[command(after_help = "With --json, the seed is printed as a JSON string.")]
     Export(ExportArgs),
     /// Move a hotkey's signing history (slashing-protection data) to another machine
     #[command(subcommand)]
@@ -156,7 +169,7 @@ pub(crate) struct ImportArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct NamedArgs {
-    /// Name of a key, or path of its file
+    /// Name or address of a key, or path of its file
     name: String,
     /// Kind of key, if a hotkey and a coldkey share the name [default: all]
     #[arg(long, value_enum)]
@@ -165,7 +178,7 @@ pub(crate) struct NamedArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct SeedTailArgs {
-    /// Name of a hotkey, or path of its file
+    /// Name or address of a hotkey, or path of its file
     name: String,
     /// Index of the task-seed chain
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
@@ -176,7 +189,7 @@ pub(crate) struct SeedTailArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
-    /// Name of a key, or path of its file
+    /// Name or address of a key, or path of its file
     name: String,
     /// Kind of key
     #[arg(long, value_enum, default_value_t = Role::Hotkey)]
@@ -219,7 +232,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let uri = match (&args.uri, &args.mnemonic_file) {
         (Some(uri), _) if uri.starts_with('/') || uri.is_empty() => SecretUri::parse(uri)?,
         (Some(_), _) => return Err(KeyError::SecretOnCommandLine.into()),
-        (None, Some(file)) => SecretUri::parse(&read_secret(file)?)?,
+        (None, Some(file)) => secret::read(file)?,
         (None, None) => {
             return Err(Failure::input(Code::NOTHING_TO_IMPORT, "nothing to import"));
         }
@@ -255,6 +268,10 @@ fn write(
     if !file.is_encrypted() {
         output::note("The key is stored unencrypted: only the file's mode 0600 protects it.");
     }
+    if password.is_padded() {
+        output::note("The password begins or ends with white space, which is part of it.");
+    }
+    output::note(SCHEME_NOTE);
     print_keys(global, vec![Described::new(&args.name, path, &file)?])
 }
 
@@ -264,20 +281,19 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
         Some(role) => vec![role.into()],
         None => vec![KeyKind::Hotkey, KeyKind::Coldkey],
     };
+    let name = key_name(&home, &kinds, &args.name)?;
     let mut found = Vec::new();
     let mut missing = None;
     for kind in kinds {
-        match home.read_key(kind, &args.name) {
-            Ok((path, file)) => found.push(Described::new(&args.name, &path, &file)?),
+        match home.read_key(kind, &name) {
+            Ok((path, file)) => found.push(Described::new(&name, &path, &file)?),
             Err(error @ KeyError::NoSuchKey { .. }) => missing = Some(error),
             Err(error) => return Err(error.into()),
         }
     }
     found.dedup_by(|a, b| a.path == b.path);
     match (found.is_empty(), missing) {
-        (true, Some(_)) => {
-            Err(KeyError::NoSuchKey { name: args.name.clone(), keys: home.keys() }.into())
-        }
+        (true, Some(_)) => Err(KeyError::NoSuchKey { name, keys: home.keys() }.into()),
         _ => print_keys(global, found),
     }
 }
@@ -317,7 +333,8 @@ pub(crate) fn find(
     kind: KeyKind,
     name: &str,
 ) -> Result<(PathBuf, [u8; 32]), Failure> {
-    let (path, file) = global.home().read_key(kind, name)?;
+    let home = global.home();
+    let (path, file) = home.read_key(kind, &key_name(&home, &[kind], name)?)?;
     let public = file.public().ok_or_else(|| {
         let sentence = format!("{} has no public key", path.display());
         Failure::input(Code::KEY_WITHOUT_ADDRESS, sentence)
@@ -326,7 +343,7 @@ pub(crate) fn find(
 }
 
 fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
-    let path = global.home().read_key(KeyKind::Hotkey, &args.name)?.0;
+    let path = find(global, KeyKind::Hotkey, &args.name)?.0;
     let pair = KeyFile::load(&path, KeyKind::Hotkey, &args.password.source())?;
     let tail = pair.seed_chain_tail(args.index);
     if global.json {
@@ -342,12 +359,15 @@ fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
 
 fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let kind = args.role.into();
-    let path = global.home().read_key(kind, &args.name)?.0;
+    let path = find(global, kind, &args.name)?.0;
     let pair = KeyFile::load(&path, kind, &args.password.source())?;
     output::note("Anyone who sees this seed controls the key.");
     let seed = zeroize::Zeroizing::new(hex::encode(pair.seed().as_slice()));
-    let line = zeroize::Zeroizing::new(format!("0x{}\n", seed.as_str()));
-    output::print(&line)
+    let seed = zeroize::Zeroizing::new(format!("0x{}", seed.as_str()));
+    if global.json {
+        return output::print_json(&json!(seed.as_str()));
+    }
+    output::print(&seed).and_then(|()| output::print("\n"))
 }
 
 /// A key as it is shown.
