@@ -30,7 +30,7 @@ const CRATES: &[&str] = &[
 /// A function of one of these names decodes, and so does one of them with more behind an underscore.
 const NAMES: [&str; 6] = ["decode", "parse", "from_bytes", "from_hex", "from_rows", "from_text"];
 /// A function that calls one of these decodes.
-const CALLS: [&str; 11] = [
+const CALLS: [&str; 13] = [
     "Multiaddr = text.parse",
     "::from_proto(",
     "serde_json::from_",
@@ -40,6 +40,8 @@ const CALLS: [&str; 11] = [
     "from_le_bytes(",
     "Fields::new(",
     "read_text(",
+    "read_json_text(",
+    "read_stdin(",
     "read_bytes(",
     "read_to_end(",
 ];

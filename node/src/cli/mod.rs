@@ -211,7 +211,7 @@ fn misused(usage: &clap::Error) -> Exit {
     let shown = usage.render().ansi().to_string();
     let shown = if io::stderr().is_terminal() { shown } else { plain };
     let named = format!("error[{}]:", Code::USAGE.name());
-    output::note(shown.replacen("error:", &named, 1).trim_end());
+    output::note_usage(shown.replacen("error:", &named, 1).trim_end());
     Exit::Input
 }
 
@@ -267,8 +267,8 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Config(command) => operate::config::run(&cli.global, command),
         Command::Yuma(command) => inspect::yuma::run(&cli.global, command),
         Command::Worker(args) => develop::worker::run(&cli.global, args),
-        Command::Reference(args) => help::reference::run(&args),
-        Command::Completions(args) => help::completions::run(&args),
+        Command::Reference(args) => help::reference::run(&cli.global, &args),
+        Command::Completions(args) => help::completions::run(&cli.global, &args),
     }
 }
 

@@ -1,7 +1,14 @@
 //! Command output. Data goes to standard output, everything else to standard error.
+//!
+//! Everything written here has its control characters escaped, except for line breaks and tabs. Untrusted
+//! text within a line must not add lines either: pass it through [`text::line`], or pass a node's whole
+//! response through `escaped`.
 
-use std::io::{self, Write as _};
+use std::borrow::Cow;
+use std::io::{self, IsTerminal as _, Write as _};
 
+use comfy_table::Cell;
+use ganglion_base::text;
 use ganglion_types::Rao;
 use serde_json::Value;
 
@@ -13,6 +20,13 @@ use crate::diagnostics::Code;
 /// # Errors
 /// When it cannot be written otherwise, such as to a full disk.
 pub fn print(text: &str) -> Result<(), Failure> {
+    match io::stdout().is_terminal() {
+        true => write(&keeping_styles(text, is_table_style, text::lines)),
+        false => write(&text::lines(text)),
+    }
+}
+
+fn write(text: &str) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -28,12 +42,69 @@ pub fn print(text: &str) -> Result<(), Failure> {
 /// # Errors
 /// See [`print()`].
 pub fn print_json(value: &Value) -> Result<(), Failure> {
-    print(&format!("{value:#}\n"))
+    write(&text::json(&format!("{value:#}\n")))
+}
+
+/// Writes one JSON value on one line, for commands that print a stream of values.
+pub(crate) fn print_json_line(value: &Value) -> Result<(), Failure> {
+    write(&text::json(&format!("{value}\n")))
 }
 
 /// Writes a line for people to standard error. What cannot be written there is lost.
 pub fn note(line: &str) {
-    let _ = writeln!(io::stderr().lock(), "{line}");
+    let _ = writeln!(io::stderr().lock(), "{}", text::lines(line));
+}
+
+/// Writes an error of the argument parser, which has colours and may quote a URL, to standard error.
+pub(crate) fn note_usage(message: &str) {
+    let clean = |part: &str| text::lines(&text::redact_urls(part)).into_owned();
+    let is_style = |style: &str| style.bytes().all(|byte| byte.is_ascii_digit());
+    let shown = keeping_styles(message, is_style, |part| clean(part).into());
+    let _ = writeln!(io::stderr().lock(), "{shown}");
+}
+
+/// The styles that tables use: reset, bold, and the sixteen foreground colours.
+fn is_table_style(style: &str) -> bool {
+    let colour = style.strip_prefix("38;5;").and_then(|number| number.parse::<u8>().ok());
+    matches!(style, "0" | "1" | "39") || colour.is_some_and(|number| number < 16)
+}
+
+/// Applies `clean` to all of `text` but the sequences `ESC [ STYLE m` whose style is allowed.
+fn keeping_styles(
+    text: &str,
+    is_allowed: impl Fn(&str) -> bool,
+    clean: impl Fn(&str) -> Cow<'_, str>,
+) -> String {
+    const START: &str = "\u{1b}[";
+    let mut parts = text.split(START);
+    let mut shown = clean(parts.next().unwrap_or_default()).into_owned();
+    for part in parts {
+        match part.split_once('m').filter(|(style, _)| is_allowed(style)) {
+            Some((style, rest)) => shown.extend([START, style, "m", &clean(rest)]),
+            None => shown.extend([clean(START), clean(part)]),
+        }
+    }
+    shown
+}
+
+/// A node's response with every string and key escaped to one line, for display as text.
+pub(crate) fn escaped(value: Value) -> Value {
+    // Recursion is bounded by the JSON parser's own limit.
+    let field = |(key, value): (String, Value)| (text::line(&key).into_owned(), escaped(value));
+    match value {
+        Value::String(string) => text::line(&string).into(),
+        Value::Array(values) => values.into_iter().map(escaped).collect(),
+        Value::Object(fields) => fields.into_iter().map(field).collect(),
+        other => other,
+    }
+}
+
+/// A table cell that stays on one line. A cell that has to be escaped loses its colour.
+pub(crate) fn one_line_cell(cell: Cell) -> Cell {
+    match text::line(&cell.content()) {
+        Cow::Borrowed(_) => cell,
+        Cow::Owned(content) => Cell::new(content),
+    }
 }
 
 /// An amount for JSON: a number while every reader holds it exactly, text above 2^53.
@@ -48,6 +119,18 @@ pub fn rao_json(amount: Rao) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_terminal_gets_the_colours_of_tables_and_no_other_controls() {
+        let mut table = comfy_table::Table::new();
+        let bold = Cell::new("a").add_attribute(comfy_table::Attribute::Bold);
+        table.enforce_styling().add_row([bold, Cell::new("b").fg(comfy_table::Color::Red)]);
+        let shown = |text: &str| keeping_styles(text, is_table_style, text::lines);
+        let table = table.to_string();
+        assert!(table.contains('\u{1b}'));
+        assert_eq!(shown(&table), table);
+        assert_eq!(shown("\u{1b}[8m\u{1b}[2Jm\u{1b}]0;"), r"\u{1b}[8m\u{1b}[2Jm\u{1b}]0;");
+    }
 
     #[test]
     fn amounts_above_two_to_the_53_are_text() {

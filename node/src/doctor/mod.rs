@@ -13,6 +13,7 @@ mod parts;
 mod running;
 
 use ed25519_dalek::SigningKey;
+use ganglion_base::text;
 use ganglion_types::{Hotkey, Manifest};
 use serde::Serialize;
 
@@ -98,7 +99,14 @@ impl Report {
     }
 
     fn add(&mut self, level: Level, code: &'static str, sentence: String, hint: Option<String>) {
-        self.findings.push(Finding { code, level, sentence, cure: hint });
+        // Findings quote settings, workers and other machines.
+        let shown = |part: String| text::line(&text::redact_urls(&part)).into_owned();
+        self.findings.push(Finding {
+            code,
+            level,
+            sentence: shown(sentence),
+            cure: hint.map(shown),
+        });
     }
 
     /// How many findings of a level there are.

@@ -92,8 +92,8 @@ pub enum VectorError {
         /// Why.
         source: YumaError,
     },
-    /// There is nothing in the file to check.
-    #[error("{file} contains no cases, so nothing was checked")]
+    /// The file has no cases.
+    #[error("{file} contains no cases")]
     NoCase {
         /// Name of the file.
         file: String,

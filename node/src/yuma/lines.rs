@@ -1,15 +1,20 @@
 //! Reads a plain or gzip-compressed file one line at a time, with a limit on line length.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
 
 use flate2::bufread::MultiGzDecoder;
+use ganglion_base::text;
 
 use super::error::{Location, VectorError};
 
 /// First bytes of a gzip file.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+
+/// The byte-order marks of UTF-16.
+const UTF16_MARKS: [&[u8]; 2] = [&[0xff, 0xfe], &[0xfe, 0xff]];
 
 const BUFFER_BYTES: usize = 1 << 16;
 
@@ -31,6 +36,15 @@ fn is_stdin(file: &Path) -> bool {
     file.as_os_str() == "-"
 }
 
+/// Converts a whole file of at most `limit` bytes, as Windows PowerShell's `>` writes it.
+fn from_utf16(source: impl Read, limit: u64) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    if source.take(limit.saturating_add(1)).read_to_end(&mut bytes)? as u64 > limit {
+        return Err(io::Error::other("it is too large for UTF-16; save it as UTF-8"));
+    }
+    text::decode(bytes).ok_or_else(|| io::Error::other("it is not valid UTF-16"))
+}
+
 impl Lines {
     /// Opens a file, or standard input for `-`. Lines longer than `limit` bytes are refused.
     pub(super) fn open(file: &Path, limit: u64) -> Result<Self, VectorError> {
@@ -47,10 +61,12 @@ impl Lines {
         // A pipe may hand out one byte at a time, so the magic is read apart and put back.
         let mut start = Vec::with_capacity(GZIP_MAGIC.len());
         source.by_ref().take(2).read_to_end(&mut start)?;
-        let compressed = start == GZIP_MAGIC;
+        let (compressed, is_utf16) = (start == GZIP_MAGIC, UTF16_MARKS.contains(&&start[..]));
         let whole = BufReader::with_capacity(BUFFER_BYTES, Cursor::new(start).chain(source));
         let reader: Box<dyn BufRead> = if compressed {
             Box::new(BufReader::with_capacity(BUFFER_BYTES, MultiGzDecoder::new(whole)))
+        } else if is_utf16 {
+            Box::new(Cursor::new(from_utf16(whole, limit)?))
         } else {
             Box::new(whole)
         };
@@ -71,10 +87,14 @@ impl Lines {
             if self.buffer.is_empty() {
                 return Ok(None);
             }
-            let length = self.buffer.trim_ascii_end().len();
-            if length as u64 > self.limit {
+            if self.buffer.trim_ascii_end().len() as u64 > self.limit {
                 return Err(VectorError::LineTooLong { place, limit: self.limit });
             }
+            // This also turns a byte-order mark into a space.
+            if let Ok(Cow::Owned(plain)) = str::from_utf8(&self.buffer).map(text::plain_spaces) {
+                self.buffer = plain.into_bytes();
+            }
+            let length = self.buffer.trim_ascii_end().len();
             if length > 0 {
                 return Ok(Some((place, &self.buffer[..length])));
             }

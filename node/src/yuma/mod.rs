@@ -13,6 +13,7 @@ mod lines;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::text;
 use ganglion_consensus::yuma::{self, EpochOutput};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
@@ -30,7 +31,8 @@ const LINE_BYTES_MAX: u64 = 256 << 20;
 /// Writes one line for every case of `files`: its id and the result of each of its steps.
 ///
 /// # Errors
-/// At the first case that cannot be read or run; lines of the cases before it are written.
+/// At the first case that cannot be read or run, or the first file without cases; lines of the cases
+/// before it are written.
 pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
     for file in files {
         for_each_case(file, |place, case: Case<IgnoredAny>| {
@@ -40,9 +42,9 @@ pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
                 steps.push(StepOutput::new(player.play(step.set)?));
             }
             let line = CaseOutput { id: player.id, steps };
-            serde_json::to_writer(&mut *out, &line)
-                .map_err(|error| VectorError::Write(error.into()))?;
-            out.write_all(b"\n").map_err(VectorError::Write)
+            let line =
+                serde_json::to_string(&line).map_err(|error| VectorError::Write(error.into()))?;
+            writeln!(out, "{}", text::json(&line)).map_err(VectorError::Write)
         })?;
     }
     out.flush().map_err(VectorError::Write)
@@ -57,7 +59,6 @@ pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
 pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
     let mut report = Report::default();
     for file in files {
-        let cases_before = report.cases;
         for_each_case(file, |place, case: Case<Expected>| {
             report.cases += 1;
             let mut player = Player::new(place, case.id, case.input);
@@ -78,9 +79,6 @@ pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
             }
             Ok(())
         })?;
-        if report.cases == cases_before {
-            return Err(VectorError::NoCase { file: lines::name_of(file) });
-        }
     }
     Ok(report)
 }
@@ -90,11 +88,13 @@ fn for_each_case<E: DeserializeOwned>(
     mut visit: impl FnMut(Location, Case<E>) -> Result<(), VectorError>,
 ) -> Result<(), VectorError> {
     let mut lines = Lines::open(file, LINE_BYTES_MAX)?;
+    let mut is_empty = true;
     while let Some((place, line)) = lines.next()? {
+        is_empty = false;
         let case = Case::parse(&place, line)?;
         visit(place, case)?;
     }
-    Ok(())
+    if is_empty { Err(VectorError::NoCase { file: lines::name_of(file) }) } else { Ok(()) }
 }
 
 /// Plays the steps of one case, each on the state that the one before left.

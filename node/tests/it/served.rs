@@ -24,7 +24,7 @@ const START: u8 = b'a' - 1;
 const END: u8 = b'z' + 1;
 
 #[derive(Debug, Default)]
-struct Model {
+pub(crate) struct Model {
     is_llama: bool,
     is_broken: AtomicBool,
 }
@@ -92,14 +92,14 @@ async fn respond(
     }))
 }
 
-async fn listen(router: axum::Router) -> String {
+pub(crate) async fn listen(router: axum::Router) -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, router).into_future());
     url
 }
 
-async fn serve(is_llama: bool) -> (String, Arc<Model>) {
+pub(crate) async fn serve(is_llama: bool) -> (String, Arc<Model>) {
     let model = Arc::new(Model { is_llama, ..Model::default() });
     (listen(axum::Router::new().fallback(respond).with_state(Arc::clone(&model))).await, model)
 }

@@ -58,7 +58,7 @@ fn zip(plain: &[u8]) -> Vec<u8> {
 }
 
 /// A validator, uid 0, who gives all weight to a miner, uid 1.
-fn case() -> Value {
+pub(crate) fn case() -> Value {
     json!({
         "id": "two", "tags": "test",
         "input": {

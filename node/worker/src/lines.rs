@@ -122,7 +122,7 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
 pub fn printable(line: &[u8], chars_max: usize) -> String {
     // Four bytes a character at most: a long line is not decoded in full.
     let head = &line[..line.len().min(chars_max.saturating_mul(4))];
-    let text = String::from_utf8_lossy(head);
+    let text = ganglion_base::text::redact_urls(&String::from_utf8_lossy(head)).into_owned();
     let mut out: String =
         text.trim_end().chars().filter(|c| !is_unsafe(*c)).take(chars_max).collect();
     if head.len() < line.len() || text.trim_end().chars().count() > chars_max {
@@ -201,5 +201,6 @@ mod tests {
         assert_eq!(printable("a\u{9b}\u{202e}\u{2028}b".as_bytes(), 10), "ab");
         assert_eq!(printable(b"abcdef", 3), "abc...");
         assert_eq!(printable(b"\xff", 3), "\u{fffd}");
+        assert_eq!(printable(b"http://a/KEY", 20), "http://a/***");
     }
 }

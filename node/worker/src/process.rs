@@ -80,7 +80,10 @@ pub(crate) async fn supervise(
         let down = match Session::start(&link, assignment.clone()) {
             Ok(session) => session.run(&state, &mut stop).await,
             Err(source) => {
-                let reason = format!("could not start `{}`: {source}", spec.command.join(" "));
+                let reason = format!(
+                    "could not start `{}`: {source}",
+                    ganglion_base::text::redact_command(&spec.command).join(" ")
+                );
                 Some(Down { reason, blame: Blame::Worker { served: false } })
             }
         };

@@ -172,7 +172,7 @@ fn quoted(text: &str) -> String {
             '"' | '\\' => quoted.extend(['\\', c]),
             '\n' => quoted.push_str("\\n"),
             '\t' => quoted.push_str("\\t"),
-            _ if c.is_control() => {
+            _ if ganglion_base::text::is_unsafe(c) => {
                 let _ = write!(quoted, "\\u{:04X}", u32::from(c));
             }
             _ => quoted.push(c),

@@ -5,6 +5,7 @@
 
 mod anchor;
 mod reach;
+mod redact;
 mod resolve;
 mod serving;
 mod table;

@@ -70,7 +70,8 @@ pub fn resolve(
     let worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
-    let checkpoint = r.one(&CHECKPOINT, |text| text.parse().map_err(str::to_owned));
+    let checkpoint =
+        r.one(&CHECKPOINT, |text| ganglion_base::text::trim(text).parse().map_err(str::to_owned));
     let archive =
         r.one(&ARCHIVE, |text| text.parse().map_err(|_| "must be true or false".to_owned()));
     let snapshot_every = r.one(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
@@ -311,6 +312,7 @@ impl<'a> Resolver<'a> {
             "" => format!("Expected {} ({}).", field.bounds, field.unit),
             default => format!("Expected {} ({}). Default: {default}.", field.bounds, field.unit),
         };
+        let text = setting.redact(&[text.to_owned()]).concat();
         self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(hint)));
     }
 }

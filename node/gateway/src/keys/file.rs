@@ -89,7 +89,7 @@ impl Diagnose for KeyFileError {
 }
 
 fn read<T: DeserializeOwned + Default>(path: &Path) -> Result<T, KeyFileError> {
-    let text = match files::read_text(path, FILE_BYTES) {
+    let text = match files::read_json_text(path, FILE_BYTES) {
         Err(FileError::Missing { .. }) => return Ok(T::default()),
         text => text?,
     };

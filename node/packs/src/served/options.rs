@@ -30,7 +30,10 @@ impl ServerOptions {
     /// Why the URL or the key file cannot be used.
     pub fn open(&self) -> Result<Server, String> {
         let key = self.key_file.as_deref().map(files::read_secret).transpose();
-        Server::new(&self.url, key.map_err(|error| error.to_string())?.as_deref())
+        match (key.map_err(|error| error.to_string())?.as_deref(), &self.key_file) {
+            (Some(""), Some(file)) => Err(format!("the API key file {} is empty", file.display())),
+            (key, _) => Server::new(&self.url, key),
+        }
     }
 
     /// Requests that the server works on at once, if the settings or the server say.

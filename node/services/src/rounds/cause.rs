@@ -1,6 +1,7 @@
 //! The causes of lost score, and detection of those that follow from the node's current state.
 
 use ganglion_api::rounds::RoundProblem;
+use ganglion_base::text;
 use ganglion_worker::{WorkerHandle, WorkerState};
 
 use crate::view::View;
@@ -44,8 +45,9 @@ impl Cause {
         Self::NAMES[self as usize]
     }
 
-    /// Pairs this cause with a message.
+    /// Pairs this cause with a message, which may quote a worker or a peer.
     pub fn with(self, message: String) -> RoundProblem {
+        let message = text::line(&text::redact_urls(&message)).into_owned();
         RoundProblem { cause: self.name().into(), message }
     }
 }

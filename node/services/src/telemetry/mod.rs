@@ -1,5 +1,6 @@
 //! Logging of this process.
 
+mod escape;
 mod limit;
 
 use std::io::IsTerminal as _;
@@ -11,6 +12,7 @@ use tracing_subscriber::EnvFilter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
+use self::escape::{EscapedFields, EscapedJson};
 use self::limit::Limit;
 pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;
@@ -46,8 +48,10 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
         .log_internal_errors(false);
     // An error means that there is a log already.
     let _ = match config.log_format {
-        LogFormat::Pretty => lines.finish().with(limit).try_init(),
-        LogFormat::Json => lines.json().finish().with(limit).try_init(),
+        LogFormat::Pretty => lines.fmt_fields(EscapedFields).finish().with(limit).try_init(),
+        LogFormat::Json => {
+            lines.json().map_event_format(EscapedJson).finish().with(limit).try_init()
+        }
     };
     (withheld, guard)
 }

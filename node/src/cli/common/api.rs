@@ -136,8 +136,12 @@ impl Rows {
 
     /// Adds a row.
     pub(crate) fn add(&mut self, cells: impl IntoIterator<Item = Cell>) {
-        let cells: Vec<Cell> =
-            cells.into_iter().enumerate().map(|(at, cell)| self.aligned(at, cell)).collect();
+        let cells: Vec<Cell> = cells
+            .into_iter()
+            .map(crate::cli::output::one_line_cell)
+            .enumerate()
+            .map(|(at, cell)| self.aligned(at, cell))
+            .collect();
         self.table.add_row(cells);
     }
 

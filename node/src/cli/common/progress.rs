@@ -23,7 +23,7 @@ impl ProgressLine {
     pub(crate) fn show(&mut self, text: &str) {
         if self.terminal {
             // What cannot be shown is lost.
-            let _ = write!(std::io::stderr(), "\r\x1b[K{text}");
+            let _ = write!(std::io::stderr(), "\r\x1b[K{}", ganglion_base::text::line(text));
             self.shown = true;
         } else if self.is_news(text) {
             output::note(text);

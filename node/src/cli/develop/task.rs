@@ -1,11 +1,11 @@
 //! `ganglion task`: sends external tasks to miners through a node's API.
 
-use std::io::Read as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
+use ganglion_base::text;
 use serde_json::{Value, json};
 
 use crate::api::Client;
@@ -18,7 +18,6 @@ use crate::files;
 use crate::models::{self, Pack, Sample};
 use crate::tasks::INPUT_BYTES;
 use crate::units::{parse_ms, show_bytes};
-use crate::worker::printable;
 
 /// Bytes of an input: what any subnet takes at most. The node knows the limit of its own.
 const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
@@ -86,25 +85,18 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
 }
 
 fn input(args: &SubmitArgs) -> Result<Value, Failure> {
-    let text = match (&args.input, &args.file) {
-        (Some(text), _) => text.clone(),
-        (None, Some(file)) if file.as_os_str() == "-" => {
-            let mut text = String::new();
-            let read = std::io::stdin().take(INPUT_BYTES_MAX).read_to_string(&mut text);
-            read.map_err(|error| {
-                Failure::environment(
-                    Code::FILE_UNUSABLE,
-                    format!("cannot read standard input: {error}"),
-                )
-            })?;
-            text
-        }
+    let task = match (&args.input, &args.file) {
+        (Some(task), _) => task.clone(),
+        (None, Some(file)) if file.as_os_str() == "-" => files::read_stdin(INPUT_BYTES_MAX)?,
         (None, Some(file)) => files::read_text(file, INPUT_BYTES_MAX)?,
         (None, None) => {
             return Err(Failure::input(Code::TASK_MISSING, "no task was given"));
         }
     };
-    serde_json::from_str(&text)
+    if text::trim(&task).is_empty() {
+        return Err(Failure::input(Code::TASK_FORM, "the task is empty"));
+    }
+    serde_json::from_str(&text::plain_spaces(&task))
         .map_err(|error| Failure::input(Code::TASK_FORM, format!("the task is not JSON: {error}")))
 }
 
@@ -202,12 +194,12 @@ fn no_sample(number: usize, count: usize) -> Failure {
 
 /// A value for a terminal; `--json` has all of it.
 fn abridged(value: &Value) -> String {
-    let text = value.to_string();
-    let shown = printable(text.as_bytes(), SHOWN_CHARS);
-    if shown.len() < text.len() {
-        format!("{shown} ({})", show_bytes(text.len() as u64))
-    } else {
-        shown
+    let json = value.to_string();
+    match json.char_indices().nth(SHOWN_CHARS) {
+        Some((end, _)) => {
+            format!("{}... ({})", text::json(&json[..end]), show_bytes(json.len() as u64))
+        }
+        None => text::json(&json).into_owned(),
     }
 }
 
@@ -238,7 +230,11 @@ fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<
         rows.add(cells);
     }
     for failure in &answers.failures {
-        output::note(&format!("uid {} did not answer: {}", failure.uid, failure.reason));
+        output::note(&format!(
+            "uid {} did not answer: {}",
+            failure.uid,
+            text::line(&failure.reason)
+        ));
     }
     if answers.answers.is_empty() {
         return Err(Failure::check(Code::NOBODY_ANSWERED, "no miner answered"));

@@ -128,7 +128,7 @@ fn list(global: &Global, dir: &Path) -> Result<(), Failure> {
         |limit: Option<u32>| Cell::new(limit.map_or_else(|| "-".into(), |limit| limit.to_string()));
     for key in &keys {
         rows.add([
-            Cell::new(crate::worker::printable(key.name.as_bytes(), 64)),
+            Cell::new(&key.name),
             Cell::new(units::show_time(key.created_ms / 1_000 * 1_000)),
             Cell::new(if key.revoked { "revoked" } else { "active" }),
             limit(key.rate),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
+use ganglion_base::text;
 use ganglion_openai::{Finish, Output, Request, Route, Server, ServerError};
 use serde_json::{Value, json};
 
@@ -22,7 +23,8 @@ const TEXT_BYTES: usize = 16 << 20;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Without a prompt it reads one message per line and keeps the conversation; /new starts another,
-and Ctrl-D ends it. The miner that answers sees your messages.
+and Ctrl-D ends it. The miner that answers sees your messages. With --json, each answer of a
+conversation is one line of JSON.
 
 Examples:
   ganglion chat
@@ -75,16 +77,20 @@ fn failed(server: &Server, error: &ServerError) -> Failure {
     }
 }
 
-/// A miner's text without what could control the terminal.
-fn plain(text: &str) -> String {
-    let reorders = |c: char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.chars().filter(|c| matches!(c, '\n' | '\t') || !(c.is_control() || reorders(*c))).collect()
+/// A miner's text without what could control the terminal. Escapes would clutter prose, so nothing is shown.
+fn plain(content: &str) -> String {
+    content.replace(|c| text::is_unsafe(c) && !matches!(c, '\n' | '\t'), "")
 }
 
 pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
     // A key of another provider must not be sent to a gateway.
-    let inherited = std::env::var("OPENAI_API_KEY").ok().filter(|key| key.starts_with("gk-"));
+    let inherited = std::env::var("OPENAI_API_KEY").ok().map(|key| text::trim(&key).to_owned());
+    let inherited = inherited.filter(|key| key.starts_with("gk-"));
     let key = args.api_key_file.as_deref().map(files::read_secret).transpose()?.or(inherited);
+    if let Some(file) = args.api_key_file.as_ref().filter(|_| key.as_deref() == Some("")) {
+        return Err(Failure::input(Code::USAGE, format!("{} is empty", file.display()))
+            .with_hint("Put the gateway's API key on its first line."));
+    }
     let server = Server::new(&args.api.url(global)?, key.as_deref())
         .map_err(|rule| Failure::input(Code::USAGE, rule))?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -107,8 +113,9 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
             printable(chat.model.as_bytes(), 100)
         ));
     }
+    let shows_prompt = is_terminal && !global.json;
     loop {
-        if is_terminal {
+        if shows_prompt {
             output::print("> ")?;
         }
         let mut line = String::new();
@@ -117,12 +124,15 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
             read.map_err(|error| {
                 Failure::input(Code::USAGE, format!("cannot read standard input: {error}"))
             })?,
-            line.trim(),
+            text::trim(&line),
         ) {
-            (0, _) => return output::print(if is_terminal { "\n" } else { "" }),
+            (0, _) => return output::print(if shows_prompt { "\n" } else { "" }),
             (_, "") => {}
             (_, "/new") => chat.messages.clear(),
             (_, message) => match runtime.block_on(chat.ask(message)) {
+                Err(failure) if is_terminal && global.json => {
+                    output::note(failure.json().trim_end())
+                }
                 Err(failure) if is_terminal => output::note(failure.render().trim_end()),
                 result => result?,
             },
@@ -144,7 +154,10 @@ impl Chat<'_> {
             let response =
                 self.server.json(&self.server.at_base("/chat/completions"), Some(&body)).await;
             let response: Value = response.map_err(|error| failed(&self.server, &error))?;
-            output::print_json(&response)?;
+            match self.args.prompt {
+                Some(_) => output::print_json(&response)?,
+                None => output::print_json_line(&response)?,
+            }
             response["choices"][0]["message"]["content"].as_str().unwrap_or_default().to_owned()
         } else {
             self.stream(&request).await?

@@ -1,8 +1,9 @@
 //! `ganglion receipt verify`: checks a gateway's response offline.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
+use ganglion_base::text;
 use ganglion_gateway::receipt::{self, ReceiptError};
 use serde_json::json;
 
@@ -35,13 +36,20 @@ Example:
     },
 }
 
+/// A saved body: JSON, or an event stream.
+fn read(path: &Path) -> Result<String, Failure> {
+    let body = files::read_text(path, FILE_BYTES)?;
+    let is_json = text::trim(&body).starts_with('{');
+    Ok(if is_json { text::plain_spaces(&body).into_owned() } else { body })
+}
+
 pub(crate) fn run(global: &Global, command: ReceiptCommand) -> Result<(), Failure> {
     let ReceiptCommand::Verify { request, response, subnet } = command;
-    let (request, response) =
-        (files::read_bytes(&request, FILE_BYTES)?, files::read_bytes(&response, FILE_BYTES)?);
-    let verified = receipt::verify(&request, &response).and_then(|verified| {
-        let is_wanted =
-            subnet.is_none_or(|subnet| subnet.eq_ignore_ascii_case(&verified.subnet.to_hex()));
+    let (request, response) = (read(&request)?, read(&response)?);
+    let verified = receipt::verify(request.as_bytes(), response.as_bytes()).and_then(|verified| {
+        let is_wanted = subnet.is_none_or(|subnet| {
+            text::trim(&subnet).eq_ignore_ascii_case(&verified.subnet.to_hex())
+        });
         is_wanted.then_some(verified).ok_or(ReceiptError::OtherSubnet)
     });
     let receipt::Verified { route, hotkey, subnet, time } =

@@ -2,9 +2,10 @@
 
 use clap::CommandFactory as _;
 use clap_complete::Shell;
+use serde_json::json;
 
 use crate::cli::exit::Failure;
-use crate::cli::{Cli, output};
+use crate::cli::{Cli, Global, output};
 
 /// Print a completion script for a shell.
 #[derive(Debug, clap::Args)]
@@ -15,8 +16,15 @@ pub(crate) struct CompletionsArgs {
     shell: Shell,
 }
 
-pub(crate) fn run(args: &CompletionsArgs) -> Result<(), Failure> {
+pub(crate) fn run(global: &Global, args: &CompletionsArgs) -> Result<(), Failure> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "ganglion", &mut script);
-    output::print(&String::from_utf8_lossy(&script))
+    let script = String::from_utf8_lossy(&script);
+    if global.json {
+        let shell = args.shell.to_string();
+        return output::print_json(
+            &json!({"schema": "ganglion/completions/1", "shell": shell, "script": script}),
+        );
+    }
+    output::print(&script)
 }

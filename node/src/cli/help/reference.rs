@@ -4,9 +4,10 @@
 use std::fmt::Write as _;
 
 use clap::{Command, ValueEnum};
+use serde_json::json;
 
 use crate::cli::exit::Failure;
-use crate::cli::output;
+use crate::cli::{Global, output};
 use crate::config::SETTINGS;
 
 /// Columns of every help text in the page.
@@ -29,12 +30,16 @@ enum Page {
     Man,
 }
 
-pub(crate) fn run(args: &ReferenceArgs) -> Result<(), Failure> {
-    output::print(&match args.page {
+pub(crate) fn run(global: &Global, args: &ReferenceArgs) -> Result<(), Failure> {
+    let page = match args.page {
         Page::Cli => commands(),
         Page::Settings => settings(),
         Page::Man => man()?,
-    })
+    };
+    match global.json {
+        true => output::print_json(&json!({"schema": "ganglion/reference/1", "text": page})),
+        false => output::print(&page),
+    }
 }
 
 /// The program's commands without what the shell of whoever prints them has set.

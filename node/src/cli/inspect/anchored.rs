@@ -55,7 +55,7 @@ impl AnchoredArgs {
         report: &mut Value,
     ) -> Result<(), Failure> {
         let Some(path) = &self.anchor else { return Ok(()) };
-        let text = files::read_text(path, FILE_BYTES_MAX)?;
+        let text = files::read_json_text(path, FILE_BYTES_MAX)?;
         let claims: Vec<AnchorFound> = serde_json::from_str(&text).map_err(|error| {
             let sentence = format!("invalid anchor file {}: {error}", path.display());
             Failure::input(Code::ANCHOR_FORM, sentence)

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Cell, Color};
+use ganglion_base::text;
 use ganglion_consensus::ledger::stages::{Stage, stages};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
@@ -149,7 +150,7 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
 }
 
 fn replay_text(report: &ReplayReport) -> String {
-    let mut text = format!("epoch {}, cut {}\n\n", report.epoch, report.cut);
+    let mut text = format!("epoch {}, cut {}\n\n", report.epoch, text::line(&report.cut));
     let judged = |equal: Option<bool>| match equal {
         Some(true) => Cell::new("equal"),
         Some(false) => Cell::new("DIFFERS").fg(Color::Red),
@@ -175,11 +176,12 @@ fn replay_text(report: &ReplayReport) -> String {
 }
 
 fn row_text(row: &RowReport, ours: &str, theirs: &str) -> String {
-    let shown = |value: &Option<String>| value.clone().unwrap_or_else(|| "no such row".into());
+    let shown =
+        |value: &Option<String>| text::line(value.as_deref().unwrap_or("no such row")).into_owned();
     format!(
         "first difference: {}, {}\n  {ours}: {}\n  {theirs}: {}\n",
-        row.stage,
-        row.item,
+        text::line(&row.stage),
+        text::line(&row.item),
         shown(&row.ours),
         shown(&row.theirs)
     )
@@ -254,7 +256,7 @@ fn dump_of(client: &Client, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
 }
 
 fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
-    let text = files::read_text(path, u64::MAX)?;
+    let text = files::read_json_text(path, u64::MAX)?;
     let form = |error: serde_json::Error| audit::DumpError::Form(error.to_string());
     let dump: Dump = serde_json::from_str(&text).map_err(form)?;
     if dump.epoch != epoch {

@@ -90,7 +90,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let epochs: Vec<EpochSummary> = client.typed(value)?;
+    let epochs: Vec<EpochSummary> = client.typed(output::escaped(value))?;
     let mut rows = Rows::new(&[
         ">EPOCH",
         "CUT",
@@ -141,7 +141,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         return output::print_json(&value);
     }
     if explain {
-        let explanation: Explanation = client.typed(value)?;
+        let explanation: Explanation = client.typed(output::escaped(value))?;
         return output::print(&explanation_text(&explanation));
     }
     let detail: EpochDetail = typed_detail(&client, value)?;
@@ -149,7 +149,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
 }
 
 fn typed_detail(client: &Client, value: serde_json::Value) -> Result<EpochDetail, Failure> {
-    Ok(client.typed(value)?)
+    Ok(client.typed(output::escaped(value))?)
 }
 
 fn explanation_text(explanation: &Explanation) -> String {

@@ -33,7 +33,7 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
     if global.json {
         return output::print_json(&value);
     }
-    let graph: Metagraph = client.typed(value)?;
+    let graph: Metagraph = client.typed(output::escaped(value))?;
     output::print(&text(&graph, args.long))
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn run(global: &Global, args: &PeersArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let peers: Vec<Peer> = client.typed(value)?;
+    let peers: Vec<Peer> = client.typed(output::escaped(value))?;
     if peers.is_empty() {
         output::note("No peers are known yet.");
         output::note("  help: Check `bootnodes` in the node's configuration.");
@@ -60,8 +60,8 @@ fn text(peers: &[Peer], long: bool) -> String {
             state,
             Cell::new(peer.rtt_ms.map_or_else(String::new, |ms| format!("{ms:.1} ms"))),
             if peer.score < 0.0 { score.fg(Color::Yellow) } else { score },
-            Cell::new(printable(peer.agent.as_deref().unwrap_or(""))),
-            Cell::new(printable(&peer.addresses.join(" "))),
+            Cell::new(shortened(peer.agent.as_deref().unwrap_or(""))),
+            Cell::new(shortened(&peer.addresses.join(" "))),
         ]);
         rows.add(cells);
     }
@@ -73,7 +73,7 @@ fn role(peer: &Peer) -> String {
     if peer.archive { format!("{}, archive", peer.role) } else { peer.role.clone() }
 }
 
-/// What a stranger said, safe for a terminal.
-fn printable(text: &str) -> String {
-    text.chars().filter(|c| !c.is_control()).take(200).collect()
+/// Bounds the width of a column whose text the peer chooses.
+fn shortened(text: &str) -> String {
+    text.chars().take(200).collect()
 }

@@ -74,7 +74,7 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    output::print(&standing(&client.typed(value)?))
+    output::print(&standing(&client.typed(output::escaped(value))?))
 }
 
 fn standing(view: &RegistryView) -> String {

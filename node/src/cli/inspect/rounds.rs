@@ -34,7 +34,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    output::print(&text(&client.typed(value)?))
+    output::print(&text(&client.typed(output::escaped(value))?))
 }
 
 fn text(rounds: &Rounds) -> String {

@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_base::text;
+use serde_json::json;
 
 use crate::api::rounds::{RoundReport, Rounds};
 use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
@@ -35,7 +37,10 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     if args.live {
         client.get_text("/healthz")?;
-        return output::print("live\n");
+        return match global.json {
+            true => output::print_json(&json!({"schema": "ganglion/live/1", "live": true})),
+            false => output::print("live\n"),
+        };
     }
     if args.ready {
         return ready(global, &client.readiness()?);
@@ -100,7 +105,7 @@ fn worker(status: &Status) -> String {
 fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
-        let _ = writeln!(text, "{name:10} {value}");
+        let _ = writeln!(text, "{name:10} {}", text::line(&value));
     };
     let uid = status.uid.map_or_else(String::new, |uid| format!(" uid {uid}"));
     line(

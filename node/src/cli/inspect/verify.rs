@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultRow, State};
 use ganglion_consensus::proof::{Checkpoint, Proven};
 use ganglion_types::{CutId, Epoch, EpochProof};
@@ -90,7 +91,7 @@ fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
         })?;
         return Ok(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
-    let text = args.checkpoint.as_deref().unwrap_or_default();
+    let text = text::trim(args.checkpoint.as_deref().unwrap_or_default());
     let parsed = text.split_once(':').and_then(|(epoch, cut)| {
         Some(Checkpoint { epoch: Epoch::new(epoch.parse().ok()?), cut: CutId::from_hex(cut)? })
     });
@@ -99,13 +100,17 @@ fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
     })
 }
 
-/// At most one byte more than a file may have, which is then refused as such.
+/// The file as UTF-8. One that is too large or not text is returned as it is, for the verifier to refuse.
 fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     let limit = u64::try_from(FILE_BYTES_MAX).unwrap_or(u64::MAX).saturating_add(1);
     let mut bytes = Vec::new();
     let read = std::fs::File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes));
     match read {
-        Ok(_) => Ok(bytes),
+        Ok(size) if size > FILE_BYTES_MAX => Ok(bytes),
+        Ok(_) => Ok(match text::decode(bytes.clone()) {
+            Some(json) => text::plain_spaces(&json).into_owned().into_bytes(),
+            None => bytes,
+        }),
         Err(error) => Err(Failure::input(
             Code::PROOF_FORM,
             format!("cannot read {}: {error}", path.display()),
@@ -166,7 +171,7 @@ fn text(report: &Value) -> String {
     let mut text = String::new();
     let string = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let mut line = |name: &str, value: String| {
-        let _ = writeln!(text, "{name:11} {value}");
+        let _ = writeln!(text, "{name:11} {}", text::line(&value));
     };
     line("proven", format!("epoch {}, uid {}", report["epoch"], report["uid"]));
     line("hotkey", string(&report["hotkey"]));

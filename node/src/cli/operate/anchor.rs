@@ -105,7 +105,7 @@ fn show(
     if global.json {
         return output::print_json(&value);
     }
-    let board: AnchorStatus = api.client(global)?.typed(value)?;
+    let board: AnchorStatus = api.client(global)?.typed(output::escaped(value))?;
     output::print(&text(&board))
 }
 
@@ -180,7 +180,7 @@ fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let found: Vec<AnchorFound> = client.typed(value)?;
+    let found: Vec<AnchorFound> = client.typed(output::escaped(value))?;
     if found.is_empty() {
         output::note("No anchor of this epoch was found on the chain.");
         return Ok(());
@@ -205,7 +205,7 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let witnesses: Vec<WitnessSeen> = client.typed(value)?;
+    let witnesses: Vec<WitnessSeen> = client.typed(output::escaped(value))?;
     if witnesses.is_empty() {
         output::note("This node has no copy of another node's anchor log yet.");
         return Ok(());
@@ -226,7 +226,7 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
 }
 
 fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(), Failure> {
-    let text = crate::files::read_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
+    let text = crate::files::read_json_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
     let raw = serde_json::value::RawValue::from_string(text).map_err(|error| {
         let sentence = format!("invalid proof file {}: {error}", proof.display());
         Failure::input(Code::PROOF_FORM, sentence)
@@ -236,7 +236,7 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
     if global.json {
         return output::print_json(&value);
     }
-    let fork: ForkSeen = api.client(global)?.typed(value)?;
+    let fork: ForkSeen = api.client(global)?.typed(output::escaped(value))?;
     output::print(&format!(
         "epoch {} has two certified cuts: {}. The node keeps both and freezes.\n",
         fork.epoch,

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, Shown, Source};
+use crate::config::{self, Config, ConfigArgs, SETTINGS, Shown, Source};
 
 /// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]
@@ -13,7 +13,8 @@ pub(crate) enum ConfigCommand {
     /// Print every setting with its value and where it comes from
     #[command(after_help = "\
 Precedence, highest first: flag, environment variable, node.toml in the data directory, default.
-Pass the same flags as to `ganglion run` to see the settings that it would use.
+Pass the same flags as to `ganglion run` to see the settings that it would use. Credentials in
+URLs and in the worker's command are shown as ***.
 
 Examples:
   ganglion config show --node v1
@@ -42,9 +43,10 @@ pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Fail
 
 fn show(global: &Global, config: &Config) -> Result<(), Failure> {
     let data_dir = config.data_dir.display().to_string();
+    let settings: Vec<Shown> = config.shown().iter().map(redacted).collect();
     if global.json {
         let settings: serde_json::Map<String, Value> =
-            config.shown().iter().map(|shown| (shown.key.into(), shown_json(shown))).collect();
+            settings.iter().map(|shown| (shown.key.into(), shown_json(shown))).collect();
         return output::print_json(&json!({
             "schema": "ganglion/config/1",
             "data_dir": data_dir,
@@ -52,7 +54,7 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
         }));
     }
     let mut text = format!("data_dir = {data_dir:?}\n");
-    for shown in config.shown() {
+    for shown in &settings {
         let value = match shown.values.first() {
             _ if shown.many => format!("{:?}", shown.values),
             first => match (&shown.path, first) {
@@ -64,6 +66,12 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
         text.push_str(&format!("{:16} = {value:40} # {}\n", shown.key, shown.source));
     }
     output::print(&text)
+}
+
+fn redacted(shown: &Shown) -> Shown {
+    let setting = SETTINGS.iter().find(|setting| setting.field.key == shown.key);
+    let values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
+    Shown { values, ..shown.clone() }
 }
 
 fn shown_json(shown: &Shown) -> Value {

@@ -21,7 +21,7 @@ use crate::units::show_bytes;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ExportArgs {
-    /// The file to write; - for standard output
+    /// The file to write; - for standard output, which moves the report to standard error
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     /// Replace the file if it exists
@@ -37,6 +37,7 @@ pub(in crate::cli) struct ImportArgs {
     file: PathBuf,
     /// Trusted cut of the snapshot at the start of the archive
     #[arg(long, value_name = "EPOCH:CUTID")]
+    #[arg(value_parser = |word: &str| ganglion_base::text::trim(word).parse::<Checkpoint>())]
     checkpoint: Option<Checkpoint>,
     #[command(flatten)]
     node: NodeArgs,
@@ -134,21 +135,22 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
 }
 
 fn report(global: &Global, moved: &Moved, verb: &str, aside: bool) -> Result<(), Failure> {
-    if aside {
-        output::note(&sentence(moved, verb));
-        return Ok(());
+    let json = json!({
+        "schema": "ganglion/db-archive/1",
+        "snapshot": moved.snapshot,
+        "first": moved.first,
+        "last": moved.last,
+        "epochs": moved.epochs,
+        "bytes": moved.bytes,
+    });
+    match (aside, global.json) {
+        (false, true) => return output::print_json(&json),
+        (false, false) => return output::print(&format!("{}\n", sentence(moved, verb))),
+        // Standard output has the archive.
+        (true, true) => output::note(&json.to_string()),
+        (true, false) => output::note(&sentence(moved, verb)),
     }
-    if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/db-archive/1",
-            "snapshot": moved.snapshot,
-            "first": moved.first,
-            "last": moved.last,
-            "epochs": moved.epochs,
-            "bytes": moved.bytes,
-        }));
-    }
-    output::print(&format!("{}\n", sentence(moved, verb)))
+    Ok(())
 }
 
 fn sentence(moved: &Moved, verb: &str) -> String {
