@@ -20,6 +20,7 @@ mod frames;
 mod hostile;
 mod http;
 mod jobs;
+mod json_flag;
 mod keys;
 mod layers;
 mod ledger;

@@ -186,6 +186,6 @@ fn key_commands_take_padded_addresses_and_recognize_mistyped_ones() {
             assert!(ended.err.starts_with("error[address-form]"), "{ended:?}");
         }
         let unknown = home.run(&["keys", command, &hotkey(1).to_string()]);
-        assert!(unknown.err.contains("has this address"), "{unknown:?}");
+        assert!(unknown.err.contains("no key file here has"), "{unknown:?}");
     }
 }

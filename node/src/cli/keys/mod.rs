@@ -1,18 +1,18 @@
 //! `ganglion keys`: creates, imports, shows and exports key files.
 
 pub(crate) mod history;
-mod lookup;
 mod secret;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
+use ganglion_base::text;
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};
 
 use self::history::HistoryCommand;
-use self::lookup::key_name;
+use super::common::address;
 use super::exit::Failure;
 use super::{Global, output};
 use crate::diagnostics::Code;
@@ -281,21 +281,30 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
         Some(role) => vec![role.into()],
         None => vec![KeyKind::Hotkey, KeyKind::Coldkey],
     };
-    let name = key_name(&home, &kinds, &args.name)?;
+    let word = if Path::new(&args.name).exists() { &args.name } else { text::trim(&args.name) };
+    let public = word.parse::<Hotkey>().ok();
     let mut found = Vec::new();
-    let mut missing = None;
     for kind in kinds {
-        match home.read_key(kind, &name) {
-            Ok((path, file)) => found.push(Described::new(&name, &path, &file)?),
-            Err(error @ KeyError::NoSuchKey { .. }) => missing = Some(error),
+        let name = public.and_then(|key| address::local_name(global, kind, key.as_bytes()));
+        let name = name.as_deref().unwrap_or(word);
+        match home.read_key(kind, name) {
+            Ok((path, file)) => found.push(Described::new(name, &path, &file)?),
+            Err(KeyError::NoSuchKey { .. }) => {}
+            Err(error @ KeyError::Name { .. }) => {
+                return Err(address::mistyped(word).unwrap_or_else(|| error.into()));
+            }
             Err(error) => return Err(error.into()),
         }
     }
     found.dedup_by(|a, b| a.path == b.path);
-    match (found.is_empty(), missing) {
-        (true, Some(_)) => Err(KeyError::NoSuchKey { name, keys: home.keys() }.into()),
-        _ => print_keys(global, found),
+    if !found.is_empty() {
+        return print_keys(global, found);
     }
+    let unknown = || KeyError::NoSuchKey { name: word.into(), keys: home.keys() }.into();
+    Err(match public {
+        Some(key) => Failure::input(Code::NO_SUCH_KEY, format!("no key file here has {key}")),
+        None => address::mistyped(word).unwrap_or_else(unknown),
+    })
 }
 
 fn list(global: &Global) -> Result<(), Failure> {
@@ -333,8 +342,7 @@ pub(crate) fn find(
     kind: KeyKind,
     name: &str,
 ) -> Result<(PathBuf, [u8; 32]), Failure> {
-    let home = global.home();
-    let (path, file) = home.read_key(kind, &key_name(&home, &[kind], name)?)?;
+    let (path, file) = global.home().read_key(kind, name)?;
     let public = file.public().ok_or_else(|| {
         let sentence = format!("{} has no public key", path.display());
         Failure::input(Code::KEY_WITHOUT_ADDRESS, sentence)
@@ -343,7 +351,7 @@ pub(crate) fn find(
 }
 
 fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
-    let path = find(global, KeyKind::Hotkey, &args.name)?.0;
+    let path = address::local_key(global, KeyKind::Hotkey, &args.name)?.0;
     let pair = KeyFile::load(&path, KeyKind::Hotkey, &args.password.source())?;
     let tail = pair.seed_chain_tail(args.index);
     if global.json {
@@ -359,7 +367,7 @@ fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
 
 fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let kind = args.role.into();
-    let path = find(global, kind, &args.name)?.0;
+    let path = address::local_key(global, kind, &args.name)?.0;
     let pair = KeyFile::load(&path, kind, &args.password.source())?;
     output::note("Anyone who sees this seed controls the key.");
     let seed = zeroize::Zeroizing::new(hex::encode(pair.seed().as_slice()));

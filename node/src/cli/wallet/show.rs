@@ -62,7 +62,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         }
         return output::print_json(&value);
     }
-    let account: Account = client.typed(value)?;
+    let account: Account = client.typed(output::escaped(value))?;
     output::print(&text(&account, Pace::now(&client)?, args.long))
 }
 

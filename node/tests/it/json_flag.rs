@@ -1,0 +1,276 @@
+//! Every command honours `--json`. A command without a case in one of these scripts fails the first test.
+//!
+//! A line is a command that must succeed and print one JSON value. `> FILE` saves its output. With `!` in
+//! front, it must fail with a JSON error instead.
+
+use std::collections::BTreeSet;
+use std::io::Read as _;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use crate::asking;
+use crate::process::{Node, subnet_of_two};
+use crate::run::Ganglion;
+use crate::saved_files::signed_exchange;
+use crate::world::World;
+
+const OFFLINE: &str = "
+    new project
+    keys new --name k --no-password
+    keys import --name alice --uri //Alice --dev --no-password
+    keys show k
+    keys list
+    keys seed-tail k
+    keys export k
+    ! keys export nobody
+    subnet entry --role miner --hotkey m --coldkey c
+    subnet new --name t --participants v.toml
+    subnet show s.toml
+    subnet id s.toml
+    init --manifest s.toml --hotkey v --node v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0
+    config show --node v
+    ! config show --api nowhere
+    doctor --node v --offline
+    api-key create app --node v
+    api-key list --node v
+    api-key revoke app --node v
+    run --node v --exit-with-stdin
+    receipt verify --request request.json --response response.json
+    yuma run case.jsonl
+    yuma check case.jsonl
+    worker list
+    worker check digits-majority --draws 1
+    testnet keys --out bundle --validators 1 --miners 1
+    explain usage
+    completions bash
+    reference settings
+    ! transfer --no-such-flag";
+
+/// These need a chain. The slow tests run them against one.
+const WITHOUT_A_CHAIN: &str = "
+    ! anchor deploy --rpc none --chain-id 1 --key-file absent
+    ! registry show --rpc none --genesis 0x00 --netuid 1";
+
+/// Against an API whose ledger closes an epoch for every operation.
+const LEDGER: &str = "
+    register --hotkey h20 --coldkey c0 --role miner
+    wallet c0
+    stake 2 --hotkey h0 --coldkey c0
+    unstake 1 --hotkey h0 --coldkey c0
+    transfer 1 --to c1 --coldkey c0 > transfer.json
+    delegate 2 --hotkey h0 --coldkey c1
+    undelegate 2 --hotkey h0 --coldkey c1
+    take 5% --hotkey h0 --coldkey c0
+    subnet revise max_validators=32 --coldkey c1
+    subnet revisions
+    subnet approve 1 --coldkey c0
+    subnet parameters
+    serve --hotkey h0 --seed-index 1
+    rotate --from h2 --to h21 --coldkey c2
+    deregister --hotkey h20
+    task submit --sample 0
+    task submit --input [1]
+    ! registry status";
+
+/// After [`LEDGER`], with the id of its transfer.
+const OPERATION: &str = "operation ID";
+
+/// Against a model server at `URL`.
+const MODEL_SERVER: &str = "
+    chat --api URL hello
+    worker calibrate --prompts 2 --reference URL --honest URL";
+
+const RUNNING_NODE: &str = "
+    status
+    status --live
+    rounds
+    metagraph
+    peers
+    weights
+    epoch list
+    epoch show 1
+    epoch show 1 --explain
+    epoch prove 1 v > proof.json
+    epoch replay 1
+    epoch export 1 > epoch.json
+    epoch diff 1 --with epoch.json
+    verify proof.json --genesis s.toml
+    anchor status
+    anchor list
+    anchor retry
+    anchor find 1
+    anchor witnesses
+    ! anchor accuse proof.json";
+
+const STOPPED_NODE: &str = "
+    db info
+    db verify
+    db export --out node.archive
+    snapshot list
+    snapshot export --out state.snapshot > snapshot.json
+    recover --dry-run
+    keys history export > v.history
+    keys history reinstate --yes
+    init --manifest s.toml --hotkey v --node copy
+    db import --node copy node.archive
+    keys history import --node copy v.history
+    init --manifest s.toml --hotkey v --node joined";
+
+/// After [`STOPPED_NODE`], with the checkpoint of its snapshot.
+const SNAPSHOT: &str = "snapshot import --node joined state.snapshot --checkpoint CHECKPOINT";
+
+const TESTNET_UP: &str =
+    "testnet up --validators 1 --miners 1 --epoch-length 2s --genesis-in 3s --epochs 1000";
+
+/// `add-miner` and `load` wait for several epochs when they succeed.
+const TESTNET: &str = "
+    testnet status
+    testnet logs --lines 1 validator-1
+    testnet stop miner-1
+    testnet start miner-1
+    ! testnet add-miner --command 'x
+    ! testnet load --dir absent
+    testnet down";
+
+/// The words that name a command, for every command that has no subcommands.
+fn leaves(command: &clap::Command, path: &str) -> Vec<String> {
+    if !command.has_subcommands() {
+        return vec![path.to_owned()];
+    }
+    let below = |inner: &clap::Command| leaves(inner, &format!("{path}{} ", inner.get_name()));
+    command.get_subcommands().flat_map(below).collect()
+}
+
+fn cases(script: &str) -> impl Iterator<Item = &str> {
+    script.lines().map(str::trim).filter(|line| !line.is_empty())
+}
+
+#[test]
+fn every_command_has_a_case() {
+    let scripts = [
+        OFFLINE,
+        WITHOUT_A_CHAIN,
+        LEDGER,
+        OPERATION,
+        MODEL_SERVER,
+        RUNNING_NODE,
+        STOPPED_NODE,
+        SNAPSHOT,
+        TESTNET_UP,
+        TESTNET,
+    ];
+    let all = scripts.into_iter().flat_map(cases);
+    let all: Vec<String> = all.map(|line| format!("{} ", line.trim_start_matches("! "))).collect();
+    let mut missing: BTreeSet<String> = leaves(&ganglion::cli::program(), "").into_iter().collect();
+    assert!(missing.len() > 60, "{missing:?}");
+    missing.retain(|leaf| !all.iter().any(|line| line.starts_with(leaf)));
+    assert!(missing.is_empty(), "these commands have no --json case: {missing:?}");
+}
+
+/// Runs a script to its end, and fails with every line that broke the rule.
+#[track_caller]
+fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
+    let mut broken = Vec::new();
+    for line in cases(script) {
+        let (command, file) = line.split_once(" > ").unwrap_or((line, "output"));
+        let args: Vec<&str> = command.trim_start_matches("! ").split(' ').collect();
+        let ended = home.run_with(&[&args[..], &["--json"]].concat(), env, "");
+        home.file(file, &ended.out, 0o600);
+        let holds = if line.starts_with('!') {
+            let error: Value = ended.err.parse().unwrap_or_default();
+            ended.out.is_empty() && error["exit"] == ended.code && error["errors"][0].is_object()
+        } else {
+            ended.code == 0 && ended.out.parse::<Value>().is_ok()
+        };
+        if !holds {
+            broken.push(format!("{line}: {ended:?}"));
+        }
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+/// A string from the output that a script saved.
+fn saved(home: &Ganglion, file: &str, field: &str) -> String {
+    let output: Value = std::fs::read_to_string(home.path(file)).unwrap().parse().unwrap();
+    output[field].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn commands_that_need_no_node() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (request, response) = signed_exchange();
+    home.file("request.json", &request, 0o600);
+    home.file("response.json", &response, 0o600);
+    home.file("case.jsonl", &crate::yuma::case().to_string(), 0o600);
+    play(&home, &[], OFFLINE);
+    play(&home, &[], WITHOUT_A_CHAIN);
+}
+
+#[test]
+fn commands_that_sign() {
+    let (world, home) = (World::new(&[70, 30], 1).eager(), asking::home(&[0, 1, 2, 20, 21]));
+    let api = world.api();
+    let env = [("GANGLION_API_URL", api.as_str())];
+    play(&home, &env, LEDGER);
+    play(&home, &env, &OPERATION.replace("ID", &saved(&home, "transfer.json", "id")));
+}
+
+#[test]
+fn commands_that_call_a_model() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let (url, _) = runtime.block_on(crate::served::serve(true));
+    let home = Ganglion::new();
+    play(&home, &[], &MODEL_SERVER.replace("URL", &url));
+    let conversation = home.run_with(&["chat", "--api", &url, "--json"], &[], "one\ntwo\n");
+    let answers = conversation.out.lines().map(|line| line.parse::<Value>().unwrap());
+    assert_eq!(answers.count(), 2, "{conversation:?}");
+}
+
+#[test]
+fn commands_that_inspect_a_node() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (_, api) = Node::init(&home, "v", "default", &["--snapshot-every", "1"]);
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(2);
+    play(&home, &[], RUNNING_NODE);
+    drop(node);
+    play(&home, &[], STOPPED_NODE);
+    play(&home, &[], &SNAPSHOT.replace("CHECKPOINT", &saved(&home, "snapshot.json", "checkpoint")));
+}
+
+/// Ends the testnet if a test fails before it does so.
+struct Testnet<'a>(&'a Ganglion, Child);
+
+impl Drop for Testnet<'_> {
+    fn drop(&mut self) {
+        self.0.run(&["testnet", "down"]);
+        let _ = self.1.kill();
+        let _ = self.1.wait();
+    }
+}
+
+#[test]
+fn commands_that_control_a_testnet() {
+    let home = Ganglion::new();
+    let up = Command::new(env!("CARGO_BIN_EXE_ganglion"))
+        .args(TESTNET_UP.split(' ').chain(["--json"]))
+        .current_dir(home.path(""))
+        .env("GANGLION_HOME", home.path("home"))
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn();
+    let mut testnet = Testnet(&home, up.unwrap());
+    let end = Instant::now() + Duration::from_secs(120);
+    while !home.run(&["testnet", "logs", "validator-1"]).out.contains("certified") {
+        assert!(Instant::now() < end, "the testnet certified no epoch");
+        std::thread::park_timeout(Duration::from_millis(250));
+    }
+    play(&home, &[], TESTNET);
+    let mut report = String::new();
+    testnet.1.stdout.take().unwrap().read_to_string(&mut report).unwrap();
+    assert!(report.parse::<Value>().is_ok(), "{report}");
+}
