@@ -72,6 +72,28 @@ pub trait Anchor: fmt::Debug + Send + Sync {
     /// What the chain's node says.
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>>;
 
+    /// Like [`Anchor::find`], but reads only as much of the chain as `effort` allows, newest blocks first. The next search
+    /// continues where this one ended.
+    ///
+    /// # Errors
+    /// The errors of the chain's node.
+    fn search(
+        &self,
+        subnet: SubnetId,
+        epochs: RangeInclusive<Epoch>,
+        effort: Effort,
+    ) -> Answer<'_, Searched> {
+        // For chains that can always be read completely.
+        let _ = effort;
+        let found = self.find(subnet, epochs);
+        Box::pin(async { Ok(Searched { found: found.await?, complete: true }) })
+    }
+
+    /// Whether requests are being spaced because the endpoint has reported a rate limit.
+    fn is_rate_limited(&self) -> bool {
+        false
+    }
+
     /// Checks that `payload` stands at `point` of the canonical chain, without a key and without trusting [`Anchor::find`].
     ///
     /// # Errors
@@ -225,6 +247,27 @@ pub struct Found {
     pub finality: Finality,
 }
 
+/// How much of a chain [`Anchor::search`] may read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Effort {
+    /// A few requests, because an anchor is waiting.
+    Quick,
+    /// Up to 40 s, because another publisher has probably anchored the epochs.
+    Thorough,
+    /// A few seconds, for a user who wants the anchors of all publishers.
+    Lookup,
+}
+
+/// The result of [`Anchor::search`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Searched {
+    /// The anchors found, newest first.
+    pub found: Vec<Found>,
+    /// Whether all blocks since the anchors of earlier epochs have been read.
+    pub complete: bool,
+}
+
 /// What [`Anchor::verify`] looked at.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verified {
@@ -251,7 +294,7 @@ pub struct Survey {
     pub balance: Option<u128>,
     /// What one more anchor may cost at most now, in the same unit; 0 where nothing is paid.
     pub price: u128,
-    /// Name and decimals of the unit that people see, such as `("ETH", 18)`.
+    /// Name and decimals of the unit that people see, such as `("TAO", 9)`; the name is `units` if it is not known.
     pub unit: (&'static str, u8),
     /// What the operator should know, if anything.
     pub warning: Option<Reason>,

@@ -19,7 +19,7 @@ pub enum AnchorError {
     #[error("the chain's node does not answer: {0}")]
     Unreachable(Reason),
     /// The chain or its node takes no more from us for now.
-    #[error("the chain is rate-limiting anchors from this account: {reason}")]
+    #[error("the chain or its node is rate-limiting requests: {reason}")]
     RateLimited {
         /// How long it asked to wait.
         wait: Option<Duration>,
@@ -126,7 +126,8 @@ impl Reason {
             if kept.len().saturating_add(c.len_utf8()) > limits::REASON_BYTES {
                 break;
             }
-            kept.push(if c.is_control() { ' ' } else { c });
+            let reorders = matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+            kept.push(if c.is_control() || reorders { ' ' } else { c });
         }
         Self(kept)
     }
@@ -174,7 +175,8 @@ mod tests {
 
     #[test]
     fn a_reason_is_bounded_and_printable() {
-        let long = Reason::new("ä\u{1b}[31m\n".repeat(1_000));
+        let long = Reason::new("ä\u{1b}[31m\n\u{202e}".repeat(1_000));
+        assert!(!long.as_str().contains('\u{202e}'));
         assert!(long.as_str().len() <= limits::REASON_BYTES);
         assert!(!long.as_str().contains(char::is_control));
     }

@@ -10,7 +10,7 @@
 //! Invariants:
 //! - a payload contains cuts and roots, never a certificate, so different signatures for the same decision do not change it;
 //! - a complete transaction is returned to the caller before it is submitted, so that it can be synced to disk first;
-//! - every answer reflects the chain's current state, never a backend's memory.
+//! - every answer reflects the chain's current state; blocks that a backend has cached are checked against it first.
 //!
 //! ```text
 //!   certified cuts ──► AnchorPayload ──► prepare ──(synced)──► submit ──► status ──► final
@@ -27,12 +27,16 @@ pub mod limits;
 mod medium;
 pub mod outbox;
 mod payload;
+#[cfg(any(feature = "evm", feature = "substrate"))]
+mod rpc;
+#[cfg(any(feature = "evm", feature = "substrate"))]
+mod search;
 #[cfg(feature = "substrate")]
 pub mod substrate;
 
 pub use anchor::{
-    Anchor, Answer, ChainName, ChainPoint, Finality, Found, Prepared, Publisher, Status, Survey,
-    Verified,
+    Anchor, Answer, ChainName, ChainPoint, Effort, Finality, Found, Prepared, Publisher, Searched,
+    Status, Survey, Verified,
 };
 pub use error::{AnchorError, Reason};
 pub use medium::Medium;

@@ -54,7 +54,7 @@ pub const RPC_BYTES: u64 = 2 << 20;
 /// Bytes of an answer with the logs of [`LOG_BLOCKS`]: 17,000 anchors.
 pub const RPC_LOG_BYTES: u64 = 16 << 20;
 
-/// Blocks whose logs are asked for at once; public nodes refuse more.
+/// Most blocks whose logs are requested at once. The range shrinks if the endpoint refuses it.
 pub const LOG_BLOCKS: u64 = 5_000;
 
 /// Times that [`LOG_BLOCKS`] are read for one search: ten million blocks, and a node's word about its height can not make it longer.
@@ -69,3 +69,15 @@ pub const ENTRIES: usize = ganglion_types::limits::RESPONSE_ENTRIES;
 
 /// Blocks of a Substrate chain below its final one that are read for anchors: a day at 12 s.
 pub const LOOKBACK_BLOCKS: u64 = 7_200;
+
+/// Log requests or blocks that one search reads at most; more than [`LOOKBACK_BLOCKS`].
+pub const SEARCH_READS: u32 = 8_192;
+
+/// Anchors in the search index. Anybody may publish them, so the oldest are dropped.
+pub const INDEX_ENTRIES: usize = 4_096;
+
+/// Separate ranges of searched blocks in the index; the oldest are dropped.
+pub const INDEX_RANGES: usize = 64;
+
+/// Largest index file that is read: an entry has at most 311 bytes.
+pub const INDEX_BYTES: usize = 2 << 20;

@@ -2,17 +2,25 @@
 //!
 //! ```text
 //! prepare   fees of the newest block, gas estimate, nonce given or next; signed, not sent
-//! status    what the contract states at the final block, else at the newest; else the account's nonces
-//! find      logs of the contract, from the block it was made in
-//! verify    receipt, block hash at its height, final height
+//! status    receipt, else what the contract states at the newest block; else the account's nonces
+//! search    logs of the contract, newest first, in ranges that the endpoint accepts
+//! verify    receipt or the block's logs, block hash at its height, final height
 //! ```
 //!
 //! A block is final when the chain's node reports it as `finalized`, or at a configured depth.
 
 mod contract;
 mod key;
+mod logs;
+mod range;
 mod reads;
+mod status;
+mod unit;
 mod wire;
+
+use std::fmt;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use alloy::consensus::TxEip1559;
 use alloy::eips::BlockId;
@@ -28,14 +36,17 @@ use ganglion_types::Epoch;
 pub use key::{Address, EvmKey};
 pub use wire::is_open;
 
+use crate::rpc::Endpoint;
+use crate::search::{Index, Mark};
 use crate::{
-    AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, Found, Prepared, Publisher, Reason,
-    Status, Survey, Verified, limits,
+    AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, Effort, Found, Medium, Prepared,
+    Publisher, Reason, Searched, Status, Survey, Verified,
 };
+use range::LogRange;
 use wire::Wire;
 
-/// Least tip per unit of gas, wei: what nodes take without a word of their own.
-const TIP: u128 = 1_000_000_000;
+/// How long a rate-limited endpoint is not asked again for its chain id and the contract's code.
+const CHECK_REUSE: Duration = Duration::from_secs(600);
 
 /// Gas that one anchor is given at least: measured 51,000 for one epoch, 73,000 for a range.
 const GAS: u64 = 90_000;
@@ -50,7 +61,7 @@ pub enum EvmFinality {
 }
 
 /// Where to anchor and at what price.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct EvmSettings {
     /// The chain's node, `https://…` or `http://…`.
     pub rpc: String,
@@ -66,6 +77,19 @@ pub struct EvmSettings {
     pub finality: EvmFinality,
 }
 
+impl fmt::Debug for EvmSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EvmSettings")
+            .field("rpc", &Endpoint::new(&self.rpc))
+            .field("chain_id", &self.chain_id)
+            .field("contract", &self.contract)
+            .field("from_block", &self.from_block)
+            .field("fee_cap", &self.fee_cap)
+            .field("finality", &self.finality)
+            .finish()
+    }
+}
+
 /// The backend.
 #[derive(Debug)]
 pub struct Evm {
@@ -75,7 +99,25 @@ pub struct Evm {
     node: RootProvider<AnyNetwork>,
     name: ChainName,
     account: Option<(EvmKey, Publisher)>,
-    index: tokio::sync::Mutex<reads::Index>,
+    wire: Wire,
+    /// Lowest tip per unit of gas, wei.
+    tip_floor: u128,
+    /// The index of `search`.
+    recent: tokio::sync::Mutex<Index>,
+    /// The index of `find`, which has final blocks only.
+    settled: tokio::sync::Mutex<Index>,
+    memo: Mutex<Memo>,
+}
+
+/// Answers of the endpoint that save requests.
+#[derive(Debug)]
+struct Memo {
+    range: LogRange,
+    chain_checked: Option<Instant>,
+    code_checked: Option<Instant>,
+    finalized: Option<(Instant, Mark)>,
+    /// A nonce of the account, and a height at which it had been used.
+    nonce_used: Option<(u64, u64)>,
 }
 
 impl Evm {
@@ -116,8 +158,55 @@ impl Evm {
             let publisher = Publisher::new(&key.address())?;
             Some((key, publisher))
         });
-        let node = RootProvider::new(RpcClient::new(wire, false));
-        Ok(Self { settings, contract, node, name, account, index: reads::Index::default().into() })
+        let memo = Memo {
+            range: LogRange::new(0),
+            chain_checked: None,
+            code_checked: None,
+            finalized: None,
+            nonce_used: None,
+        };
+        Ok(Self {
+            settings,
+            contract,
+            node: RootProvider::new(RpcClient::new(wire.clone(), false)),
+            name,
+            account,
+            wire,
+            tip_floor: 0,
+            recent: Index::default().into(),
+            settled: Index::default().into(),
+            memo: memo.into(),
+        })
+    }
+
+    /// Tips at least `wei` per unit of gas, even if the chain's node suggests less. Default: 0.
+    #[must_use]
+    pub const fn with_tip_floor(mut self, wei: u128) -> Self {
+        self.tip_floor = wei;
+        self
+    }
+
+    /// Sets how long a rate-limited request is retried before the error is returned. Default: 5 s.
+    #[must_use]
+    pub fn with_patience(self, patience: Duration) -> Self {
+        self.wire.throttle().set_patience(patience);
+        self
+    }
+
+    /// Keeps the progress of [`Anchor::search`](crate::Anchor::search) in `medium`, across restarts.
+    #[must_use]
+    pub fn with_index(mut self, medium: Box<dyn Medium>) -> Self {
+        self.open_index(Index::open(medium));
+        self
+    }
+
+    fn memo(&self) -> MutexGuard<'_, Memo> {
+        self.memo.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a check that passed at this time need not be repeated.
+    fn is_current(&self, checked: Option<Instant>) -> bool {
+        self.wire.throttle().is_limited() && checked.is_some_and(|at| at.elapsed() < CHECK_REUSE)
     }
 
     fn key(&self) -> Result<&EvmKey, AnchorError> {
@@ -128,6 +217,13 @@ impl Evm {
     /// The right chain, and our contract on it. Asked before anything is paid.
     async fn check(&self) -> Result<(), AnchorError> {
         self.check_chain().await?;
+        self.check_code().await
+    }
+
+    async fn check_code(&self) -> Result<(), AnchorError> {
+        if self.is_current(self.memo().code_checked) {
+            return Ok(());
+        }
         let code = self.node.get_code_at(self.contract).latest().await?;
         if contract::code("runtime").is_none_or(|ours| ours != code) {
             let text = format!(
@@ -137,27 +233,39 @@ impl Evm {
             );
             return Err(AnchorError::Refused(Reason::new(text)));
         }
+        self.memo().code_checked = Some(Instant::now());
         Ok(())
     }
 
     async fn check_chain(&self) -> Result<(), AnchorError> {
+        if self.is_current(self.memo().chain_checked) {
+            return Ok(());
+        }
         let found = self.node.get_chain_id().await?;
         if found == self.settings.chain_id {
+            self.memo().chain_checked = Some(Instant::now());
             return Ok(());
         }
         let (expected, found) = (self.settings.chain_id.to_string(), found.to_string());
         Err(AnchorError::WrongChain { expected, found })
     }
 
+    /// The tip that the chain's node suggests, or the floor if that is more.
+    async fn tip(&self, base: u128) -> Result<u128, AnchorError> {
+        let suggested = match self.node.get_max_priority_fee_per_gas().await {
+            // Older nodes suggest only the whole price.
+            Err(TransportError::ErrorResp(_)) => {
+                self.node.get_gas_price().await?.saturating_sub(base)
+            }
+            tip => tip?,
+        };
+        Ok(suggested.max(self.tip_floor))
+    }
+
     /// Tip and most per unit of gas for a transaction that is to be included soon, above `before` by an eighth.
     async fn bid(&self, before: Option<(u128, u128)>) -> Result<(u128, u128), AnchorError> {
         let base = self.base_fee().await?;
-        // Not every chain's node has an opinion.
-        let tip = match self.node.get_max_priority_fee_per_gas().await {
-            Ok(tip) => tip.max(TIP),
-            Err(TransportError::ErrorResp(_)) => TIP,
-            Err(error) => return Err(error.into()),
-        };
+        let tip = self.tip(base).await?;
         let more = |bid: u128| bid.saturating_add(bid / 8).saturating_add(1);
         let (old_tip, old_fee) = before.map_or((0, 0), |(tip, fee)| (more(tip), more(fee)));
         let tip = tip.max(old_tip);
@@ -279,14 +387,18 @@ impl Evm {
         self.check_chain().await?;
         let (height, finalized) = self.heights().await?;
         let base = self.base_fee().await?;
-        let fee = base.saturating_mul(2).saturating_add(TIP);
+        let fee = base.saturating_mul(2).saturating_add(self.tip(base).await?);
         let balance = match &self.account {
             Some((key, _)) => Some(self.balance(&key.address()).await?),
             None => None,
         };
-        let warning = self.check().await.err().map(|error| Reason::new(error.to_string()));
+        let warning = match self.check_code().await {
+            Ok(()) => self.recent.try_lock().ok().and_then(|index| index.failure()),
+            Err(error) => Some(Reason::new(error.to_string())),
+        };
+        let unit = unit::of(self.settings.chain_id);
         let price = fee.saturating_mul(u128::from(GAS));
-        Ok(Survey { height, finalized, balance, price, unit: ("ETH", 18), warning })
+        Ok(Survey { height, finalized, balance, price, unit, warning })
     }
 
     /// Makes the contract with the given key, waits until its block is there, and says its address and that block's height.
@@ -294,11 +406,7 @@ impl Evm {
     ///
     /// # Errors
     /// What the chain says; [`AnchorError::Unreachable`] if it is in no block after `looks` looks, one every `pause`.
-    pub async fn deploy(
-        &self,
-        looks: u32,
-        pause: std::time::Duration,
-    ) -> Result<(Address, u64), AnchorError> {
+    pub async fn deploy(&self, looks: u32, pause: Duration) -> Result<(Address, u64), AnchorError> {
         let key = self.key()?;
         self.check_chain().await?;
         let code = contract::code("bytecode")
@@ -377,6 +485,19 @@ impl crate::Anchor for Evm {
         Box::pin(self.find(subnet, epochs))
     }
 
+    fn search(
+        &self,
+        subnet: ganglion_types::SubnetId,
+        epochs: std::ops::RangeInclusive<Epoch>,
+        effort: Effort,
+    ) -> Answer<'_, Searched> {
+        Box::pin(self.search_logs(subnet, epochs, effort))
+    }
+
+    fn is_rate_limited(&self) -> bool {
+        self.wire.throttle().is_limited()
+    }
+
     fn verify<'a>(
         &'a self,
         payload: &'a AnchorPayload,
@@ -393,6 +514,3 @@ impl crate::Anchor for Evm {
         Box::pin(self.survey())
     }
 }
-
-/// Logs that are kept, at most.
-const KEPT: usize = limits::FOUND;

@@ -2,7 +2,7 @@
 //!
 //! alloy's own HTTP transport reads a response of any length into memory. This one uses the node's
 //! HTTP client on tokio's blocking threads and follows no redirects, so it only contacts the
-//! configured endpoint.
+//! configured endpoint. It repeats rate-limited requests at the pace that the endpoint allows.
 
 use std::collections::VecDeque;
 use std::net::IpAddr;
@@ -16,6 +16,7 @@ use tower_service::Service;
 use ureq::http::Uri;
 use ureq::tls::{RootCerts, TlsConfig};
 
+use crate::rpc::{Endpoint, Throttle, is_rate_limit};
 use crate::{AnchorError, Reason, limits};
 
 /// Time of one request, from the connection to the last byte.
@@ -23,6 +24,12 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Too many requests.
 const BUSY: u16 = 429;
+
+/// "Limit exceeded" of EIP-1474, which providers use for rates and for log ranges.
+const LIMIT_EXCEEDED: i64 = -32_005;
+
+/// How long a rate-limited request is retried by default.
+const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Whether requests and answers to this address pass over a network as anybody may read and change them; `None` if it is
 /// no address of a chain's node.
@@ -41,13 +48,16 @@ pub fn is_open(rpc: &str) -> Option<bool> {
 
 /// A node of the chain.
 #[derive(Clone, Debug)]
-pub(super) struct Wire(Arc<Node>);
+pub(super) struct Wire {
+    node: Arc<Node>,
+    throttle: Arc<Throttle>,
+}
 
 #[derive(Debug)]
 enum Node {
     Http {
         agent: ureq::Agent,
-        url: String,
+        url: Endpoint,
     },
     /// What it will have answered.
     Recorded(Mutex<VecDeque<Vec<u8>>>),
@@ -72,12 +82,53 @@ impl Wire {
             .max_redirects(0)
             .tls_config(tls)
             .build();
-        Self(Arc::new(Node::Http { agent: config.into(), url: url.to_owned() }))
+        Self::of(Node::Http { agent: config.into(), url: Endpoint::new(url) })
     }
 
     /// A node that answers these, one a request, and then nothing more.
     pub(super) fn recorded(answers: Vec<Vec<u8>>) -> Self {
-        Self(Arc::new(Node::Recorded(Mutex::new(answers.into()))))
+        Self::of(Node::Recorded(Mutex::new(answers.into())))
+    }
+
+    fn of(node: Node) -> Self {
+        Self { node: Arc::new(node), throttle: Arc::new(Throttle::new(PATIENCE)) }
+    }
+
+    pub(super) fn throttle(&self) -> &Throttle {
+        &self.throttle
+    }
+
+    async fn send(self, request: RequestPacket) -> TransportResult<ResponsePacket> {
+        let (agent, url) = match &*self.node {
+            Node::Http { agent, url } => (agent, url),
+            Node::Recorded(answers) => {
+                let next = answers.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
+                let body = next.ok_or_else(|| lost("no more answers were recorded"))?;
+                return read(&Answer { status: 200, wait: None, body });
+            }
+        };
+        let logs = request.method_names().all(|method| method == "eth_getLogs");
+        let limit = if logs { limits::RPC_LOG_BYTES } else { limits::RPC_BYTES };
+        let body = request.serialize().map_err(TransportError::ser_err)?;
+        let mut paced = self.throttle.request();
+        loop {
+            paced.turn().await.map_err(|wait| busy("it asked for a pause", Some(wait)))?;
+            let (agent, url, body) = (agent.clone(), url.clone(), body.clone());
+            let asked = tokio::task::spawn_blocking(move || ask(&agent, &url, body.get(), limit));
+            let mut answer =
+                asked.await.unwrap_or_else(|_| Err(lost("the request was cancelled")))?;
+            // An unexplained limit on logs is taken for a rate once, and then for a range.
+            let Some(text) = rate_limit(&answer, logs, paced.refusals() == 0) else {
+                paced.accepted();
+                if answer.status == BUSY {
+                    answer.status = 400;
+                }
+                return read(&answer);
+            };
+            if !paced.refused(answer.wait) {
+                return Err(busy(&text, answer.wait));
+            }
+        }
     }
 }
 
@@ -91,58 +142,60 @@ impl Service<RequestPacket> for Wire {
     }
 
     fn call(&mut self, request: RequestPacket) -> Self::Future {
-        let node = self.0.clone();
-        Box::pin(async move {
-            let limit = largest_answer(&request);
-            let body = request.serialize().map_err(TransportError::ser_err)?;
-            let answer = match &*node {
-                Node::Recorded(answers) => {
-                    let next = answers.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
-                    let body = next.ok_or_else(|| lost("no more answers were recorded"))?;
-                    Answer { status: 200, wait: None, body }
-                }
-                Node::Http { agent, url } => {
-                    let (agent, url) = (agent.clone(), url.clone());
-                    let asked = move || ask(&agent, &url, body.get(), limit);
-                    let asked = tokio::task::spawn_blocking(asked).await;
-                    asked.unwrap_or_else(|_| Err(lost("the request was cancelled")))?
-                }
-            };
-            read(&answer)
-        })
+        Box::pin(self.clone().send(request))
     }
 }
 
-/// Most bytes that the answer to a request may have.
-fn largest_answer(request: &RequestPacket) -> u64 {
-    if request.method_names().all(|method| method == "eth_getLogs") {
-        limits::RPC_LOG_BYTES
-    } else {
-        limits::RPC_BYTES
-    }
-}
-
-fn ask(agent: &ureq::Agent, url: &str, body: &str, limit: u64) -> TransportResult<Answer> {
-    let lost = |error: ureq::Error| lost(&error.to_string());
-    let request = agent.post(url).header("content-type", "application/json");
+fn ask(agent: &ureq::Agent, url: &Endpoint, body: &str, limit: u64) -> TransportResult<Answer> {
+    let lost = |error: ureq::Error| lost(&url.redact(&error.to_string()));
+    let request = agent.post(url.expose()).header("content-type", "application/json");
     let mut answer = request.send(body).map_err(lost)?;
     let wait = answer.headers().get("retry-after").and_then(|value| value.to_str().ok());
     let wait = wait.and_then(|text| text.trim().parse().ok()).map(Duration::from_secs);
     let status = answer.status().as_u16();
-    let body = answer.body_mut().with_config().limit(limit).read_to_vec().map_err(lost)?;
+    let mut body = answer.body_mut().with_config().limit(limit).read_to_vec().map_err(lost)?;
+    if !matches!(serde_json::from_slice::<ResponsePacket>(&body), Ok(ResponsePacket::Single(one)) if one.is_success())
+    {
+        body = url.redact(&String::from_utf8_lossy(&body)).into_bytes();
+    }
     Ok(Answer { status, wait, body })
+}
+
+/// The endpoint's words, if it refused the request for its rate. `logs` is set for `eth_getLogs`.
+fn rate_limit(answer: &Answer, logs: bool, first: bool) -> Option<String> {
+    let (code, text) = match read(answer) {
+        Ok(packet) => match packet.as_error() {
+            Some(error) => (error.code, error.message.to_string()),
+            None if answer.status == BUSY => (0, String::new()),
+            None => return None,
+        },
+        Err(_) => (0, excerpt(&answer.body)),
+    };
+    let lower = text.to_lowercase();
+    let named = is_rate_limit(0, &text);
+    let of_range = ["range", "results", "blocks", "size"].iter().any(|word| lower.contains(word));
+    let limited = answer.status == BUSY
+        || answer.wait.is_some()
+        || is_rate_limit(code, "")
+        || (code == LIMIT_EXCEEDED && (first || !logs));
+    (named || (limited && !(logs && of_range))).then_some(text)
 }
 
 /// Some nodes send the errors of JSON-RPC with an error of HTTP: then the former says more.
 fn read(answer: &Answer) -> TransportResult<ResponsePacket> {
     let status = answer.status;
-    if status == BUSY {
-        let text = String::from("too many requests");
-        return Err(TransportErrorKind::http_error_with_retry_after(status, text, answer.wait));
-    }
-    serde_json::from_slice(&answer.body).map_err(|error| {
-        lost(&format!("invalid JSON-RPC response (HTTP status {status}): {error}"))
+    serde_json::from_slice(&answer.body).map_err(|error| match status {
+        400.. => TransportErrorKind::http_error(status, excerpt(&answer.body)),
+        _ => lost(&format!("invalid JSON-RPC response (HTTP status {status}): {error}")),
     })
+}
+
+fn excerpt(body: &[u8]) -> String {
+    Reason::new(String::from_utf8_lossy(body)).to_string()
+}
+
+fn busy(text: &str, wait: Option<Duration>) -> TransportError {
+    TransportErrorKind::http_error_with_retry_after(BUSY, text.to_owned(), wait)
 }
 
 fn lost(reason: &str) -> TransportError {
@@ -156,7 +209,7 @@ impl From<TransportError> for AnchorError {
             TransportError::ErrorResp(said) => {
                 let reason = Reason::new(format!("{} ({})", said.message, said.code));
                 match said.code {
-                    -32005 => Self::RateLimited { wait: None, reason },
+                    LIMIT_EXCEEDED => Self::RateLimited { wait: None, reason },
                     -32601 | -32602 => Self::Refused(reason),
                     _ => Self::Unreachable(reason),
                 }
@@ -165,6 +218,7 @@ impl From<TransportError> for AnchorError {
                 let reason = Reason::new(kind.to_string());
                 match kind.as_http_error() {
                     Some(error) if error.status == BUSY => {
+                        let reason = Reason::new(format!("too many requests: {}", error.body));
                         Self::RateLimited { wait: kind.retry_after(), reason }
                     }
                     _ => Self::Unreachable(reason),

@@ -5,6 +5,9 @@ use ganglion_types::Epoch;
 use super::{Flight, Judged, Notice, Outbox, OutboxError, Record, Reply, Request, Truth, TxStatus};
 use crate::{AnchorError, AnchorPayload, Medium, Prepared, Reason, Status, limits};
 
+/// Pending costs from which they no longer wait until nothing else is due.
+const COSTS_BEHIND: usize = 2;
+
 impl<M: Medium> Outbox<M> {
     pub(super) fn answered(
         &mut self,
@@ -122,7 +125,7 @@ impl<M: Medium> Outbox<M> {
             Some(flight) => {
                 flight.attempts.push(prepared);
                 flight.standing = TxStatus::Absent;
-                (flight.replace, flight.pending_since) = (false, None);
+                (flight.replace, flight.pending_since, flight.refused_at) = (false, None, None);
             }
             None => self.flights.push(Flight::own(*payload, prepared)),
         }
@@ -145,6 +148,7 @@ impl<M: Medium> Outbox<M> {
                 self.succeeded();
                 self.released(notices);
                 self.write(&Record::Submitted { transaction: prepared.id })?;
+                self.costs_first = self.owed.len() >= COSTS_BEHIND;
                 if let Some(flight) = self.flights.get_mut(at) {
                     flight.standing = TxStatus::Pending;
                     flight.pending_since.get_or_insert(now);
@@ -152,10 +156,14 @@ impl<M: Medium> Outbox<M> {
                 }
                 Ok(())
             }
-            // Not included is not refused: a higher bid is, or the chain has it already. It is asked which.
             Err(error @ AnchorError::Underpriced(_)) => {
                 if let Some(flight) = self.flights.get_mut(at) {
-                    flight.replace = flight.attempts.len() < limits::ATTEMPTS;
+                    // A first bid is raised at once. A refused replacement leaves an earlier
+                    // transaction in the pool, which gets time to be included.
+                    flight.replace = flight.attempts.len() == 1;
+                    if !flight.replace {
+                        (flight.refused_at, flight.pending_since) = (Some(now), Some(now));
+                    }
                 }
                 self.failed(now, last, error, notices)
             }
@@ -184,15 +192,19 @@ impl<M: Medium> Outbox<M> {
             records.push(Record::Undone { last, dropped: status == Status::Dead });
             notices.push(Notice::Undone(payload));
         }
+        let waiting = flight.refused_at.is_some_and(|at| now.saturating_sub(at) < pace.replace);
         match status {
+            // Not every endpoint shows its pool, but the refusal has shown that the nonce is in it.
+            Status::Absent if waiting => flight.standing = TxStatus::Pending,
             Status::Absent => {
                 flight.standing = TxStatus::Absent;
+                // An endpoint that refused the last bid would refuse it again.
+                flight.replace |= flight.refused_at.is_some() && flight.may_replace();
             }
             Status::Pending => {
                 flight.standing = TxStatus::Pending;
                 let since = *flight.pending_since.get_or_insert(now);
-                let more = flight.attempts.len() < limits::ATTEMPTS;
-                flight.replace |= more && now.saturating_sub(since) >= pace.replace;
+                flight.replace |= flight.may_replace() && now.saturating_sub(since) >= pace.replace;
             }
             Status::Included(point) => {
                 (flight.standing, flight.replace) = (TxStatus::Included(point), false);

@@ -3,7 +3,7 @@
 use ganglion_types::{CutId, Epoch, SubnetId};
 
 use super::{Judged, Reply, Request, Truth};
-use crate::{Anchor, AnchorError, AnchorPayload, CutHead, Reason};
+use crate::{Anchor, AnchorError, AnchorPayload, CutHead, Effort, Reason};
 
 /// The certified cuts that a node holds.
 pub trait Cuts: Send + Sync {
@@ -42,18 +42,30 @@ pub fn judge(cuts: &dyn Cuts, found: &AnchorPayload) -> Truth {
     }
 }
 
-/// Asks the chain what the outbox wants to know.
+/// Performs a request of the outbox, searching with [`Effort::Quick`].
 pub async fn carry_out(
     anchor: &dyn Anchor,
     cuts: &dyn Cuts,
     subnet: SubnetId,
     request: Request,
 ) -> Reply {
+    carry_out_with(anchor, cuts, subnet, request, Effort::Quick).await
+}
+
+/// Performs a request of the outbox. An anchor that a search with this `effort` misses is paid for
+/// a second time, which is harmless otherwise.
+pub async fn carry_out_with(
+    anchor: &dyn Anchor,
+    cuts: &dyn Cuts,
+    subnet: SubnetId,
+    request: Request,
+    effort: Effort,
+) -> Reply {
     match request {
         Request::Find { first, last } => {
-            let found = anchor.find(subnet, first..=last).await;
-            Reply::Found(found.map(|found| {
-                let judged = found.into_iter().map(|found| {
+            let found = anchor.search(subnet, first..=last, effort).await;
+            Reply::Found(found.map(|searched| {
+                let judged = searched.found.into_iter().map(|found| {
                     let truth = judge(cuts, &found.payload);
                     Judged { found, truth }
                 });

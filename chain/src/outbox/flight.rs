@@ -3,7 +3,7 @@
 use ganglion_types::Epoch;
 
 use super::Record;
-use crate::{AnchorPayload, ChainPoint, Finality, Found, Prepared, Publisher};
+use crate::{AnchorPayload, ChainPoint, Finality, Found, Prepared, Publisher, limits};
 
 /// Where an anchor stands, as far as the chain was asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +41,8 @@ pub struct Flight {
     pub(super) pending_since: Option<u64>,
     /// Whether a transaction that bids more is wanted.
     pub(super) replace: bool,
+    /// When the chain's node last refused a replacement.
+    pub(super) refused_at: Option<u64>,
     /// Whether it has to be looked at because another one's block is gone.
     pub(super) suspect: bool,
 }
@@ -55,6 +57,7 @@ impl Flight {
             check_at: 0,
             pending_since: None,
             replace: false,
+            refused_at: None,
             suspect: false,
         }
     }
@@ -72,6 +75,7 @@ impl Flight {
             check_at: now,
             pending_since: None,
             replace: false,
+            refused_at: None,
             suspect: false,
         }
     }
@@ -80,6 +84,13 @@ impl Flight {
     #[must_use]
     pub const fn is_included(&self) -> bool {
         matches!(self.standing, TxStatus::Included(_) | TxStatus::Final(_))
+    }
+
+    /// Whether a transaction that bids more may be made. Chains whose transactions expire may
+    /// ignore the bid, as subtensor does, so there a refusal is followed by waiting for the expiry.
+    pub(super) fn may_replace(&self) -> bool {
+        let expires = self.attempts.iter().any(|attempt| attempt.expires.is_some());
+        self.attempts.len() < limits::ATTEMPTS && !(expires && self.refused_at.is_some())
     }
 
     pub(super) const fn is_final(&self) -> bool {

@@ -31,9 +31,9 @@ mod carry;
 mod flight;
 mod open;
 mod pending_costs;
-mod record;
+pub(crate) mod record;
 
-pub use carry::{Cuts, carry_out, judge, payload};
+pub use carry::{Cuts, carry_out, carry_out_with, judge, payload};
 #[allow(deprecated, reason = "released name")]
 pub use flight::Standing;
 pub use flight::{Flight, TxStatus};
@@ -230,6 +230,8 @@ pub struct Outbox<M> {
     spent: u128,
     /// Costs are not asked for before.
     cost_at: u64,
+    /// Whether the next request is for a cost. Set only while one is pending.
+    costs_first: bool,
     strangers: VecDeque<AnchorPayload>,
     /// Size of the file when it was last written anew.
     compact_at: u64,
@@ -269,7 +271,12 @@ impl<M: Medium> Outbox<M> {
     fn decide(&mut self, now: u64) -> Next {
         let (tended, then) = self.tend(now);
         let (begun, later) = self.begin(now);
-        let first = if self.looked_after { begun.or(tended) } else { tended.or(begun) };
+        // A search is followed by its transaction at once, while its result is fresh.
+        let searched = matches!(begun, Some(Request::Prepare { .. }));
+        let first = if self.looked_after || searched { begun.or(tended) } else { tended.or(begun) };
+        // Behind a slow endpoint something is always due, so costs take the turn after a submission.
+        let first = first.filter(|_| !(self.costs_first && now >= self.cost_at));
+        self.costs_first = false;
         let Some(request) = first else {
             // Nothing else waits for what something has cost.
             let owed = self.owed.front().filter(|_| now >= self.cost_at);
@@ -299,7 +306,9 @@ impl<M: Medium> Outbox<M> {
         if let Some(flight) = hand.filter(|_| now >= self.not_before) {
             return (Some(self.hand_on(flight)), None);
         }
-        let due = self.flights.iter().filter(looked_at).min_by_key(|flight| flight.check_at);
+        // After a start all are due, and the one that is not in a block holds up the next anchor.
+        let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());
+        let due = self.flights.iter().filter(looked_at).min_by_key(urgency);
         match due {
             Some(flight) if flight.check_at <= now => (Some(look_at(flight)), None),
             due => {

@@ -65,6 +65,7 @@ impl<M: Medium> Outbox<M> {
             owed: VecDeque::new(),
             spent: 0,
             cost_at: 0,
+            costs_first: false,
             strangers: VecDeque::new(),
             compact_at: limits::OUTBOX_BYTES,
         };
@@ -165,6 +166,7 @@ impl<M: Medium> Outbox<M> {
             check_at: 0,
             pending_since: None,
             replace: false,
+            refused_at: None,
             suspect: false,
         });
     }

@@ -197,15 +197,15 @@ fn read_one(file: &[u8]) -> Option<(Record, &[u8])> {
     Some((sound.then(|| Record::from_body(body))??, rest))
 }
 
-struct Writer(Vec<u8>);
+pub(crate) struct Writer(pub(crate) Vec<u8>);
 
 impl Writer {
-    fn byte(&mut self, byte: u8) -> &mut Self {
+    pub(crate) fn byte(&mut self, byte: u8) -> &mut Self {
         self.0.push(byte);
         self
     }
 
-    fn fixed(&mut self, bytes: &[u8]) -> &mut Self {
+    pub(crate) fn fixed(&mut self, bytes: &[u8]) -> &mut Self {
         self.0.extend(bytes);
         self
     }
@@ -216,27 +216,32 @@ impl Writer {
         self
     }
 
-    fn stands(&mut self, payload: &AnchorPayload, point: &ChainPoint, by: Option<&Publisher>) {
+    pub(crate) fn stands(
+        &mut self,
+        payload: &AnchorPayload,
+        point: &ChainPoint,
+        by: Option<&Publisher>,
+    ) {
         self.fixed(&payload.to_bytes()).fixed(&point.height.to_be_bytes()).fixed(&point.block);
         self.fixed(&point.index.to_be_bytes()).fixed(&point.transaction);
         self.bytes(by.map_or(&[], Publisher::as_bytes));
     }
 }
 
-struct Reader<'a>(&'a [u8]);
+pub(crate) struct Reader<'a>(pub(crate) &'a [u8]);
 
 impl<'a> Reader<'a> {
-    fn fixed<const N: usize>(&mut self) -> Option<[u8; N]> {
+    pub(crate) fn fixed<const N: usize>(&mut self) -> Option<[u8; N]> {
         let (head, rest) = self.0.split_first_chunk::<N>()?;
         self.0 = rest;
         Some(*head)
     }
 
-    fn byte(&mut self) -> Option<u8> {
+    pub(crate) fn byte(&mut self) -> Option<u8> {
         self.fixed::<1>().map(|[byte]| byte)
     }
 
-    fn flag(&mut self) -> Option<bool> {
+    pub(crate) fn flag(&mut self) -> Option<bool> {
         match self.byte()? {
             0 => Some(false),
             1 => Some(true),
@@ -263,7 +268,7 @@ impl<'a> Reader<'a> {
         AnchorPayload::from_bytes(&self.fixed::<PAYLOAD_BYTES>()?).ok()
     }
 
-    fn stands(&mut self) -> Option<(AnchorPayload, ChainPoint, Option<Publisher>)> {
+    pub(crate) fn stands(&mut self) -> Option<(AnchorPayload, ChainPoint, Option<Publisher>)> {
         let payload = self.payload()?;
         let point = ChainPoint {
             height: u64::from_be_bytes(self.fixed()?),

@@ -2,6 +2,7 @@
 //! every operation. Beside it one claim at a time.
 
 mod claims;
+mod limited;
 pub(crate) mod world;
 
 use world::{Faults, World};

@@ -1,35 +1,22 @@
-//! Finds anchors by scanning recent blocks.
+//! Reads the anchors in blocks.
 //!
-//! A remark leaves no state, so it can only be found by reading blocks. Anchors in finalized blocks
-//! are cached, so that each such block is read once; other blocks are read again each time. The
-//! cache is not authoritative: it is dropped if the chain turns out to be a different one, and a
-//! new process reads the same blocks again.
+//! A remark leaves no state, so it can only be found by reading blocks.
 
-use std::collections::VecDeque;
+use std::ops::RangeInclusive;
 
 use subxt::config::substrate::{H256, SubstrateConfig};
 use subxt::error::{DispatchError, EventsError};
 use subxt::events::{Events, Phase};
-use subxt::ext::futures::{StreamExt as _, TryStreamExt as _, stream};
 use subxt::ext::scale_decode::DecodeAsType;
 use subxt::metadata::ArcMetadata;
-use tokio::sync::Mutex;
 
 use ganglion_types::Hotkey;
 
 use super::call;
 use super::link::{At, Chain, Head};
 use super::refusal::{self, unreachable};
-use crate::{AnchorError, AnchorPayload, ChainPoint, MAGIC};
-
-/// Blocks read at once.
-const READ_AT_ONCE: usize = 16;
-
-/// Sightings kept in memory, 300 bytes each. Anybody may write them: the oldest give way.
-pub(super) const SIGHTINGS: usize = 4_096;
-
-/// Blocks beyond the final one that are read. A chain that far ahead of its finality has halted it.
-const UNSETTLED: u64 = 512;
+use crate::search::{Blocks, Entry, Heads, Index, Mark, Source};
+use crate::{AnchorError, AnchorPayload, ChainPoint, MAGIC, Publisher, Reason};
 
 /// An anchor in an extrinsic of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,119 +40,98 @@ pub(super) enum Outcome {
     Unknown,
 }
 
-/// What was read of final blocks.
-#[derive(Debug)]
-pub(super) struct History {
-    lookback: u64,
-    read: Mutex<Option<Read>>,
-}
-
-#[derive(Debug)]
-struct Read {
-    /// The newest block read.
-    newest: Head,
-    sightings: VecDeque<Sighting>,
-}
-
-impl Read {
-    fn keep(&mut self, found: Vec<Sighting>) {
-        self.sightings.extend(found);
-        while self.sightings.len() > SIGHTINGS {
-            self.sightings.pop_front();
-        }
-    }
-
-    fn forget_before(&mut self, height: u64) {
-        self.sightings.retain(|sighting| sighting.point.height >= height);
+impl Sighting {
+    pub(super) fn into_entry(self) -> Option<Entry> {
+        let Self { payload, publisher, point, outcome, fee } = self;
+        let publisher = Publisher::new(publisher.as_bytes())?;
+        Some(Entry { payload, publisher, point, succeeded: outcome == Outcome::Done, fee })
     }
 }
 
-impl History {
-    /// Reads at most `lookback` blocks below the final one.
-    pub(super) fn new(lookback: u64) -> Self {
-        Self { lookback, read: Mutex::new(None) }
+/// Reads canonical blocks. Going down, each takes one request, because it names its parent.
+pub(super) struct Reader<'a> {
+    pub(super) chain: &'a Chain,
+    pub(super) heads: Heads,
+    /// The parent of the block that was read last.
+    parent: Option<Mark>,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) const fn new(chain: &'a Chain, heads: Heads) -> Self {
+        Self { chain, heads, parent: None }
     }
 
-    /// The anchors of the last blocks up to `best`, oldest first.
-    ///
-    /// # Errors
-    /// What the node says. What was read until then is kept.
-    pub(super) async fn sightings(
-        &self,
-        chain: &Chain,
-        finalized: Head,
-        best: Head,
-    ) -> Result<Vec<Sighting>, AnchorError> {
-        let mut all = self.settled(chain, finalized).await?;
-        let end = best.height.min(finalized.height.saturating_add(UNSETTLED));
-        let mut height = finalized.height;
-        while height < end {
-            let next = height.saturating_add(1);
-            let upto = end.min(height.saturating_add(READ_AT_ONCE as u64));
-            all.extend(read(chain, next, upto).await?.1);
-            height = upto;
-        }
-        Ok(all)
-    }
-
-    async fn settled(&self, chain: &Chain, finalized: Head) -> Result<Vec<Sighting>, AnchorError> {
-        let mut kept = self.read.lock().await;
-        if let Some(read) = kept.as_ref() {
-            // Final blocks do not change. If they did, this is another chain, or one that broke its promise.
-            let same = read.newest.height <= finalized.height
-                && chain.hash_at(read.newest.height).await? == Some(read.newest.hash);
-            if !same {
-                *kept = None;
-            }
-        }
-        // The first block has no extrinsics, and not every node has a body of it.
-        let oldest = finalized.height.saturating_sub(self.lookback).max(1);
-        let goes_on =
-            kept.as_ref().map(|read| read.newest.height).filter(|newest| *newest >= oldest);
-        let mut next = match goes_on {
-            Some(newest) => newest.saturating_add(1),
-            None => {
-                *kept = None;
-                oldest
-            }
+    /// The anchors at `height`; `None` if the node does not keep that block, as after a warp sync.
+    async fn read(&mut self, height: u64) -> Result<Option<Vec<Entry>>, AnchorError> {
+        let parent = self.parent.filter(|parent| parent.height == height).map(|parent| parent.hash);
+        let hash = match self.heads.hash_at(height).or(parent) {
+            None => self.hash_at(height).await?,
+            known => known,
         };
-        while next <= finalized.height {
-            let upto = finalized.height.min(next.saturating_add(READ_AT_ONCE as u64 - 1));
-            let (newest, found) = read(chain, next, upto).await?;
-            let read = kept.get_or_insert_with(|| Read { newest, sightings: VecDeque::new() });
-            read.newest = newest;
-            read.keep(found);
-            next = upto.saturating_add(1);
+        let body = match hash {
+            Some(hash) => self.chain.body(H256(hash)).await?,
+            None => None,
+        };
+        let (Some(hash), Some(body)) = (hash, body) else {
+            if height < self.heads.finalized.height {
+                return Ok(None);
+            }
+            let text = format!("the node does not have block {height} yet");
+            return Err(AnchorError::Unreachable(Reason::new(text)));
+        };
+        self.parent = Some(Mark { height: height.saturating_sub(1), hash: body.parent.0 });
+        let found = block(self.chain, Head { height, hash: H256(hash) }, body.extrinsics).await?;
+        Ok(Some(found.into_iter().filter_map(Sighting::into_entry).collect()))
+    }
+
+    /// Adds the unread ones of `blocks` to `index` until `done`. Returns `false` if it stopped at a
+    /// block that the node does not keep.
+    pub(super) async fn read_until(
+        &mut self,
+        index: &mut Index,
+        blocks: &RangeInclusive<u64>,
+        ascending: bool,
+        done: impl Fn(&Index) -> bool,
+    ) -> Result<bool, AnchorError> {
+        while !done(index) {
+            let gaps = index.gaps(blocks);
+            let height = match ascending {
+                // In groups of four, each read downwards, which saves requests for hashes.
+                true => gaps.first().map(|gap| (gap.start() | 3).min(*gap.end())),
+                false => gaps.last().map(|gap| *gap.end()),
+            };
+            let Some(height) = height else { break };
+            let Some(found) = self.read(height).await? else { return Ok(false) };
+            index.insert(height..=height, found);
         }
-        let Some(read) = kept.as_mut() else { return Ok(Vec::new()) };
-        read.forget_before(oldest);
-        Ok(read.sightings.iter().cloned().collect())
+        Ok(true)
     }
 }
 
-/// Reads the canonical blocks `from` to `upto`; both are included.
-async fn read(chain: &Chain, from: u64, upto: u64) -> Result<(Head, Vec<Sighting>), AnchorError> {
-    let blocks: Vec<(Head, Vec<Sighting>)> = stream::iter(from..=upto)
-        .map(|height| async move {
-            let hash = chain.hash_at(height).await?.ok_or_else(|| gone(height))?;
-            let head = Head { height, hash };
-            let found = block(chain, head).await?;
-            Ok::<_, AnchorError>((head, found))
-        })
-        .buffered(READ_AT_ONCE)
-        .try_collect()
-        .await?;
-    let newest = blocks.last().map(|(head, _)| *head).ok_or_else(|| gone(from))?;
-    Ok((newest, blocks.into_iter().flat_map(|(_, found)| found).collect()))
+impl Source for Reader<'_> {
+    async fn hash_at(&mut self, height: u64) -> Result<Option<[u8; 32]>, AnchorError> {
+        Ok(self.chain.hash_at(height).await?.map(|hash| hash.0))
+    }
+
+    async fn read_newest(
+        &mut self,
+        gap: RangeInclusive<u64>,
+    ) -> Result<Option<Blocks>, AnchorError> {
+        let height = *gap.end();
+        Ok(self.read(height).await?.map(|found| (height..=height, found)))
+    }
+
+    fn is_rate_limited(&self) -> bool {
+        self.chain.is_rate_limited()
+    }
 }
 
-fn gone(height: u64) -> AnchorError {
-    AnchorError::Unreachable(crate::Reason::new(format!("the node no longer has block {height}")))
-}
-
-/// The anchors of one block.
-pub(super) async fn block(chain: &Chain, head: Head) -> Result<Vec<Sighting>, AnchorError> {
-    let body = chain.body(head.hash).await?;
+/// The anchors in the `body` of a block.
+pub(super) async fn block(
+    chain: &Chain,
+    head: Head,
+    body: Vec<Vec<u8>>,
+) -> Result<Vec<Sighting>, AnchorError> {
     let marked: Vec<(u32, Vec<u8>)> = (0..)
         .zip(body)
         .filter(|(_, bytes)| bytes.windows(MAGIC.len()).any(|window| window == MAGIC))
@@ -203,12 +169,12 @@ pub(super) async fn block(chain: &Chain, head: Head) -> Result<Vec<Sighting>, An
 /// The events of a block; `None` if the node answers that it has that block's state no more.
 ///
 /// # Errors
-/// [`AnchorError::Unreachable`] if it does not answer.
+/// [`AnchorError::Unreachable`] for any other failure.
 pub(super) async fn events(at: &At) -> Result<Option<Events<SubstrateConfig>>, AnchorError> {
     match at.events().fetch().await {
         // Every block has an event for each of its extrinsics, and no block is without one.
         Ok(events) => Ok(Some(events).filter(|events| !events.is_empty())),
-        Err(EventsError::CannotFetchEventBytes(error)) if refusal::is_told(&error) => Ok(None),
+        Err(EventsError::CannotFetchEventBytes(error)) if refusal::is_pruned(&error) => Ok(None),
         Err(error) => Err(unreachable(&error)),
     }
 }

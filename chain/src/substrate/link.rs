@@ -1,8 +1,8 @@
-//! The connection to a chain node, opened on demand and reopened when lost.
+//! A node of the chain, and the queries that need no metadata.
 
 use std::fmt;
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 
 use subxt::OnlineClient;
 use subxt::backend::LegacyBackend;
@@ -10,39 +10,42 @@ use subxt::client::OnlineClientAtBlock;
 use subxt::config::substrate::{H256, SubstrateConfig, SubstrateConfigBuilder};
 use subxt::config::{Header as _, RpcConfigFor};
 use subxt::error::OnlineClientAtBlockError;
-use subxt::ext::jsonrpsee::ws_client::{WsClient, WsClientBuilder};
 use subxt::rpcs::client::{RpcClient, rpc_params};
 use subxt::rpcs::methods::LegacyRpcMethods;
 use subxt::rpcs::utils::url_is_secure;
-use tokio::sync::Mutex;
+use tokio::sync::OnceCell;
 
 use super::refusal::{self, unreachable};
-use crate::{AnchorError, Reason};
+use super::transport::Transport;
+use crate::rpc::Endpoint;
+use crate::search::{Heads, Mark};
+use crate::{AnchorError, Prepared, Reason};
 
-/// Longest that one question to the node may take, the connection included.
-const ANSWER_WITHIN: Duration = Duration::from_secs(20);
-
-/// Bytes of one answer. The metadata of subtensor has 0.4 MB, a full block 5 MB of extrinsics in hexadecimal.
-const ANSWER_BYTES: u32 = 16 * 1024 * 1024;
-
-/// Questions that may be on their way at once.
-const QUESTIONS: usize = 64;
+/// How long a rate-limited endpoint is not asked again for its heads, where older ones serve as well.
+const HEADS_REUSE: Duration = Duration::from_secs(15);
 
 /// How to reach the chain.
 pub(super) struct Link {
-    url: String,
     genesis: H256,
-    /// The connection in use. Replaced when it is found broken; its absence means nothing.
-    open: Mutex<Option<Arc<Chain>>>,
+    /// Absent only in tests, which bring their own client.
+    transport: Option<Arc<Transport>>,
+    /// Outlives connections, so that the metadata is fetched once.
+    chain: OnceCell<Arc<Chain>>,
 }
 
-/// A connection to a node of the right chain.
+/// A node of the right chain.
 pub(super) struct Chain {
-    /// What the questions go through, if it can break.
-    socket: Option<Arc<WsClient>>,
+    transport: Option<Arc<Transport>>,
     pub(super) rpc: LegacyRpcMethods<RpcConfigFor<SubstrateConfig>>,
     raw: RpcClient,
     api: OnlineClient<SubstrateConfig>,
+    heads: Mutex<Option<(Instant, Heads)>>,
+}
+
+/// The content of a block.
+pub(super) struct Body {
+    pub(super) parent: H256,
+    pub(super) extrinsics: Vec<Vec<u8>>,
 }
 
 /// A block of the canonical chain.
@@ -52,6 +55,12 @@ pub(super) struct Head {
     pub(super) hash: H256,
 }
 
+impl From<Mark> for Head {
+    fn from(mark: Mark) -> Self {
+        Self { height: mark.height, hash: H256(mark.hash) }
+    }
+}
+
 /// The client at one block: metadata, calls and state there.
 pub(super) type At = OnlineClientAtBlock<SubstrateConfig>;
 
@@ -59,116 +68,117 @@ impl Link {
     /// # Errors
     /// [`AnchorError::Refused`] for an address that is none, or that crosses a network in clear text.
     pub(super) fn new(url: &str, genesis: [u8; 32]) -> Result<Self, AnchorError> {
-        let refused = |text: String| AnchorError::Refused(Reason::new(text));
+        let endpoint = Endpoint::new(url);
+        let refused = |text: &str| AnchorError::Refused(Reason::new(format!("{endpoint} {text}")));
         if !url.starts_with("ws://") && !url.starts_with("wss://") {
-            return Err(refused(format!("{url} does not begin with ws:// or wss://")));
+            return Err(refused("does not begin with ws:// or wss://"));
         }
-        match url_is_secure(url) {
-            Ok(true) => {}
-            Ok(false) => {
-                let text = format!(
-                    "{url} is neither wss:// nor on this machine: answers could be forged on the way"
-                );
-                return Err(refused(text));
-            }
-            Err(error) => return Err(refused(format!("{url}: {error}"))),
+        if !url_is_secure(url).map_err(|_| refused("is not a valid URL"))? {
+            let text = "is neither wss:// nor on this machine: answers could be forged on the way";
+            return Err(refused(text));
         }
-        Ok(Self { url: url.to_owned(), genesis: H256(genesis), open: Mutex::new(None) })
+        let transport = Some(Arc::new(Transport::new(endpoint, H256(genesis))));
+        Ok(Self { genesis: H256(genesis), transport, chain: OnceCell::new() })
     }
 
-    /// A connection that was not known to be broken a moment ago.
+    /// Connects if necessary.
     ///
     /// # Errors
     /// [`AnchorError::Unreachable`], or [`AnchorError::WrongChain`] if the node's first block is another one.
     pub(super) async fn chain(&self) -> Result<Arc<Chain>, AnchorError> {
-        let mut open = self.open.lock().await;
-        if let Some(chain) = open.as_ref().filter(|chain| chain.is_connected()) {
-            return Ok(Arc::clone(chain));
+        if let Some(transport) = &self.transport {
+            transport.socket().await?;
+            let raw = RpcClient::new(Arc::clone(transport));
+            let chain = || Chain::over(raw, self.transport.clone(), self.genesis);
+            self.chain.get_or_try_init(chain).await?;
         }
-        let chain = Arc::new(self.connect().await?);
-        *open = Some(Arc::clone(&chain));
-        Ok(chain)
+        let chain = self.chain.get().cloned();
+        chain.ok_or_else(|| AnchorError::Unreachable(Reason::new("no connection")))
     }
 
-    async fn connect(&self) -> Result<Chain, AnchorError> {
-        let socket = WsClientBuilder::default()
-            .connection_timeout(ANSWER_WITHIN)
-            .request_timeout(ANSWER_WITHIN)
-            .max_response_size(ANSWER_BYTES)
-            .max_concurrent_requests(QUESTIONS)
-            .build(&self.url)
-            .await
-            .map_err(|error| unreachable(&error))?;
-        let socket = Arc::new(socket);
-        let raw = RpcClient::new(Arc::clone(&socket));
-        Chain::over(raw, Some(socket), self.genesis).await
+    pub(super) fn set_patience(&self, patience: Duration) {
+        if let Some(transport) = &self.transport {
+            transport.throttle.set_patience(patience);
+        }
+    }
+
+    pub(super) fn is_rate_limited(&self) -> bool {
+        self.transport.as_ref().is_some_and(|transport| transport.throttle.is_limited())
     }
 
     /// A link over an open connection.
     #[cfg(test)]
     pub(super) async fn over(raw: RpcClient, genesis: [u8; 32]) -> Result<Self, AnchorError> {
-        let chain = Chain::over(raw, None, H256(genesis)).await?;
-        let open = Mutex::new(Some(Arc::new(chain)));
-        Ok(Self { url: String::new(), genesis: H256(genesis), open })
+        let (chain, genesis) = (Chain::over(raw, None, H256(genesis)).await?, H256(genesis));
+        super::transport::same_chain(genesis, chain.hash_at(0).await?.unwrap_or_default())?;
+        Ok(Self { genesis, transport: None, chain: chain.into() })
     }
 }
 
 impl fmt::Debug for Link {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Link({})", self.url)
+        write!(f, "Link({:?})", self.transport.as_ref().map(|transport| &transport.url))
     }
 }
 
 impl Chain {
-    /// A connection to a node, if its first block is the one named.
     async fn over(
         raw: RpcClient,
-        socket: Option<Arc<WsClient>>,
+        transport: Option<Arc<Transport>>,
         genesis: H256,
-    ) -> Result<Self, AnchorError> {
-        let rpc = LegacyRpcMethods::new(raw.clone());
-        let found = rpc.genesis_hash().await.map_err(|error| unreachable(&error))?;
-        if found != genesis {
-            let (expected, found) = (format!("{genesis:?}"), format!("{found:?}"));
-            return Err(AnchorError::WrongChain { expected, found });
-        }
+    ) -> Result<Arc<Self>, AnchorError> {
         // The default backend would try three sets of methods and tell the error of the last.
         let backend = Arc::new(LegacyBackend::builder().build(raw.clone()));
         let config = SubstrateConfigBuilder::new().set_genesis_hash(genesis).build();
         let api = OnlineClient::from_backend_with_config(config, backend)
             .await
             .map_err(|error| unreachable(&error))?;
-        Ok(Self { socket, rpc, raw, api })
+        let rpc = LegacyRpcMethods::new(raw.clone());
+        Ok(Arc::new(Self { transport, rpc, raw, api, heads: Mutex::default() }))
     }
 
-    fn is_connected(&self) -> bool {
-        self.socket.as_ref().is_none_or(|socket| socket.is_connected())
+    pub(super) fn is_rate_limited(&self) -> bool {
+        self.transport.as_ref().is_some_and(|transport| transport.throttle.is_limited())
     }
 
     /// The newest block that the chain does not undo.
     pub(super) async fn finalized(&self) -> Result<Head, AnchorError> {
         let hash =
             self.rpc.chain_get_finalized_head().await.map_err(|error| unreachable(&error))?;
-        let height = self.height(Some(hash)).await?;
+        let (height, _) = self.header(hash).await?;
         Ok(Head { height, hash })
     }
 
-    /// The newest block.
-    pub(super) async fn best(&self) -> Result<Head, AnchorError> {
-        // The header does not carry its hash, so it is asked for by number.
-        let height = self.height(None).await?;
-        let hash = self.hash_at(height).await?.ok_or_else(|| {
-            AnchorError::Unreachable(Reason::new(format!("the node has no block {height}")))
-        })?;
-        Ok(Head { height, hash })
+    /// The final and the newest block.
+    pub(super) async fn heads(&self) -> Result<Heads, AnchorError> {
+        let Head { height, hash } = self.finalized().await?;
+        let finalized = Mark { height, hash: hash.0 };
+        let hash =
+            self.rpc.chain_get_block_hash(None).await.map_err(|error| unreachable(&error))?;
+        let none = || AnchorError::Unreachable(Reason::new("the node has no newest block"));
+        let hash = hash.ok_or_else(none)?;
+        let (height, parent) = self.header(hash).await?;
+        let heads = Heads { finalized, best: Mark { height, hash: hash.0 }, parent: parent.0 };
+        *self.heads.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), heads));
+        Ok(heads)
     }
 
-    async fn height(&self, hash: Option<H256>) -> Result<u64, AnchorError> {
-        let header = self.rpc.chain_get_header(hash).await.map_err(|error| unreachable(&error))?;
-        let header = header.ok_or_else(|| {
+    /// Like [`Self::heads`], but a few seconds old if requests are scarce.
+    pub(super) async fn recent_heads(&self) -> Result<Heads, AnchorError> {
+        let known = *self.heads.lock().unwrap_or_else(PoisonError::into_inner);
+        match known.filter(|(at, _)| self.is_rate_limited() && at.elapsed() < HEADS_REUSE) {
+            Some((_, heads)) => Ok(heads),
+            None => self.heads().await,
+        }
+    }
+
+    /// Height and parent of a block.
+    async fn header(&self, hash: H256) -> Result<(u64, H256), AnchorError> {
+        let header = self.rpc.chain_get_header(Some(hash)).await;
+        let header = header.map_err(|error| unreachable(&error))?.ok_or_else(|| {
             AnchorError::Unreachable(Reason::new(format!("the node does not know block {hash:?}")))
         })?;
-        Ok(header.number())
+        Ok((header.number(), header.parent_hash))
     }
 
     /// Hash of the canonical block of this height.
@@ -177,13 +187,16 @@ impl Chain {
         hash.map_err(|error| unreachable(&error))
     }
 
-    /// The extrinsics of a block.
-    pub(super) async fn body(&self, hash: H256) -> Result<Vec<Vec<u8>>, AnchorError> {
-        let block = self.rpc.chain_get_block(Some(hash)).await;
-        let block = block.map_err(|error| unreachable(&error))?.ok_or_else(|| {
-            AnchorError::Unreachable(Reason::new(format!("the node has no body of block {hash:?}")))
-        })?;
-        Ok(block.block.extrinsics.into_iter().map(|bytes| bytes.0).collect())
+    /// `None` if the node does not have the block's body.
+    pub(super) async fn body(&self, hash: H256) -> Result<Option<Body>, AnchorError> {
+        let block = match self.rpc.chain_get_block(Some(hash)).await {
+            Err(error) if refusal::lacks_block(&error) => None,
+            block => block.map_err(|error| unreachable(&error))?,
+        };
+        Ok(block.map(|details| Body {
+            parent: details.block.header.parent_hash,
+            extrinsics: details.block.extrinsics.into_iter().map(|bytes| bytes.0).collect(),
+        }))
     }
 
     /// What the runtime of a block knows and says.
@@ -198,7 +211,7 @@ impl Chain {
         match self.api.at_block_hash_and_number(head.hash, head.height).await {
             Ok(at) => Ok((at, true)),
             Err(OnlineClientAtBlockError::CannotGetSpecVersion { reason, .. })
-                if refusal::is_told(&reason) =>
+                if refusal::is_pruned(&reason) =>
             {
                 let at = self.at(self.finalized().await?).await?;
                 Ok((at, false))
@@ -207,18 +220,29 @@ impl Chain {
         }
     }
 
-    /// Whether the node holds a transaction; `false` too where it does not tell, as public nodes do not.
-    pub(super) async fn holds(&self, bytes: &[u8]) -> bool {
-        let wanted = format!("0x{}", ganglion_types::hex(bytes));
+    /// Whether the node's pool has one of `attempts`; `false` too if it does not show its pool.
+    pub(super) async fn holds_any(&self, attempts: &[&Prepared]) -> bool {
+        let wanted = |attempt: &Prepared| format!("0x{}", ganglion_types::hex(&attempt.bytes));
         let pool: Result<Vec<String>, _> =
             self.raw.request("author_pendingExtrinsics", rpc_params![]).await;
-        pool.is_ok_and(|pool| pool.contains(&wanted))
+        pool.is_ok_and(|pool| attempts.iter().any(|attempt| pool.contains(&wanted(attempt))))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_refused_url_is_shown_without_its_secrets() {
+        for url in ["ws://me:SECRET@node.example/SECRET", "https://a/?k=SECRET", "wss://a:b/SECRET"]
+        {
+            let error = Link::new(url, [0; 32]).unwrap_err().to_string();
+            assert!(!error.contains("SECRET"), "{error}");
+        }
+        let link = Link::new("wss://node.example/SECRET", [0; 32]).unwrap();
+        assert_eq!(format!("{link:?}"), r#"Link(Some("wss://node.example"))"#);
+    }
 
     #[test]
     fn clear_text_stays_on_this_machine() {

@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!   prepare   final block = birth of the era ── nonce, call, fee ──► signed bytes, valid for ERA blocks
-//!   status    blocks of the last while ──► an anchor of ours? ──► else: nonce used or era over? ──► Dead
+//!   status    nonce used? ──► blocks of the era ──► an anchor of ours? ──► else: used for good or era over? ──► Dead
 //! ```
 //!
 //! Transactions expire: once the last block of its era is finalized without it, a transaction can
@@ -25,6 +25,7 @@ mod call;
 mod golden;
 mod history;
 mod link;
+mod lookup;
 mod metagraph;
 mod rate_limit;
 #[cfg(test)]
@@ -34,9 +35,13 @@ mod refusal;
 mod registry_tests;
 mod signature;
 mod state;
+mod transport;
 mod verify;
 
+use std::fmt;
 use std::ops::RangeInclusive;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use subxt::utils::AccountId32;
@@ -47,13 +52,14 @@ pub use call::Place;
 pub use metagraph::RegistryReader;
 
 use account::{Account, Terms};
-use history::{History, Outcome, Sighting};
 use link::{At, Chain, Head, Link};
 use refusal::unreachable;
 
+use crate::rpc::Endpoint;
+use crate::search::Index;
 use crate::{
-    Anchor, AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, CutHead, Finality, Found,
-    Prepared, Publisher, Reason, Status, Survey, Verified, limits,
+    Anchor, AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, CutHead, Effort, Found,
+    Medium, Prepared, Publisher, Reason, Searched, Status, Survey, Verified, limits,
 };
 
 /// Blocks for which a transaction can be included where the settings do not say: 13 minutes at 12 s.
@@ -66,7 +72,7 @@ const ERA_MIN: u64 = 4;
 const ERA_MAX: u64 = 2_048;
 
 /// What a node is told about a Substrate chain.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Settings {
     /// Address of a node's RPC, `wss://`, or `ws://` on this machine.
     pub url: String,
@@ -76,9 +82,21 @@ pub struct Settings {
     pub place: Place,
     /// Blocks for which a transaction can be included, at least; made a power of two from 4 to 2,048. [`ERA`] is usual.
     pub era: u64,
-    /// Blocks below the final one that are searched for anchors. An anchor of ours that is older is found in state if it
-    /// is a commitment, and not at all if it is a remark.
+    /// Blocks below the final one that are searched for anchors. An older one is found if it was seen before, or
+    /// if it is its hotkey's current commitment.
     pub lookback: u64,
+}
+
+impl fmt::Debug for Settings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Settings")
+            .field("url", &Endpoint::new(&self.url))
+            .field("genesis", &self.genesis)
+            .field("place", &self.place)
+            .field("era", &self.era)
+            .field("lookback", &self.lookback)
+            .finish()
+    }
 }
 
 /// A Substrate chain.
@@ -90,7 +108,10 @@ pub struct Substrate {
     place: Place,
     era: u64,
     link: Link,
-    history: History,
+    lookback: u64,
+    index: tokio::sync::Mutex<Index>,
+    /// Decides only in which order blocks are read.
+    has_submitted: AtomicBool,
 }
 
 impl Substrate {
@@ -116,8 +137,23 @@ impl Substrate {
             place: settings.place,
             era: settings.era,
             link: Link::new(&settings.url, settings.genesis)?,
-            history: History::new(settings.lookback.min(limits::LOOKBACK_BLOCKS)),
+            lookback: settings.lookback.min(limits::LOOKBACK_BLOCKS),
+            index: Index::default().into(),
+            has_submitted: AtomicBool::new(false),
         })
+    }
+
+    /// Sets how long a rate-limited request is retried before the error is returned. Default: 20 s.
+    #[must_use]
+    pub fn with_patience(self, patience: Duration) -> Self {
+        self.link.set_patience(patience);
+        self
+    }
+
+    /// Keeps the blocks that were searched, and their anchors, in `medium` across restarts.
+    #[must_use]
+    pub fn with_index(self, medium: Box<dyn Medium>) -> Self {
+        Self { index: Index::open(medium).into(), ..self }
     }
 
     fn hotkey(&self) -> Option<Hotkey> {
@@ -133,7 +169,11 @@ impl Substrate {
         let refused = |text: &str| AnchorError::Refused(Reason::new(text));
         let account = self.account.as_ref().ok_or_else(|| refused("no key is set"))?;
         let chain = self.link.chain().await?;
-        let (finalized, best) = (chain.finalized().await?, chain.best().await?);
+        // A replacement depends on whether its nonce has just been used.
+        let heads =
+            if replaces.is_empty() { chain.recent_heads().await } else { chain.heads().await };
+        let (finalized, best): (Head, Head) =
+            heads.map(|heads| (heads.finalized.into(), heads.best.into()))?;
         let at = chain.at(best).await?;
         if let Some((pallet, call)) = self.place.missing(at.metadata_ref()) {
             return Err(refused(&format!("the chain's runtime has no call {pallet}.{call}")));
@@ -152,7 +192,7 @@ impl Substrate {
         };
         let mut signed = sign(0)?;
         let fee = signed.partial_fee_estimate().await.map_err(|error| unreachable(&error))?;
-        // Any tip above the one in the pool displaces it; an eighth of the fee per attempt stays small.
+        // Where tips set the priority, any higher one displaces the pooled transaction.
         let tip = (fee.max(8) / 8).saturating_mul(seat.displaces);
         if tip > 0 {
             signed = sign(tip)?;
@@ -179,8 +219,12 @@ impl Substrate {
         hotkey: Hotkey,
         (replaces, used): (&[Prepared], Option<u64>),
     ) -> Result<NonceSlot, AnchorError> {
-        let settled = state::nonce(&chain.at(finalized).await?, hotkey).await?;
-        let newest = state::nonce(best, hotkey).await?;
+        // A first transaction needs only `next`, which is never below the other two.
+        let (mut settled, mut newest) = (0, 0);
+        if !replaces.is_empty() {
+            settled = state::nonce(&chain.at(finalized).await?, hotkey).await?;
+            newest = state::nonce(best, hotkey).await?;
+        }
         let account = AccountId32(*hotkey.as_bytes());
         let next = chain.rpc.system_account_next_index(&account);
         let next = next.await.map_err(|error| unreachable(&error))?;
@@ -190,11 +234,12 @@ impl Substrate {
     async fn submitted(&self, prepared: &Prepared) -> Result<(), AnchorError> {
         let chain = self.link.chain().await?;
         let Err(error) = chain.rpc.author_submit_extrinsic(&prepared.bytes).await else {
+            self.has_submitted.store(true, Ordering::Relaxed);
             return Ok(());
         };
         match refusal::submission(error, prepared.fee_max) {
             Err(AnchorError::Funds { need, .. }) => {
-                let at = chain.at(chain.best().await?).await?;
+                let at = chain.at(chain.heads().await?.best.into()).await?;
                 let have = match self.hotkey() {
                     Some(hotkey) => state::balance(&at, hotkey).await?,
                     None => 0,
@@ -205,93 +250,11 @@ impl Substrate {
         }
     }
 
-    async fn standing(
-        &self,
-        payload: &AnchorPayload,
-        attempts: &[Prepared],
-    ) -> Result<Status, AnchorError> {
-        let chain = self.link.chain().await?;
-        let (finalized, best) = (chain.finalized().await?, chain.best().await?);
-        let Some(hotkey) = self.hotkey() else {
-            return Err(AnchorError::Refused(Reason::new("no key is set")));
-        };
-        let mut sightings = self.history.sightings(&chain, finalized, best).await?;
-        if let Some(netuid) = self.place.netuid() {
-            sightings.extend(state::committed(&chain, finalized, netuid, Some(hotkey)).await?);
-        }
-        let mine = sightings.iter().filter(|sighting| sighting.publisher == hotkey);
-        if let Some(status) = place_of(payload, mine, finalized.height)? {
-            return Ok(status);
-        }
-        if attempts.is_empty() {
-            return Ok(Status::Absent);
-        }
-        let settled = state::nonce(&chain.at(finalized).await?, hotkey).await?;
-        let mut alive = false;
-        for attempt in attempts.iter().filter(|a| is_alive(a, finalized.height, settled)) {
-            alive = true;
-            if chain.holds(&attempt.bytes).await {
-                return Ok(Status::Pending);
-            }
-        }
-        Ok(if alive { Status::Absent } else { Status::Dead })
-    }
-
-    async fn found(
-        &self,
-        subnet: SubnetId,
-        epochs: RangeInclusive<Epoch>,
-    ) -> Result<Vec<Found>, AnchorError> {
-        let chain = self.link.chain().await?;
-        let (finalized, best) = (chain.finalized().await?, chain.best().await?);
-        let mut sightings = self.history.sightings(&chain, finalized, best).await?;
-        if let Some(netuid) = self.place.netuid() {
-            sightings.extend(state::committed(&chain, finalized, netuid, None).await?);
-        }
-        sightings.retain(|sighting| {
-            let payload = &sighting.payload;
-            sighting.outcome == Outcome::Done
-                && payload.subnet() == subnet
-                && payload.first() <= *epochs.end()
-                && payload.last() >= *epochs.start()
-        });
-        sightings.sort_by_key(|sighting| std::cmp::Reverse(sighting.point));
-        sightings.dedup_by(|a, b| a.point == b.point && a.payload == b.payload);
-        sightings.truncate(limits::FOUND);
-        let told = |sighting: Sighting| {
-            Some(Found {
-                payload: sighting.payload,
-                publisher: Publisher::new(sighting.publisher.as_bytes())?,
-                point: sighting.point,
-                finality: finality(sighting.point.height, finalized, best),
-            })
-        };
-        Ok(sightings.into_iter().filter_map(told).collect())
-    }
-
-    /// What transactions of this account have cost. What one in a block that the chain's node has dropped the state of cost is not
-    /// known any more, and counts nothing.
-    async fn spent(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
-        let chain = self.link.chain().await?;
-        let (finalized, best) = (chain.finalized().await?, chain.best().await?);
-        let mut paid: Vec<(ChainPoint, u128)> = self
-            .history
-            .sightings(&chain, finalized, best)
-            .await?
-            .iter()
-            .filter(|sighting| Some(sighting.publisher) == self.hotkey())
-            .filter(|sighting| transactions.contains(&sighting.point.transaction))
-            .map(|sighting| (sighting.point, sighting.fee))
-            .collect();
-        // An extrinsic with several payloads was paid for once.
-        paid.dedup();
-        Ok(paid.iter().fold(0, |sum, (_, fee)| fee.saturating_add(sum)))
-    }
-
     async fn surveyed(&self) -> Result<Survey, AnchorError> {
         let chain = self.link.chain().await?;
-        let (finalized, best) = (chain.finalized().await?, chain.best().await?);
-        let at = chain.at(best).await?;
+        let heads = chain.recent_heads().await?;
+        let (finalized, best) = (heads.finalized, heads.best);
+        let at = chain.at(best.into()).await?;
         let (mut balance, mut price) = (None, 0);
         let missing = self.place.missing(at.metadata_ref());
         let mut warning = missing.map(|(pallet, call)| {
@@ -310,7 +273,7 @@ impl Substrate {
             balance,
             price,
             unit: state::unit(&chain).await,
-            warning,
+            warning: warning.or_else(|| self.index.try_lock().ok()?.failure()),
         })
     }
 
@@ -391,37 +354,6 @@ fn era(asked: u64, lag: u64) -> u64 {
     blocks.checked_next_power_of_two().unwrap_or(ERA_MAX).clamp(ERA_MIN, ERA_MAX)
 }
 
-/// Where `payload` stands among the anchors of its publisher.
-///
-/// # Errors
-/// [`AnchorError::Conflict`] if they hold one that cannot be true beside it.
-fn place_of<'a>(
-    payload: &AnchorPayload,
-    mine: impl Iterator<Item = &'a Sighting>,
-    finalized: u64,
-) -> Result<Option<Status>, AnchorError> {
-    let mut here: Option<ChainPoint> = None;
-    for sighting in mine.filter(|sighting| sighting.outcome == Outcome::Done) {
-        if sighting.payload.contradicts(payload) {
-            return Err(AnchorError::Conflict(Box::new(sighting.payload)));
-        }
-        // The first of several counts: it is the oldest proof.
-        if sighting.payload == *payload && here.is_none_or(|here| sighting.point < here) {
-            here = Some(sighting.point);
-        }
-    }
-    Ok(here.map(|point| {
-        if point.height <= finalized { Status::Final(point) } else { Status::Included(point) }
-    }))
-}
-
-fn finality(height: u64, finalized: Head, best: Head) -> Finality {
-    if height <= finalized.height {
-        return Finality::Final;
-    }
-    Finality::Confirmations(best.height.saturating_sub(height).saturating_add(1))
-}
-
 impl Anchor for Substrate {
     fn chain(&self) -> &ChainName {
         &self.name
@@ -453,7 +385,21 @@ impl Anchor for Substrate {
     }
 
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>> {
-        Box::pin(self.found(subnet, epochs))
+        let searched = self.searched(subnet, epochs, lookup::EVERYTHING);
+        Box::pin(async { Ok(searched.await?.found) })
+    }
+
+    fn search(
+        &self,
+        subnet: SubnetId,
+        epochs: RangeInclusive<Epoch>,
+        effort: Effort,
+    ) -> Answer<'_, Searched> {
+        Box::pin(self.searched(subnet, epochs, effort.into()))
+    }
+
+    fn is_rate_limited(&self) -> bool {
+        self.link.is_rate_limited()
     }
 
     fn verify<'a>(

@@ -56,7 +56,9 @@ impl Node {
             return Err(serde_json::from_str(said).unwrap());
         }
         Ok(match (method, text(0)) {
-            ("chain_getBlockHash", _) => quoted(&block(params[0].as_u64().unwrap())),
+            ("chain_getBlockHash", _) => {
+                quoted(&block(params[0].as_u64().unwrap_or(self.finalized)))
+            }
             ("chain_getFinalizedHead", _) => quoted(&block(self.finalized)),
             ("chain_getHeader", "") => header(self.finalized),
             ("chain_getHeader", hash) => header(height(hash)),
@@ -134,7 +136,8 @@ mod tests {
         let mut outcomes = Vec::new();
         for height in [100, 101] {
             let head = Head { height, hash: H256(block(height)) };
-            let found = history::block(&chain, head).await.unwrap();
+            let body = chain.body(head.hash).await.unwrap().unwrap().extrinsics;
+            let found = history::block(&chain, head, body).await.unwrap();
             assert_eq!((found.len(), found[0].payload), (1, golden::payload()));
             outcomes.push(found[0].outcome.clone());
             let ChainPoint { height: at, index, .. } = found[0].point;

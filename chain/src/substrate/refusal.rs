@@ -7,7 +7,7 @@
 //! | 1010 future | the chain has gone back behind our nonce | ask the chain, prepare again |
 //! | 1010 payment | the account cannot pay | held until it is funded |
 //! | 1010 exhausts resources, 1012 banned, 1016 pool full | not now | later |
-//! | 1014 | another transaction has this nonce in the pool | prepare with a tip |
+//! | 1014 | another transaction has this nonce in the pool | prepare with a tip, once; then wait for inclusion or expiry |
 //! | 1011, any other code | unknown | later; the chain's state decides |
 //! | 1010 call, custom error, mandatory, bad signer; 1002, 1015, 1018 | the runtime does not take it | parked |
 //!
@@ -17,6 +17,7 @@
 use subxt::error::{BackendError, DispatchError, RpcError as QuestionError, TokenError};
 use subxt::rpcs::{Error as RpcError, UserError};
 
+use crate::rpc::is_rate_limit;
 use crate::{AnchorError, Reason};
 
 /// Code of the runtime's own "too often", the same in every version of subtensor.
@@ -99,6 +100,10 @@ fn custom(text: &str) -> Option<u8> {
 /// # Errors
 /// `Funds` says what the transaction costs and not what the account has: the caller asks for that.
 pub(super) fn submission(error: RpcError, fee: u128) -> Result<(), AnchorError> {
+    if is_too_frequent(&error) {
+        let reason = Reason::new(error.to_string());
+        return Err(AnchorError::RateLimited { wait: None, reason });
+    }
     let RpcError::User(error) = error else { return Err(unreachable(&error)) };
     let reason = said(&error);
     Err(match Refusal::of(&error) {
@@ -132,12 +137,45 @@ pub(super) fn unreachable(error: &(dyn std::error::Error + 'static)) -> AnchorEr
         }
         source = cause.source();
     }
-    AnchorError::Unreachable(Reason::new(text))
+    let reason = Reason::new(&text);
+    if names_rate_limit(&text) {
+        return AnchorError::RateLimited { wait: None, reason };
+    }
+    AnchorError::Unreachable(reason)
 }
 
-/// Whether the node answered, and said no: it has dropped a block's state, for example.
-pub(super) const fn is_told(error: &BackendError) -> bool {
-    matches!(error, BackendError::Rpc(QuestionError::ClientError(RpcError::User(_))))
+fn names_rate_limit(text: &str) -> bool {
+    // The second is how a refused handshake is reported.
+    is_rate_limit(0, text) || text.contains("status code: 429")
+}
+
+/// Whether the endpoint refused a request for its rate. Codes from 1000 are the pool's verdicts.
+pub(super) fn is_too_frequent(error: &RpcError) -> bool {
+    match error {
+        RpcError::User(error) if (1_000..2_000).contains(&error.code) => false,
+        RpcError::User(error) => {
+            error.code == -32_005 || is_rate_limit(error.code.into(), said(error).as_str())
+        }
+        other => names_rate_limit(&other.to_string()),
+    }
+}
+
+/// Whether the node says that it has dropped a block's state. The code is the same for all errors
+/// of its database, so the message decides, and any other error is transient.
+pub(super) fn is_pruned(error: &BackendError) -> bool {
+    let BackendError::Rpc(QuestionError::ClientError(error)) = error else { return false };
+    mentions(error, &["discarded", "pruned", "state not available", "state is not available"])
+}
+
+/// Whether a request for a block failed because the node does not have it.
+pub(super) fn lacks_block(error: &RpcError) -> bool {
+    mentions(error, &["discarded", "pruned", "unknown block", "unknownblock", "block not found"])
+}
+
+fn mentions(error: &RpcError, phrases: &[&str]) -> bool {
+    let RpcError::User(error) = error else { return false };
+    let text = said(error).as_str().to_lowercase();
+    phrases.iter().any(|phrase| text.contains(phrase))
 }
 
 /// What a call that was included and failed says.
@@ -234,6 +272,20 @@ mod tests {
         ];
         for (json, meaning) in cases {
             assert_eq!(Refusal::of(&answer(json)), meaning, "{json}");
+        }
+    }
+
+    #[test]
+    fn only_a_dropped_state_is_pruned() {
+        for (code, message, pruned) in [
+            (4_003, "Client error: UnknownBlock: State already discarded for 0x12", true),
+            (4_003, "Client error: UnknownBlock: Header was not found in the database", false),
+            (-32_999, "RPC rate limit exceeded", false),
+            (-32_603, "Internal error", false),
+        ] {
+            let error = RpcError::User(UserError { code, message: message.into(), data: None });
+            let error = BackendError::Rpc(QuestionError::ClientError(error));
+            assert_eq!(is_pruned(&error), pruned, "{message}");
         }
     }
 

@@ -14,7 +14,8 @@ use super::history::{self, Outcome, Sighting};
 use super::link::{At, Chain, Head};
 use super::rate_limit::RateLimit;
 use super::refusal::unreachable;
-use crate::{AnchorError, Reason, limits};
+use crate::search::Entry;
+use crate::{AnchorError, AnchorPayload, Reason, limits};
 
 /// Time of a block where the runtime does not say, as on subtensor.
 const BLOCK_TIME: Duration = Duration::from_secs(12);
@@ -139,27 +140,32 @@ fn block_time(at: &At) -> Duration {
 
 /// The anchors that hotkeys of a subnet are committed to at the final block: of `of`, or of all.
 ///
-/// State keeps the newest commitment of each; the block that set it gives the place.
+/// State keeps the newest commitment of each; the block that set it gives the place. That block is
+/// read only if its payload and height are `wanted`.
 pub(super) async fn committed(
     chain: &Chain,
     finalized: Head,
     netuid: u16,
     of: Option<Hotkey>,
-) -> Result<Vec<Sighting>, AnchorError> {
+    wanted: impl Fn(&AnchorPayload, u64) -> bool,
+) -> Result<Vec<Entry>, AnchorError> {
     let at = chain.at(finalized).await?;
+    let anchored = |set: Registration| {
+        set.info.payload().filter(|payload| wanted(payload, set.block)).map(|_| set.block)
+    };
     let mut blocks = Vec::new();
     let entry = dynamic::storage::<(u16, [u8; 32]), Registration>("Commitments", "CommitmentOf");
     if let Some(hotkey) = of {
         let value = at.storage().try_fetch(entry, (netuid, *hotkey.as_bytes())).await;
         if let Some(value) = value.map_err(|error| unreachable(&error))? {
-            blocks.extend(value.decode().ok().and_then(|set| anchored(&set)));
+            blocks.extend(value.decode().ok().and_then(anchored));
         }
     } else {
         let values = at.storage().iter(entry, (netuid,)).await;
         let mut values = values.map_err(|error| unreachable(&error))?;
         while let Some(value) = values.next().await {
             let value = value.map_err(|error| unreachable(&error))?;
-            blocks.extend(value.value().decode().ok().and_then(|set| anchored(&set)));
+            blocks.extend(value.value().decode().ok().and_then(anchored));
             if blocks.len() >= limits::FOUND {
                 break;
             }
@@ -170,19 +176,16 @@ pub(super) async fn committed(
     let mut found = Vec::new();
     for height in blocks {
         let Some(hash) = chain.hash_at(height).await? else { continue };
-        let sightings = history::block(chain, Head { height, hash }).await?;
+        let Some(body) = chain.body(hash).await? else { continue };
+        let mut sightings = history::block(chain, Head { height, hash }, body.extrinsics).await?;
+        sightings.retain(|one| wanted(&one.payload, height));
         // State says that the commitment holds, also where the events of its block are gone.
         found.extend(sightings.into_iter().filter_map(|sighting| match sighting.outcome {
             Outcome::Failed(_) => None,
-            _ => Some(Sighting { outcome: Outcome::Done, ..sighting }),
+            _ => Sighting { outcome: Outcome::Done, ..sighting }.into_entry(),
         }));
     }
     Ok(found)
-}
-
-/// The block of a commitment that is an anchor.
-fn anchored(set: &Registration) -> Option<u64> {
-    set.info.payload().map(|_| set.block)
 }
 
 /// Name and decimals of the chain's unit.

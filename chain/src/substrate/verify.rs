@@ -7,10 +7,18 @@ use ganglion_types::Hotkey;
 use super::history::{self, Carried, Outcome};
 use super::link::{At, Chain, Head, Link};
 use super::signature::{self, Signed};
-use crate::{AnchorError, AnchorPayload, ChainPoint, Finality, Publisher, Reason, Verified};
+use crate::{
+    AnchorError, AnchorPayload, ChainPoint, Finality, Publisher, Reason, Verified, search,
+};
 
 fn mismatch(text: impl AsRef<str>) -> AnchorError {
     AnchorError::Mismatch(Reason::new(text))
+}
+
+/// Not a mismatch: the anchor may be there.
+fn not_kept(height: u64) -> AnchorError {
+    let text = format!("it does not keep block {height}; use an archive node");
+    AnchorError::Unreachable(Reason::new(text))
 }
 
 /// Checks `payload` at `point`.
@@ -24,16 +32,16 @@ pub(super) async fn verify(
 ) -> Result<Verified, AnchorError> {
     let chain = link.chain().await?;
     let mut checked = vec!["the node's genesis block matches the chain"];
-    let head = canonical(&chain, point).await?;
+    let heads = chain.heads().await?;
+    let head = canonical(&chain, point, heads.best.height).await?;
     checked.push("the block is canonical at its height");
-    let (finalized, best) = (chain.finalized().await?, chain.best().await?);
-    let finality = super::finality(head.height, finalized, best);
+    let finality = search::finality(head.height, heads.heights());
     if finality == Finality::Final {
         checked.push("the block is at or below the finalized one");
     }
 
+    let body = chain.body(head.hash).await?.ok_or_else(|| not_kept(head.height))?.extrinsics;
     let (at, is_its_own) = chain.reading(head).await?;
-    let body = chain.body(head.hash).await?;
     let time = time(&at, &body).await;
     let place = usize::try_from(point.index).unwrap_or(usize::MAX);
     let bytes = body.into_iter().nth(place).ok_or_else(|| {
@@ -99,9 +107,10 @@ async fn signed(
     Ok(birth.map_or(Signed::Unknown, |birth| signature::check(at, &extrinsic, signer, birth)))
 }
 
-async fn canonical(chain: &Chain, point: &ChainPoint) -> Result<Head, AnchorError> {
+async fn canonical(chain: &Chain, point: &ChainPoint, best: u64) -> Result<Head, AnchorError> {
     let hash = H256(point.block);
     match chain.hash_at(point.height).await? {
+        None if point.height <= best => Err(not_kept(point.height)),
         None => Err(mismatch(format!("the chain has no block {} yet", point.height))),
         Some(found) if found != hash => {
             Err(mismatch(format!("block {} is {found:?}, and not {hash:?}", point.height)))

@@ -3,5 +3,7 @@
 
 mod anvil;
 mod chopsticks;
+mod provider;
 mod substrate;
+mod substrate_hosted;
 mod substrate_outbox;

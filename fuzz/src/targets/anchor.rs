@@ -24,7 +24,7 @@ pub(super) fn anchor_entry(bytes: &[u8]) {
 
 /// A file in memory.
 #[derive(Debug)]
-struct Memory(Vec<u8>);
+pub(super) struct Memory(pub(super) Vec<u8>);
 
 impl Medium for Memory {
     fn size(&self) -> io::Result<u64> {

@@ -4,11 +4,21 @@
 //! ```text
 //! input = question u8 ‖ height u64 BE ‖ block 32 ‖ place u32 BE ‖ transaction 32 ‖ answers, one a line
 //! ```
+//!
+//! For a search, the answers are preceded by a stored index: length u16 BE ‖ body.
 
 use std::sync::LazyLock;
 
 use ganglion_chain::evm::{Evm, EvmFinality, EvmKey, EvmSettings};
-use ganglion_chain::{Anchor, AnchorError, AnchorPayload, ChainPoint, Prepared, Status, limits};
+use ganglion_chain::{
+    Anchor, AnchorError, AnchorPayload, ChainPoint, Effort, Prepared, Status, limits,
+};
+use ganglion_types::merkle;
+
+use super::anchor::Memory;
+
+/// The questions are numbered up to this one, the search.
+const SEARCH: u8 = 6;
 
 /// Of the first account of every development chain, which makes its first contract at [`CONTRACT`].
 const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
@@ -46,14 +56,25 @@ fn place(input: &[u8]) -> Option<(ChainPoint, &[u8])> {
     Some((ChainPoint { height, block: *block, index, transaction: *transaction }, answers))
 }
 
+/// An index file with a valid checksum, and the answers behind it.
+fn index(input: &[u8]) -> Option<(Vec<u8>, &[u8])> {
+    let (length, rest) = input.split_first_chunk()?;
+    let (body, answers) = rest.split_at_checked(u16::from_be_bytes(*length).into())?;
+    Some(([merkle::leaf(body).as_bytes().as_slice(), body].concat(), answers))
+}
+
 pub(super) fn evm_answers(bytes: &[u8]) {
     let Some((question, rest)) = bytes.split_first() else { return };
     let Some((point, answers)) = place(rest) else { return };
+    let question = question % (SEARCH + 1);
+    let stored = index(answers).filter(|_| question == SEARCH);
+    let (index, answers) = stored.unwrap_or((Vec::new(), answers));
     let answers = answers.split(|byte| *byte == b'\n').map(<[u8]>::to_vec).collect();
     let key = EvmKey::from_hex(KEY);
     let evm = Evm::recorded(settings(), key, answers).expect("the settings are sound");
+    let evm = evm.with_index(Box::new(Memory(index)));
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
-    if let Err(error) = runtime.block_on(ask(&evm, *question, &point)) {
+    if let Err(error) = runtime.block_on(ask(&evm, question, &point)) {
         let text = error.to_string();
         assert!(!text.is_empty() && text.len() < 4 * limits::REASON_BYTES, "{text}");
     }
@@ -63,7 +84,7 @@ async fn ask(evm: &Evm, question: u8, point: &ChainPoint) -> Result<(), AnchorEr
     let payload = &*PAYLOAD;
     let (id, nonce) = (point.transaction, u64::from(point.index));
     let given = Prepared { id, nonce, expires: None, fee_max: 7, bytes: vec![2, 0xc0] };
-    match question % 6 {
+    match question {
         0 => {
             let survey = evm.survey().await?;
             assert!(survey.finalized <= survey.height && survey.balance.is_some());
@@ -86,6 +107,11 @@ async fn ask(evm: &Evm, question: u8, point: &ChainPoint) -> Result<(), AnchorEr
             let prepared = Anchor::prepare(evm, payload, &[], Some(nonce)).await?;
             assert!(prepared.nonce > nonce && prepared.bytes.len() <= limits::TRANSACTION_BYTES);
             assert!(prepared.fee_max > 0);
+        }
+        SEARCH => {
+            let epochs = payload.first()..=payload.last();
+            let found = evm.search(payload.subnet(), epochs, Effort::Quick).await?.found;
+            assert!(found.iter().all(|found| found.payload.subnet() == payload.subnet()));
         }
         _ => Anchor::submit(evm, &given).await?,
     }

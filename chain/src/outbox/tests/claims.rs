@@ -19,16 +19,20 @@ const PACE: Pace = Pace {
     held: 3_000,
 };
 
-fn open(paper: &Paper, chain: &str) -> Result<Outbox<Paper>, OutboxError> {
+pub(super) fn open(paper: &Paper, chain: &str) -> Result<Outbox<Paper>, OutboxError> {
     let name = ChainName::new(chain).unwrap();
     Outbox::open(paper.clone(), name, Epoch::GENESIS, PACE, 1)
 }
 
-fn certified(epoch: u64, rank: u32) -> Input {
+pub(super) fn certified(epoch: u64, rank: u32) -> Input {
     Input::Certified { epoch: Epoch::new(epoch), rank }
 }
 
-fn asks(outbox: &mut Outbox<Paper>, now: u64, input: Input) -> (Vec<Notice>, Option<Request>) {
+pub(super) fn asks(
+    outbox: &mut Outbox<Paper>,
+    now: u64,
+    input: Input,
+) -> (Vec<Notice>, Option<Request>) {
     let (notices, next) = outbox.step(now, input).unwrap();
     let request = match next {
         Next::Ask(request) => Some(request),
@@ -86,12 +90,12 @@ fn what_is_owed_for_is_bounded() {
     assert_eq!(world.reopened().owed.len(), limits::COSTS_PENDING);
 }
 
-fn signed(nonce: u64, bid: u128) -> Prepared {
+pub(super) fn signed(nonce: u64, bid: u128) -> Prepared {
     Prepared { id: [nonce as u8; 32], nonce, expires: None, fee_max: bid, bytes: vec![1] }
 }
 
 /// Brings the epochs 1 to `last` as far as a submitted transaction.
-fn under_way(outbox: &mut Outbox<Paper>, last: u64) {
+pub(super) fn under_way(outbox: &mut Outbox<Paper>, last: u64) {
     let (_, find) = asks(outbox, 0, certified(last, 0));
     assert!(matches!(find, Some(Request::Find { .. })), "{find:?}");
     let (_, prepare) = asks(outbox, 0, Input::Answer(Reply::Found(Ok(Vec::new()))));

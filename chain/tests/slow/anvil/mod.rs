@@ -1,6 +1,7 @@
 //! The backend and the outbox against a real EVM node, whose blocks and reorganisations the test makes.
 
 pub(crate) mod chain;
+mod hosted;
 pub(crate) mod node;
 
 use ganglion_chain::evm::EvmKey;

@@ -1,0 +1,240 @@
+//! Finds anchors in the contract's logs.
+
+use std::ops::RangeInclusive;
+
+use alloy::primitives::B256;
+use alloy::providers::Provider as _;
+use alloy::rpc::types::{Filter, Log};
+use alloy::sol_types::SolEvent as _;
+use alloy::transports::TransportError;
+use ganglion_types::{Epoch, SubnetId};
+
+use super::range::{self, LogRange};
+use super::reads::{odd, point};
+use super::{Evm, contract};
+use crate::search::{self, Blocks, Ended, Entry, Index, Source};
+use crate::{
+    AnchorError, AnchorPayload, ChainPoint, Effort, Found, Publisher, Reason, Searched, limits,
+};
+
+/// Log requests that look for a transaction of this account in the blocks after the last search.
+const LOCATE_READS: u32 = 8;
+
+/// The end of a range from which blocks are read.
+#[derive(Clone, Copy, Debug)]
+enum End {
+    Oldest,
+    Newest,
+}
+
+/// Reads the logs of one subnet.
+struct Logs<'a> {
+    evm: &'a Evm,
+    subnet: SubnetId,
+    /// Height of the newest block.
+    best: u64,
+}
+
+impl Source for Logs<'_> {
+    async fn hash_at(&mut self, height: u64) -> Result<Option<[u8; 32]>, AnchorError> {
+        self.evm.hash_at(height).await
+    }
+
+    async fn read_newest(
+        &mut self,
+        gap: RangeInclusive<u64>,
+    ) -> Result<Option<Blocks>, AnchorError> {
+        let old = *gap.end() < self.best;
+        match self.evm.window(self.subnet, gap, End::Newest).await {
+            Ok((blocks, logs)) => Ok(Some(self.evm.entries(self.subnet, blocks, logs)?)),
+            // It serves the newest logs but not a single older block: it has pruned them.
+            Err(error) if old && range::refusal(&error).is_some() => Ok(None),
+            Err(error) => Err(retryable(error)),
+        }
+    }
+
+    fn is_rate_limited(&self) -> bool {
+        self.evm.wire.throttle().is_limited()
+    }
+}
+
+/// A refused range is no reason to park: it depends on the blocks and on the endpoint's load.
+fn retryable(error: TransportError) -> AnchorError {
+    let refused = range::refusal(&error).is_some();
+    match error.into() {
+        AnchorError::Refused(reason) if refused => AnchorError::Unreachable(reason),
+        other => other,
+    }
+}
+
+impl Evm {
+    /// Requests the logs of as many blocks at one end of `gap` as the endpoint serves at once.
+    async fn window(
+        &self,
+        subnet: SubnetId,
+        gap: RangeInclusive<u64>,
+        end: End,
+    ) -> Result<(RangeInclusive<u64>, Vec<Log>), TransportError> {
+        let (first, last) = gap.into_inner();
+        let all = last.saturating_sub(first).saturating_add(1);
+        let (mut span, mut reduced) = (self.memo().range.blocks.min(all), false);
+        loop {
+            let more = span.saturating_sub(1);
+            let blocks = match end {
+                End::Oldest => first..=first.saturating_add(more),
+                End::Newest => last.saturating_sub(more)..=last,
+            };
+            let filter = Filter::new()
+                .address(self.contract)
+                .event_signature(contract::Anchored::SIGNATURE_HASH)
+                .topic1(B256::from(*subnet.as_bytes()))
+                .from_block(*blocks.start())
+                .to_block(*blocks.end());
+            match self.node.get_logs(&filter).await {
+                Ok(logs) => {
+                    self.memo().range.accept(span, reduced);
+                    return Ok((blocks, logs));
+                }
+                Err(error) => {
+                    let next = range::refusal(&error).and_then(|text| range::smaller(span, &text));
+                    (span, reduced) = (next.ok_or(error)?, true);
+                }
+            }
+        }
+    }
+
+    /// The anchors in the `logs` of `blocks`.
+    fn entries(
+        &self,
+        subnet: SubnetId,
+        blocks: RangeInclusive<u64>,
+        logs: Vec<Log>,
+    ) -> Result<Blocks, AnchorError> {
+        let mut found = Vec::new();
+        for log in logs {
+            let Some((payload, publisher)) = self.read_log(&log) else { continue };
+            // The filter is not trusted.
+            if payload.subnet() != subnet {
+                continue;
+            }
+            let Some(publisher) = Publisher::new(publisher.as_slice()) else { continue };
+            let transaction =
+                log.transaction_hash.ok_or_else(|| odd("a log without a transaction"))?;
+            let place = (log.block_number, log.block_hash, log.transaction_index);
+            let point =
+                point(place, transaction.0).ok_or_else(|| odd("a log without a block position"))?;
+            if !blocks.contains(&point.height) {
+                return Err(odd("a log from a block that was not requested"));
+            }
+            found.push(Entry { payload, publisher, point, succeeded: true, fee: 0 });
+        }
+        Ok((blocks, found))
+    }
+
+    /// The anchors in at least the oldest block of `gap`.
+    pub(super) async fn read_oldest(
+        &self,
+        subnet: SubnetId,
+        gap: RangeInclusive<u64>,
+    ) -> Result<Blocks, AnchorError> {
+        let (blocks, logs) = self.window(subnet, gap, End::Oldest).await.map_err(retryable)?;
+        self.entries(subnet, blocks, logs)
+    }
+
+    pub(super) fn open_index(&mut self, mut index: Index) {
+        self.memo().range = LogRange::new(*index.log_blocks());
+        self.recent = index.into();
+    }
+
+    pub(super) async fn search_logs(
+        &self,
+        subnet: SubnetId,
+        epochs: RangeInclusive<Epoch>,
+        effort: Effort,
+    ) -> Result<Searched, AnchorError> {
+        let mut index = self.recent.lock().await;
+        let heads = self.heads().await?;
+        let mut logs = Logs { evm: self, subnet, best: heads.best.height };
+        index.select(subnet);
+        index.follow(&mut logs, &heads).await?;
+        let blocks = self.settings.from_block..=heads.best.height;
+        let wanted = (subnet, *epochs.start());
+        let ended = search::extend(&mut index, &mut logs, blocks, wanted, effort.into()).await?;
+        *index.log_blocks() = self.memo().range.blocks;
+        index.save();
+        let found = index.found(subnet, &epochs, heads.heights());
+        Ok(Searched { found, complete: ended == Ended::Complete })
+    }
+
+    /// Locates an anchor of this account without a receipt. It was published right after a search,
+    /// so it is near the start of the blocks that have not been searched, or else among the newest.
+    pub(super) async fn locate(
+        &self,
+        payload: &AnchorPayload,
+    ) -> Result<Option<ChainPoint>, AnchorError> {
+        let subnet = payload.subnet();
+        let ours = self.account.as_ref().map(|(_, publisher)| publisher);
+        let place = |index: &Index| {
+            let same = |entry: &&Entry| entry.payload == *payload && Some(&entry.publisher) == ours;
+            index.anchors(subnet).find(same).map(|entry| entry.point)
+        };
+        let mut index = self.recent.lock().await;
+        let heads = self.heads().await?;
+        let mut logs = Logs { evm: self, subnet, best: heads.best.height };
+        index.select(subnet);
+        index.follow(&mut logs, &heads).await?;
+        let blocks = self.settings.from_block..=heads.best.height;
+        for _ in 0..LOCATE_READS {
+            let after_search = |gap: &RangeInclusive<u64>| gap.start() > blocks.start();
+            let gap = index.gaps(&blocks).pop().filter(after_search);
+            let (None, Some(gap)) = (place(&index), gap) else { break };
+            match self.window(subnet, gap, End::Oldest).await {
+                Ok((read, found)) => {
+                    let (read, found) = self.entries(subnet, read, found)?;
+                    index.insert(read, found);
+                }
+                Err(error) if range::refusal(&error).is_some() => break,
+                Err(error) => return Err(error.into()),
+            }
+        }
+        if place(&index).is_none() {
+            let wanted = (subnet, payload.first());
+            search::extend(&mut index, &mut logs, blocks, wanted, Effort::Lookup.into()).await?;
+        }
+        index.save();
+        Ok(place(&index))
+    }
+
+    /// Reads all logs since the contract's deployment. Only final blocks are cached.
+    pub(super) async fn find(
+        &self,
+        subnet: SubnetId,
+        epochs: RangeInclusive<Epoch>,
+    ) -> Result<Vec<Found>, AnchorError> {
+        let (height, finalized) = self.heights().await?;
+        let (mut settled, mut young) = (self.settled.lock().await, Index::default());
+        settled.select(subnet);
+        let from = self.settings.from_block;
+        let above = finalized.saturating_add(1).max(from);
+        let mut windows = 0_u32;
+        for (index, blocks) in [(&mut *settled, from..=finalized), (&mut young, above..=height)] {
+            while let Some(gap) = index.gaps(&blocks).into_iter().next() {
+                // A search ends whatever height the node claims.
+                if windows >= limits::LOG_WINDOWS {
+                    let next = gap.start();
+                    let text = format!(
+                        "read up to block {next} of {height}; the next attempt continues from there"
+                    );
+                    return Err(AnchorError::Unreachable(Reason::new(text)));
+                }
+                windows = windows.saturating_add(1);
+                let (read, found) = self.read_oldest(subnet, gap).await?;
+                index.insert(read, found);
+            }
+        }
+        let mut found = young.found(subnet, &epochs, (finalized, height));
+        found.extend(settled.found(subnet, &epochs, (finalized, height)));
+        found.truncate(limits::FOUND);
+        Ok(found)
+    }
+}

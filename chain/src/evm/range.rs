@@ -1,0 +1,94 @@
+//! Adapts the block range of `eth_getLogs` to the endpoint.
+//!
+//! Providers refuse a range with any of several codes and statuses, so every refusal other than a
+//! rate limit is answered with a smaller range. The smaller range is kept only if it is accepted.
+
+use alloy::transports::TransportError;
+
+use crate::limits::LOG_BLOCKS;
+
+/// Ranges that are tried if a refusal names no limit.
+const STEPS: [u64; 9] = [LOG_BLOCKS, 1_000, 500, 100, 50, 10, 5, 2, 1];
+/// Accepted requests of the full range after which a larger one is tried.
+const GROW_AFTER: u32 = 32;
+
+/// The range of one endpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct LogRange {
+    pub(super) blocks: u64,
+    accepted: u32,
+}
+
+impl LogRange {
+    pub(super) const fn new(blocks: u64) -> Self {
+        let known = blocks > 0 && blocks < LOG_BLOCKS;
+        Self { blocks: if known { blocks } else { LOG_BLOCKS }, accepted: 0 }
+    }
+
+    /// Records an accepted request for `blocks`; `reduced` if a larger one was refused just before.
+    pub(super) fn accept(&mut self, blocks: u64, reduced: bool) {
+        if reduced {
+            *self = Self::new(blocks);
+        } else if blocks == self.blocks {
+            self.accepted = self.accepted.saturating_add(1);
+            if self.accepted >= GROW_AFTER {
+                *self = Self::new(STEPS.into_iter().rfind(|step| *step > blocks).unwrap_or(0));
+            }
+        }
+    }
+}
+
+/// The text of an error that may be the refusal of a range.
+pub(super) fn refusal(error: &TransportError) -> Option<String> {
+    match error {
+        TransportError::ErrorResp(said) if said.code != -32_601 => {
+            Some(format!("{} {}", said.message, said.data.as_ref().map_or("", |data| data.get())))
+        }
+        TransportError::Transport(kind) => {
+            let error = kind.as_http_error()?;
+            matches!(error.status, 400 | 403 | 413 | 416 | 422).then(|| error.body.clone())
+        }
+        _ => None,
+    }
+}
+
+/// The range to try after `refused` blocks: the limit that `text` names, else the next step.
+pub(super) fn smaller(refused: u64, text: &str) -> Option<u64> {
+    let text = text.replace(',', "");
+    let numbers = text.split(|c: char| !c.is_ascii_alphanumeric()).filter_map(|n| n.parse().ok());
+    // Messages also repeat the refused range, which some count one short.
+    let named = numbers.filter(|limit| (1..=refused / 2).contains(limit)).max();
+    named.or_else(|| STEPS.into_iter().find(|step| *step < refused))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_named_limit_is_tried_at_once() {
+        for (text, next) in [
+            ("up to a 10 block range. This should work: [0x1, 0xa]", 10),
+            ("eth_getLogs is limited to a 5 range", 5),
+            ("limited to a 2,000 range", 2_000),
+            ("range 4999 exceeds limit of 25", 25),
+            ("query returned more than 10000 results", 1_000),
+            ("block range too high", 1_000),
+        ] {
+            assert_eq!(smaller(5_000, text), Some(next), "{text}");
+        }
+        assert_eq!((smaller(7, ""), smaller(2, "0"), smaller(1, "1")), (Some(5), Some(1), None));
+    }
+
+    #[test]
+    fn a_reduced_range_grows_again() {
+        let mut range = LogRange::new(0);
+        range.accept(10, true);
+        for _ in 0..GROW_AFTER {
+            assert_eq!(range.blocks, 10);
+            range.accept(3, false);
+            range.accept(10, false);
+        }
+        assert_eq!(range.blocks, 50);
+    }
+}

@@ -1,0 +1,134 @@
+//! Determines the status of this account's anchors.
+//!
+//! Only the newest state is required. A default geth keeps 128 states, fewer than many chains need
+//! for finality, and has receipts only for the transactions that it has indexed.
+
+use alloy::eips::BlockId;
+use alloy::providers::Provider as _;
+use alloy::transports::TransportError;
+
+use super::{Address, Evm, contract};
+use crate::{AnchorError, AnchorPayload, ChainPoint, Effort, Prepared, Reason, Status};
+
+impl Evm {
+    pub(super) async fn status(
+        &self,
+        payload: &AnchorPayload,
+        attempts: &[Prepared],
+    ) -> Result<Status, AnchorError> {
+        let account = self.key()?.address();
+        self.check_chain().await?;
+        // The usual case takes the fewest requests: the newest transaction is in a block.
+        let (older, newest) = attempts.split_at(attempts.len().saturating_sub(1));
+        let mut point = self.included(payload, newest).await?;
+        let stated = point.is_some() || self.states(payload, &account).await?;
+        if stated && point.is_none() {
+            point = match self.included(payload, older).await? {
+                None => self.locate(payload).await?,
+                point => point,
+            };
+        }
+        if let Some(point) = point {
+            return self.depth(point).await;
+        }
+        let Some(highest) = attempts.iter().map(|attempt| attempt.nonce).max() else {
+            return Ok(if stated { Status::Pending } else { Status::Absent });
+        };
+        if self.nonce(&account, BlockId::latest()).await? > highest {
+            // A transaction may have been included since the contract was asked. An anchor that
+            // is stated but cannot be located is given up, and its epochs go into the next one.
+            let dead = self.is_used_for_good(&account, highest).await?
+                && (stated || !self.states(payload, &account).await?);
+            return Ok(if dead { Status::Dead } else { Status::Pending });
+        }
+        for attempt in attempts.iter().rev() {
+            let known = self.node.get_transaction_by_hash(attempt.id.into()).await;
+            if super::reads::indexed(known)?.is_some() {
+                return Ok(Status::Pending);
+            }
+        }
+        Ok(Status::Absent)
+    }
+
+    /// Where one of `attempts` logged the payload, according to its receipt.
+    async fn included(
+        &self,
+        payload: &AnchorPayload,
+        attempts: &[Prepared],
+    ) -> Result<Option<ChainPoint>, AnchorError> {
+        for attempt in attempts.iter().rev() {
+            let Some(receipt) = self.receipt(&attempt.id).await? else { continue };
+            if self.logged(&receipt).any(|(logged, _)| logged == *payload) {
+                return Ok(Some(receipt.point));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The status of an anchor that was just seen at `point`.
+    async fn depth(&self, point: ChainPoint) -> Result<Status, AnchorError> {
+        if !self.is_final(point.height).await? {
+            return Ok(Status::Included(point));
+        }
+        // Read after the final height, so that a reorganisation in between is noticed.
+        let canonical = self.hash_at(point.height).await? == Some(point.block);
+        Ok(if canonical { Status::Final(point) } else { Status::Pending })
+    }
+
+    /// Whether `nonce`, which is used in the newest state, is used in a final block.
+    async fn is_used_for_good(&self, account: &Address, nonce: u64) -> Result<bool, AnchorError> {
+        let (height, finalized) = self.heights().await?;
+        let count = self.node.get_transaction_count(account.into());
+        match count.block_id(BlockId::number(finalized)).await {
+            Ok(used) => Ok(used > nonce),
+            // That state is pruned: wait until a block at which the nonce was used is final.
+            Err(TransportError::ErrorResp(_)) => {
+                let mut memo = self.memo();
+                let seen = memo.nonce_used.filter(|(used, _)| *used >= nonce);
+                let (_, since) = *memo.nonce_used.insert(seen.unwrap_or((nonce, height)));
+                Ok(since <= finalized)
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Whether the contract states the payload as this publisher's in the newest block.
+    async fn states(&self, payload: &AnchorPayload, by: &Address) -> Result<bool, AnchorError> {
+        let call = self.request(&contract::stated(payload, by.into()));
+        let answer = self.node.call(call.into()).block(BlockId::latest()).await;
+        let answer = answer.map_err(AnchorError::from)?;
+        if answer.is_empty() {
+            // There is no contract; `prepare` reports that.
+            return Ok(false);
+        }
+        let odd = || {
+            AnchorError::Refused(Reason::new("the contract's response has an unexpected format"))
+        };
+        let (cut, root) = contract::stated_answer(&answer).ok_or_else(odd)?;
+        let none = [0; 32];
+        let other_root =
+            payload.span() > 1 && root != none && root != *payload.range_root().as_bytes();
+        if (cut != none && cut != *payload.last_cut().as_bytes()) || other_root {
+            return Err(self.conflict(payload).await);
+        }
+        Ok(cut != none && (payload.span() == 1 || root != none))
+    }
+
+    /// The error for a payload that contradicts an earlier anchor of this publisher.
+    pub(super) async fn conflict(&self, payload: &AnchorPayload) -> AnchorError {
+        let ours = self.account.as_ref().map(|(_, publisher)| publisher);
+        let last = payload.last()..=payload.last();
+        let searched = self.search_logs(payload.subnet(), last, Effort::Lookup).await;
+        let other = searched
+            .into_iter()
+            .flat_map(|searched| searched.found)
+            .find(|found| Some(&found.publisher) == ours && found.payload.contradicts(payload));
+        match other {
+            Some(found) => AnchorError::Conflict(Box::new(found.payload)),
+            None => AnchorError::Refused(Reason::new(format!(
+                "the contract has different cuts from this account for epoch {}",
+                payload.last()
+            ))),
+        }
+    }
+}

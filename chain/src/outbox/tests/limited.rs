@@ -1,0 +1,91 @@
+//! The outbox with a chain that refuses replacements, or answers slowly.
+
+use super::super::record::tests::payload;
+use super::super::{Input, Reply, Request};
+use super::claims::{asks, certified, open, signed, under_way};
+use super::world::Paper;
+use crate::{AnchorError, ChainPoint, Prepared, Reason, Status};
+
+const POINT: ChainPoint = ChainPoint { height: 1, block: [1; 32], index: 0, transaction: [2; 32] };
+
+/// Returns when transactions were made and submitted in a minute in which all are refused.
+fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Vec<u64>) {
+    let mut outbox = open(&Paper::default(), "c").unwrap();
+    under_way(&mut outbox, 1);
+    let (mut made, mut submitted) = (Vec::new(), Vec::new());
+    for now in (0..60_000).step_by(500) {
+        let mut next = asks(&mut outbox, now, Input::Wake).1;
+        while let Some(request) = next {
+            let reply = match request {
+                Request::Status { .. } if shows_pool || made.is_empty() => {
+                    Reply::Status(Ok(Status::Pending))
+                }
+                Request::Status { .. } => Reply::Status(Ok(Status::Absent)),
+                Request::Prepare { .. } => {
+                    made.push(now);
+                    let bid = Prepared { expires, ..signed(0, 100 + u128::from(now)) };
+                    Reply::Prepared(Ok((payload(1, 1), bid)))
+                }
+                Request::Submit(_) => {
+                    submitted.push(now);
+                    Reply::Submitted(Err(AnchorError::Underpriced(Reason::new("1014"))))
+                }
+                other => panic!("{other:?}"),
+            };
+            next = asks(&mut outbox, now, Input::Answer(reply)).1;
+        }
+    }
+    (made, submitted)
+}
+
+#[test]
+fn a_refused_replacement_is_followed_by_a_wait() {
+    for (expires, shows_pool) in [(Some(9), true), (Some(9), false), (None, true), (None, false)] {
+        let (made, submitted) = refused_for_a_minute(expires, shows_pool);
+        assert!(submitted.windows(2).all(|pair| pair[1] - pair[0] >= 5_000), "{submitted:?}");
+        assert_eq!(made.len() == 1, expires.is_some(), "{made:?}");
+        // What the pool may have lost is offered again.
+        assert_eq!(submitted.len() == 1, expires.is_some() && shows_pool, "{submitted:?}");
+    }
+}
+
+/// Each answer takes longer than the poll interval, and an epoch is certified meanwhile, so the
+/// outbox is never idle. An anchor is final 30 s after it was made.
+#[test]
+fn a_slow_chain_starves_neither_anchors_nor_costs_and_a_restart_looks_at_the_newest_first() {
+    let paper = Paper::default();
+    let mut outbox = open(&paper, "c").unwrap();
+    let (mut next, mut made) = (asks(&mut outbox, 0, certified(1, 0)).1, 0);
+    for step in 1.. {
+        let now = step * 2_000;
+        let request = next.unwrap_or_else(|| asks(&mut outbox, now, Input::Wake).1.unwrap());
+        if step > 200 && matches!(request, Request::Submit(_)) {
+            break;
+        }
+        let reply = match request {
+            Request::Find { .. } => Reply::Found(Ok(Vec::new())),
+            Request::Prepare { first, last, .. } => {
+                made += 1;
+                Reply::Prepared(Ok((payload(first.get(), last.get()), signed(step, 100))))
+            }
+            Request::Submit(_) => Reply::Submitted(Ok(())),
+            Request::Status { attempts, .. } if attempts[0].nonce + 15 < step => {
+                Reply::Status(Ok(Status::Final(POINT)))
+            }
+            Request::Status { .. } => Reply::Status(Ok(Status::Included(POINT))),
+            Request::Cost { .. } => Reply::Cost(Ok(1)),
+        };
+        asks(&mut outbox, now, certified(step + 1, 0));
+        next = asks(&mut outbox, now, Input::Answer(reply)).1;
+    }
+    assert!(made >= 20 && outbox.spent() + 6 >= made, "{} of {made}", outbox.spent());
+
+    let mut outbox = open(&paper, "c").unwrap();
+    let newest = outbox.flights().last().unwrap().payload;
+    assert!(outbox.flights().len() > 1);
+    let first = asks(&mut outbox, 0, Input::Wake).1;
+    assert!(
+        matches!(first, Some(Request::Status { payload, .. }) if payload == newest),
+        "{first:?}"
+    );
+}

@@ -1,0 +1,220 @@
+//! Paces the requests to an endpoint once it has reported a rate limit.
+//!
+//! Requests are not delayed until one is refused. From then on they are spaced, and a refused
+//! request is repeated, so that an operation of several requests never has to start over. The
+//! spacing grows with further refusals and shrinks while there are none.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// Spacing after the first refusal: the strictest common limit, one request a second, and a margin.
+const SPACING: Duration = Duration::from_millis(1_050);
+/// Widest spacing, and longest pause before a retry unless the endpoint asks for more.
+const SPACING_MAX: Duration = Duration::from_secs(4);
+/// Below this, spacing ends.
+const SPACING_MIN: Duration = Duration::from_millis(100);
+/// Accepted requests in a row after which the spacing is halved.
+const PROBE_AFTER: u32 = 32;
+/// Longest `Retry-After` that is honoured.
+const PAUSE_MAX: Duration = Duration::from_secs(300);
+
+/// Whether a JSON-RPC error code or message reports a rate limit. No standard exists.
+pub(crate) fn is_rate_limit(code: i64, message: &str) -> bool {
+    const PHRASES: [&str; 15] = [
+        "rate limit",
+        "ratelimit",
+        "rate exceeded",
+        "too many requests",
+        "too many calls",
+        "too frequent",
+        "request limit",
+        "request rate",
+        "request count",
+        "requests per",
+        "per second",
+        "compute units",
+        "throughput",
+        "throttl",
+        "slow down",
+    ];
+    let message = message.to_lowercase().replace(['-', '_'], " ");
+    // -32999 is polkadot-sdk's.
+    matches!(code, 429 | -32_029 | -32_429 | -32_999)
+        || PHRASES.iter().any(|phrase| message.contains(phrase))
+}
+
+/// The pace of all requests to one endpoint.
+#[derive(Debug)]
+pub(crate) struct Throttle {
+    state: Mutex<State>,
+    /// Held while waiting for a turn, so that callers are served in order.
+    queue: tokio::sync::Mutex<()>,
+}
+
+#[derive(Debug)]
+struct State {
+    /// How long one request may spend on retries.
+    patience: Duration,
+    spacing: Duration,
+    accepted: u32,
+    /// No request is sent before.
+    next: Instant,
+}
+
+impl State {
+    fn accept(&mut self) {
+        self.accepted = self.accepted.saturating_add(1);
+        if self.spacing > SPACING {
+            self.spacing = self.spacing.saturating_sub(self.spacing / 16).max(SPACING);
+        } else if self.accepted >= PROBE_AFTER {
+            let half = self.spacing / 2;
+            self.spacing = if half < SPACING_MIN { Duration::ZERO } else { half };
+            self.accepted = 0;
+        }
+    }
+
+    /// Returns the pause after a refusal of a request that was refused `before` times already.
+    fn refuse(&mut self, before: u32, asked: Option<Duration>) -> Duration {
+        let widen = |time: Duration| time.saturating_add(time / 4).clamp(SPACING, SPACING_MAX);
+        self.accepted = 0;
+        if before == 0 {
+            self.spacing = widen(self.spacing);
+        }
+        let pause = (0..before.min(8)).fold(self.spacing, |pause, _| widen(pause));
+        // Clients that share a limit must not retry in step.
+        let jitter = Duration::from_millis(if before == 0 { 0 } else { fastrand::u64(..500) });
+        pause.max(asked.unwrap_or_default().min(PAUSE_MAX)).saturating_add(jitter)
+    }
+}
+
+impl Throttle {
+    pub(crate) fn new(patience: Duration) -> Self {
+        let state = State { patience, spacing: Duration::ZERO, accepted: 0, next: Instant::now() };
+        Self { state: Mutex::new(state), queue: tokio::sync::Mutex::default() }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn set_patience(&self, patience: Duration) {
+        self.state().patience = patience;
+    }
+
+    /// Whether requests are being spaced.
+    pub(crate) fn is_limited(&self) -> bool {
+        !self.state().spacing.is_zero()
+    }
+
+    /// Begins one request.
+    pub(crate) const fn request(&self) -> Paced<'_> {
+        Paced { throttle: self, refusals: 0, waited: Duration::ZERO }
+    }
+}
+
+/// One request and its retries.
+#[derive(Debug)]
+pub(crate) struct Paced<'a> {
+    throttle: &'a Throttle,
+    refusals: u32,
+    waited: Duration,
+}
+
+impl Paced<'_> {
+    /// Waits until the request may be sent.
+    ///
+    /// # Errors
+    /// The rest of a pause that the endpoint asked for, if that is too long to wait here.
+    pub(crate) async fn turn(&self) -> Result<(), Duration> {
+        let _first = self.throttle.queue.lock().await;
+        loop {
+            let now = Instant::now();
+            let wait = {
+                let mut state = self.throttle.state();
+                let wait = state.next.saturating_duration_since(now);
+                if wait.is_zero() {
+                    state.next = now + state.spacing;
+                    return Ok(());
+                }
+                if wait > state.patience.max(SPACING_MAX) {
+                    return Err(wait);
+                }
+                wait
+            };
+            tokio::time::sleep(wait).await;
+        }
+    }
+
+    /// The endpoint has answered without a rate limit.
+    pub(crate) fn accepted(&self) {
+        self.throttle.state().accept();
+    }
+
+    /// The endpoint has refused, perhaps asking for a pause. Returns whether to try again.
+    pub(crate) fn refused(&mut self, asked: Option<Duration>) -> bool {
+        let mut state = self.throttle.state();
+        let pause = state.refuse(self.refusals, asked);
+        state.next = state.next.max(Instant::now() + pause);
+        self.refusals = self.refusals.saturating_add(1);
+        self.waited = self.waited.saturating_add(pause);
+        self.waited <= state.patience
+    }
+
+    pub(crate) const fn refusals(&self) -> u32 {
+        self.refusals
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spacing_begins_with_a_refusal_and_ends_without_them() {
+        let throttle = Throttle::new(Duration::from_secs(30));
+        assert!(!throttle.is_limited());
+        for _ in 0..20 {
+            assert!(throttle.request().refused(None));
+        }
+        assert_eq!(throttle.state().spacing, SPACING_MAX);
+        let accepted = (1..1_000).find(|_| {
+            throttle.request().accepted();
+            !throttle.is_limited()
+        });
+        assert_eq!(accepted, Some(4 * PROBE_AFTER));
+    }
+
+    #[test]
+    fn retries_back_off_and_end() {
+        let throttle = Throttle::new(Duration::from_secs(30));
+        let mut request = throttle.request();
+        let retries = (0..100).take_while(|_| request.refused(None)).count();
+        assert!((8..=11).contains(&retries), "{retries}");
+        assert_eq!(throttle.state().spacing, SPACING, "one request widens the spacing once");
+    }
+
+    #[tokio::test]
+    async fn a_long_pause_is_reported_to_every_caller_instead_of_being_waited_for() {
+        let throttle = Throttle::new(Duration::from_secs(5));
+        assert!(!throttle.request().refused(Some(Duration::MAX)));
+        assert!(throttle.request().turn().await.is_err_and(|wait| wait <= PAUSE_MAX));
+    }
+
+    #[test]
+    fn rate_limits_are_told_from_other_limits() {
+        for (code, message, limited) in [
+            (-32_005, "project ID request rate exceeded", true),
+            (-32_007, "15/second request limit reached", true),
+            (-32_000, "You are being Rate-Limited", true),
+            (-32_999, "", true),
+            (429, "", true),
+            (-32_005, "query returned more than 10000 results", false),
+            (-32_000, "exceeds block gas limit", false),
+            (4_003, "State already discarded", false),
+        ] {
+            assert_eq!(is_rate_limit(code, message), limited, "{message}");
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! The blocks that have been searched, and the anchors found in them.
+//!
+//! The index is a cache. Its newest block is compared with the chain before each use, and losing it
+//! costs only requests.
+
+use std::ops::RangeInclusive;
+use std::time::{Duration, Instant};
+
+use ganglion_types::{Epoch, SubnetId};
+
+use super::{Heads, Mark, Source, file};
+use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, limits};
+
+/// Time between two saves per stored anchor: a small index is saved after every search, a full one
+/// once a minute.
+const SAVE_PAUSE: Duration = Duration::from_millis(15);
+
+/// An anchor in a block.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) payload: AnchorPayload,
+    pub(crate) publisher: Publisher,
+    pub(crate) point: ChainPoint,
+    /// Whether its transaction is known to have succeeded.
+    pub(crate) succeeded: bool,
+    /// What it cost, in the chain's smallest unit; 0 if unknown.
+    pub(crate) fee: u128,
+}
+
+/// The part of the index that is saved.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Contents {
+    /// The subnet that was searched for, on chains that filter by it.
+    pub(super) subnet: SubnetId,
+    /// The final and the newest block at the last use.
+    pub(super) marks: Option<(Mark, Mark)>,
+    /// Blocks whose logs the endpoint serves at once; 0 if it has refused no range.
+    pub(super) log_blocks: u64,
+    /// First and last heights of the searched ranges: ascending, and not adjacent.
+    pub(super) searched: Vec<(u64, u64)>,
+    /// In the order of the chain.
+    pub(super) entries: Vec<Entry>,
+}
+
+/// Searched block ranges with their anchors, optionally kept in a file.
+#[derive(Debug, Default)]
+pub(crate) struct Index {
+    contents: Contents,
+    medium: Option<Box<dyn Medium>>,
+    saved: Option<(Instant, Contents)>,
+    failure: Option<Reason>,
+}
+
+impl Index {
+    /// Continues the index in `medium`. An unreadable or damaged one starts empty.
+    pub(crate) fn open(medium: Box<dyn Medium>) -> Self {
+        let bytes = medium.read(0, limits::INDEX_BYTES).unwrap_or_default();
+        let contents = file::from_bytes(&bytes).unwrap_or_default();
+        Self { contents, medium: Some(medium), ..Self::default() }
+    }
+
+    /// Writes the index if it has changed and is due.
+    pub(crate) fn save(&mut self) {
+        let Some(medium) = &mut self.medium else { return };
+        let entries = u32::try_from(self.contents.entries.len()).unwrap_or(u32::MAX);
+        let pause = SAVE_PAUSE.saturating_mul(entries);
+        let fresh = |(at, saved): &(Instant, _)| at.elapsed() < pause || *saved == self.contents;
+        if self.saved.as_ref().is_some_and(fresh) {
+            return;
+        }
+        let written = medium.replace(&file::to_bytes(&self.contents));
+        self.saved = written.is_ok().then(|| (Instant::now(), self.contents.clone()));
+        self.failure = written
+            .err()
+            .map(|error| Reason::new(format!("cannot save the anchor index: {error}")));
+    }
+
+    /// Why the last save failed, if it did.
+    pub(crate) fn failure(&self) -> Option<Reason> {
+        self.failure.clone()
+    }
+
+    /// Starts over if the index was made for another subnet.
+    #[cfg(feature = "evm")]
+    pub(crate) fn select(&mut self, subnet: SubnetId) {
+        if self.contents.subnet != subnet {
+            self.contents = Contents { subnet, ..Contents::default() };
+        }
+    }
+
+    /// The learned limit of a log request, or 0.
+    #[cfg(feature = "evm")]
+    pub(crate) const fn log_blocks(&mut self) -> &mut u64 {
+        &mut self.contents.log_blocks
+    }
+
+    #[cfg(feature = "substrate")]
+    pub(crate) fn entries(&self) -> &[Entry] {
+        &self.contents.entries
+    }
+
+    /// Forgets the blocks that a reorganisation has replaced, and continues at `heads`.
+    pub(crate) async fn follow(
+        &mut self,
+        source: &mut impl Source,
+        heads: &Heads,
+    ) -> Result<(), AnchorError> {
+        if let Some((finalized, best)) = self.contents.marks
+            && !is_canonical(source, heads, best).await?
+        {
+            // Final blocks are replaced too: on a development chain, or at a configured depth.
+            let kept = is_canonical(source, heads, finalized).await?;
+            self.forget_from(if kept { finalized.height.saturating_add(1) } else { 0 });
+        }
+        self.contents.marks = Some((heads.finalized, heads.best));
+        Ok(())
+    }
+
+    fn forget_from(&mut self, height: u64) {
+        self.contents.entries.retain(|entry| entry.point.height < height);
+        self.contents.searched.retain_mut(|(first, last)| {
+            *last = height.saturating_sub(1).min(*last);
+            *first < height
+        });
+    }
+
+    /// Records that `blocks` contain exactly `found`.
+    pub(crate) fn insert(&mut self, blocks: RangeInclusive<u64>, found: Vec<Entry>) {
+        let Contents { searched, entries, .. } = &mut self.contents;
+        entries.retain(|entry| !blocks.contains(&entry.point.height));
+        entries.extend(found);
+        entries.sort_by_key(|entry| entry.point);
+        entries.drain(..entries.len().saturating_sub(limits::INDEX_ENTRIES));
+        searched.push(blocks.into_inner());
+        searched.sort_unstable();
+        searched.dedup_by(|next, before| {
+            let joins = next.0 <= before.1.saturating_add(1);
+            if joins {
+                before.1 = before.1.max(next.1);
+            }
+            joins
+        });
+        searched.drain(..searched.len().saturating_sub(limits::INDEX_RANGES));
+    }
+
+    /// The ranges within `blocks` that have not been searched, in ascending order.
+    pub(crate) fn gaps(&self, blocks: &RangeInclusive<u64>) -> Vec<RangeInclusive<u64>> {
+        let (mut gaps, mut next) = (Vec::new(), Some(*blocks.start()));
+        for (first, last) in &self.contents.searched {
+            let Some(from) = next else { break };
+            if *first > from {
+                gaps.push(from..=first.saturating_sub(1).min(*blocks.end()));
+            }
+            next = last.checked_add(1).map(|after| after.max(from));
+        }
+        gaps.extend(next.map(|from| from..=*blocks.end()));
+        gaps.retain(|gap| !gap.is_empty());
+        gaps
+    }
+
+    /// The height after the newest searched block.
+    pub(crate) fn cursor(&self) -> Option<u64> {
+        self.contents.searched.last().map(|(_, last)| last.saturating_add(1))
+    }
+
+    /// The anchors of `subnet` that took effect, newest first.
+    pub(crate) fn anchors(&self, subnet: SubnetId) -> impl Iterator<Item = &Entry> {
+        let entries = self.contents.entries.iter().rev();
+        entries.filter(move |entry| entry.succeeded && entry.payload.subnet() == subnet)
+    }
+
+    /// The anchors that cover one of `epochs`, newest first. `heights` are the final and the newest.
+    pub(crate) fn found(
+        &self,
+        subnet: SubnetId,
+        epochs: &RangeInclusive<Epoch>,
+        heights: (u64, u64),
+    ) -> Vec<Found> {
+        let overlapping = self.anchors(subnet).filter(|entry| entry.overlaps(epochs));
+        overlapping.take(limits::FOUND).map(|entry| entry.to_found(heights)).collect()
+    }
+}
+
+impl Entry {
+    fn overlaps(&self, epochs: &RangeInclusive<Epoch>) -> bool {
+        self.payload.first() <= *epochs.end() && self.payload.last() >= *epochs.start()
+    }
+
+    pub(crate) fn to_found(&self, heights: (u64, u64)) -> Found {
+        let (payload, publisher, point) = (self.payload, self.publisher.clone(), self.point);
+        Found { payload, publisher, point, finality: super::finality(point.height, heights) }
+    }
+}
+
+async fn is_canonical(
+    source: &mut impl Source,
+    heads: &Heads,
+    mark: Mark,
+) -> Result<bool, AnchorError> {
+    let hash = match heads.hash_at(mark.height) {
+        None if mark.height < heads.best.height => source.hash_at(mark.height).await?,
+        known => known,
+    };
+    Ok(hash == Some(mark.hash))
+}

@@ -1,0 +1,151 @@
+//! Searches a chain for anchors, newest blocks first and with bounded effort.
+//!
+//! A hosted endpoint may serve ten blocks a second of a chain that has millions, so a search cannot
+//! read them all. It reads the blocks that are new since the last search, and goes further back only
+//! until it meets an anchor that begins no later than the wanted epochs: epochs are anchored in
+//! order, so older blocks hold only older epochs.
+
+mod file;
+mod index;
+#[cfg(test)]
+mod tests;
+
+use std::future::Future;
+use std::ops::RangeInclusive;
+use std::time::{Duration, Instant};
+
+use ganglion_types::{Epoch, SubnetId};
+
+pub(crate) use index::{Entry, Index};
+
+use crate::{AnchorError, Effort, Finality};
+
+/// A block's height and hash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark {
+    pub(crate) height: u64,
+    pub(crate) hash: [u8; 32],
+}
+
+/// The ends of the chain at one moment.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Heads {
+    pub(crate) finalized: Mark,
+    pub(crate) best: Mark,
+    /// Hash of the block before `best`.
+    pub(crate) parent: [u8; 32],
+}
+
+impl Heads {
+    /// The hash at `height`, if it is known without a request.
+    pub(crate) fn hash_at(&self, height: u64) -> Option<[u8; 32]> {
+        let known = [self.best, self.finalized].into_iter().find(|mark| mark.height == height);
+        let is_parent = height.checked_add(1) == Some(self.best.height);
+        known.map(|mark| mark.hash).or(is_parent.then_some(self.parent))
+    }
+
+    /// The final and the newest height.
+    pub(crate) const fn heights(&self) -> (u64, u64) {
+        (self.finalized.height, self.best.height)
+    }
+}
+
+/// Consecutive blocks and all anchors in them.
+pub(crate) type Blocks = (RangeInclusive<u64>, Vec<Entry>);
+
+/// Reads blocks from a chain's endpoint.
+pub(crate) trait Source: Send {
+    /// Hash of the canonical block at `height`.
+    fn hash_at(
+        &mut self,
+        height: u64,
+    ) -> impl Future<Output = Result<Option<[u8; 32]>, AnchorError>> + Send;
+
+    /// Reads at least the newest block of `gap`; `None` if the endpoint no longer has it.
+    fn read_newest(
+        &mut self,
+        gap: RangeInclusive<u64>,
+    ) -> impl Future<Output = Result<Option<Blocks>, AnchorError>> + Send;
+
+    fn is_rate_limited(&self) -> bool;
+}
+
+/// The bounds of one search.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Bounds {
+    pub(crate) time: Duration,
+    pub(crate) reads: u32,
+    /// Replaces `reads` while the endpoint limits the rate.
+    pub(crate) limited_reads: u32,
+    /// Whether to read all blocks, also those before the anchors of earlier epochs, unless the
+    /// endpoint limits the rate.
+    pub(crate) exhaustive: bool,
+}
+
+impl From<Effort> for Bounds {
+    fn from(effort: Effort) -> Self {
+        let reads = crate::limits::SEARCH_READS;
+        let (seconds, reads, limited_reads, exhaustive) = match effort {
+            Effort::Quick => (8, 64, 2, false),
+            Effort::Thorough => (40, reads, reads, false),
+            Effort::Lookup => (4, reads, reads, true),
+        };
+        Self { time: Duration::from_secs(seconds), reads, limited_reads, exhaustive }
+    }
+}
+
+/// How a search ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ended {
+    /// All blocks that may contain the epochs have been read.
+    Complete,
+    /// Its bounds were reached; the next search continues.
+    Bounded,
+    /// The endpoint does not have the remaining blocks.
+    Unavailable,
+}
+
+/// Extends `index` within `blocks`, looking for anchors of `subnet` from `epoch` on. The index is
+/// saved also after an error.
+pub(crate) async fn extend(
+    index: &mut Index,
+    source: &mut impl Source,
+    blocks: RangeInclusive<u64>,
+    (subnet, epoch): (SubnetId, Epoch),
+    bounds: Bounds,
+) -> Result<Ended, AnchorError> {
+    let (began, mut reads) = (Instant::now(), 0_u32);
+    // New blocks are read whatever they contain, so that a false anchor cannot hide the true ones.
+    let cursor = index.cursor().unwrap_or(u64::MAX);
+    let needed = |index: &Index| {
+        let earlier = index.anchors(subnet).find(|entry| entry.payload.first() <= epoch);
+        let from = earlier.map_or(0, |entry| entry.point.height.min(cursor));
+        from.max(*blocks.start())..=*blocks.end()
+    };
+    let ended = loop {
+        let limited = source.is_rate_limited();
+        let wanted = if bounds.exhaustive && !limited { blocks.clone() } else { needed(index) };
+        let Some(gap) = index.gaps(&wanted).pop() else { break Ok(Ended::Complete) };
+        let most = if limited { bounds.limited_reads } else { bounds.reads };
+        if reads >= most || began.elapsed() >= bounds.time {
+            break Ok(Ended::Bounded);
+        }
+        reads = reads.saturating_add(1);
+        match source.read_newest(gap).await {
+            Ok(Some((blocks, found))) => index.insert(blocks, found),
+            Ok(None) => break Ok(Ended::Unavailable),
+            Err(error) => break Err(error),
+        }
+    };
+    index.save();
+    let complete = index.gaps(&needed(index)).is_empty();
+    ended.map(|ended| if complete { Ended::Complete } else { ended })
+}
+
+/// The finality of the block at `height`, given the final and the newest height.
+pub(crate) const fn finality(height: u64, (finalized, best): (u64, u64)) -> Finality {
+    if height <= finalized {
+        return Finality::Final;
+    }
+    Finality::Confirmations(best.saturating_sub(height).saturating_add(1))
+}

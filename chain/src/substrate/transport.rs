@@ -1,0 +1,226 @@
+//! JSON-RPC over a `WebSocket` that is reopened when lost, at the pace that the endpoint allows.
+
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use subxt::config::substrate::H256;
+use subxt::ext::jsonrpsee::ws_client::{WsClient, WsClientBuilder};
+use subxt::rpcs::client::{
+    RawRpcFuture, RawRpcSubscription, RawValue, RpcClient, RpcClientT, rpc_params,
+};
+use subxt::rpcs::{Error, UserError};
+
+use super::refusal::{is_too_frequent, unreachable};
+use crate::rpc::{Endpoint, Paced, Throttle};
+use crate::{AnchorError, Reason};
+
+/// Longest that one request may take, and one attempt to connect.
+const ANSWER_WITHIN: Duration = Duration::from_secs(20);
+
+/// Bytes of one answer. The metadata of subtensor has 0.4 MB, a full block 5 MB of extrinsics in hexadecimal.
+const ANSWER_BYTES: u32 = 16 * 1024 * 1024;
+
+/// Requests that may be in flight at once.
+const REQUESTS: usize = 64;
+
+/// How long a rate-limited request is retried by default.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Cached answers; each is a header or a runtime version of about 1 KiB.
+const CACHED: usize = 32;
+/// Larger answers are not cached.
+const CACHED_BYTES: usize = 16 * 1024;
+
+/// Times that a request is repeated because its connection was closed.
+const RECONNECTS: u32 = 2;
+
+/// The connection to one endpoint.
+#[derive(Debug)]
+pub(super) struct Transport {
+    pub(super) url: Endpoint,
+    genesis: H256,
+    pub(super) throttle: Throttle,
+    socket: tokio::sync::Mutex<Option<Arc<WsClient>>>,
+    /// Answers that follow from a block hash, by their parameters.
+    cache: Mutex<VecDeque<(String, Box<RawValue>)>>,
+    /// Whether the last request for the metadata versions failed although the runtime may have them.
+    versions_failed: AtomicBool,
+}
+
+impl Transport {
+    pub(super) fn new(url: Endpoint, genesis: H256) -> Self {
+        Self {
+            url,
+            genesis,
+            throttle: Throttle::new(PATIENCE),
+            socket: tokio::sync::Mutex::default(),
+            cache: Mutex::default(),
+            versions_failed: AtomicBool::new(false),
+        }
+    }
+
+    /// An open connection to a node of the right chain.
+    ///
+    /// # Errors
+    /// [`AnchorError::WrongChain`] if the node's first block is another one; else transient ones.
+    pub(super) async fn socket(&self) -> Result<Arc<WsClient>, AnchorError> {
+        let mut open = self.socket.lock().await;
+        if let Some(socket) = open.as_ref().filter(|socket| socket.is_connected()) {
+            return Ok(Arc::clone(socket));
+        }
+        let (mut paced, mut socket) = (self.throttle.request(), None);
+        let found = loop {
+            let answer = self.greet(&paced, &mut socket).await;
+            let lost = socket.as_ref().is_some_and(|socket| !socket.is_connected());
+            if !retries(&mut paced, &answer, lost) {
+                break answer.map_err(|error| unreachable(&self.redact(error)))?;
+            }
+        };
+        same_chain(self.genesis, found)?;
+        open.clone_from(&socket);
+        socket.ok_or_else(|| AnchorError::Unreachable(Reason::new("the connection was closed")))
+    }
+
+    /// Opens `socket` if necessary and asks for the genesis hash.
+    async fn greet(
+        &self,
+        paced: &Paced<'_>,
+        socket: &mut Option<Arc<WsClient>>,
+    ) -> Result<H256, Error> {
+        let open = match socket.take().filter(|socket| socket.is_connected()) {
+            Some(open) => open,
+            None => {
+                // Endpoints count the handshake as a request.
+                paced.turn().await.map_err(|_| paused())?;
+                let builder = WsClientBuilder::default()
+                    .connection_timeout(ANSWER_WITHIN)
+                    .request_timeout(ANSWER_WITHIN)
+                    .max_response_size(ANSWER_BYTES)
+                    .max_concurrent_requests(REQUESTS);
+                Arc::new(Box::pin(builder.build(self.url.expose())).await?)
+            }
+        };
+        *socket = Some(Arc::clone(&open));
+        paced.turn().await.map_err(|_| paused())?;
+        RpcClient::new(open).request("chain_getBlockHash", rpc_params![0]).await
+    }
+
+    async fn send(
+        &self,
+        method: &str,
+        params: Option<Box<RawValue>>,
+    ) -> Result<Box<RawValue>, Error> {
+        let mut paced = self.throttle.request();
+        loop {
+            let socket = self.socket().await.map_err(|error| Error::Client(error.into()))?;
+            paced.turn().await.map_err(|_| paused())?;
+            let answer = socket.request_raw(method, params.clone()).await;
+            if !retries(&mut paced, &answer, !socket.is_connected()) {
+                return answer.map_err(|error| self.redact(error));
+            }
+        }
+    }
+
+    async fn request(
+        &self,
+        method: &str,
+        params: Option<Box<RawValue>>,
+    ) -> Result<Box<RawValue>, Error> {
+        let key = params.as_ref().map_or("", |params| params.get()).to_owned();
+        let calls = |name: &str| method == "state_call" && key.starts_with(&format!("[\"{name}\""));
+        let immutable =
+            calls("Core_version") || (method == "chain_getHeader" && key.contains("0x"));
+        let cached = self.cache().iter().find(|(params, _)| immutable && *params == key).cloned();
+        if let Some((_, answer)) = cached {
+            return Ok(answer);
+        }
+        // After any error, subxt would fall back to the old metadata, which describes no runtime
+        // APIs, and keep it.
+        if calls("Metadata_metadata") && self.versions_failed.load(Ordering::Relaxed) {
+            return Err(Error::Client("the request for the metadata versions failed".into()));
+        }
+        let answer = self.send(method, params).await;
+        if calls("Metadata_metadata_versions") {
+            let failed = answer.as_ref().is_err_and(|error| !lacks_function(error));
+            self.versions_failed.store(failed, Ordering::Relaxed);
+        }
+        let answer = answer?;
+        if immutable && answer.get() != "null" && answer.get().len() <= CACHED_BYTES {
+            let mut cache = self.cache();
+            cache.truncate(CACHED - 1);
+            cache.push_front((key, answer.clone()));
+        }
+        Ok(answer)
+    }
+
+    fn cache(&self) -> MutexGuard<'_, VecDeque<(String, Box<RawValue>)>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn redact(&self, error: Error) -> Error {
+        match error {
+            Error::User(UserError { code, message, data }) => Error::User(UserError {
+                code,
+                message: self.url.redact(&message),
+                data: data.and_then(|data| RawValue::from_string(self.url.redact(data.get())).ok()),
+            }),
+            Error::Client(error) => Error::Client(self.url.redact(&error.to_string()).into()),
+            other => Error::Client(self.url.redact(&other.to_string()).into()),
+        }
+    }
+}
+
+/// Compares two genesis hashes.
+pub(super) fn same_chain(expected: H256, found: H256) -> Result<(), AnchorError> {
+    if found == expected {
+        return Ok(());
+    }
+    Err(AnchorError::WrongChain { expected: format!("{expected:?}"), found: format!("{found:?}") })
+}
+
+/// Tells the throttle how a request went, and returns whether to repeat it. Some endpoints enforce
+/// their rate by closing the connection.
+fn retries<T>(paced: &mut Paced<'_>, answer: &Result<T, Error>, lost: bool) -> bool {
+    match answer {
+        Err(error) if is_too_frequent(error) => paced.refused(None),
+        Err(Error::Client(_)) => lost && paced.refusals() < RECONNECTS && paced.refused(None),
+        _ => {
+            paced.accepted();
+            false
+        }
+    }
+}
+
+/// Whether a runtime call failed because the runtime does not export that function.
+fn lacks_function(error: &Error) -> bool {
+    let Error::User(error) = error else { return false };
+    let text = format!("{} {:?}", error.message, error.data).to_lowercase().replace(' ', "");
+    ["notfound", "notexist", "doesn'texist"].iter().any(|words| text.contains(words))
+        && !text.contains("unknownblock")
+}
+
+fn paused() -> Error {
+    Error::Client("too many requests: the endpoint asked for a pause".into())
+}
+
+impl RpcClientT for Transport {
+    fn request_raw<'a>(
+        &'a self,
+        method: &'a str,
+        params: Option<Box<RawValue>>,
+    ) -> RawRpcFuture<'a, Box<RawValue>> {
+        Box::pin(self.request(method, params))
+    }
+
+    fn subscribe_raw<'a>(
+        &'a self,
+        _: &'a str,
+        _: Option<Box<RawValue>>,
+        _: &'a str,
+    ) -> RawRpcFuture<'a, RawRpcSubscription> {
+        // A subscription would end with its connection, so the backend only polls.
+        Box::pin(async { Err(Error::Client("subscriptions are not supported".into())) })
+    }
+}
