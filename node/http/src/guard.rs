@@ -100,7 +100,10 @@ async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
         Ok(Err(error)) => return error.into_response(),
         Err(_) => return ApiError::timeout("the body did not arrive in time").into_response(),
     };
-    let (places, limit) = match (is_task, is_audit(request.uri().path())) {
+    // A search for anchors waits for a chain's endpoint, which may be rate-limited.
+    let path = request.uri().path();
+    let is_slow = is_audit(path) || path.starts_with("/v1/anchors/find/");
+    let (places, limit) = match (is_task, is_slow) {
         (true, _) => (&guard.tasks, TASK_ANSWER_MAX),
         (false, true) => (&guard.requests, AUDIT_ANSWER_MAX),
         (false, false) => (&guard.requests, ANSWER_MAX),

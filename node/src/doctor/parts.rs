@@ -15,7 +15,7 @@ use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::{server_options, worker_spec};
 
 /// Longest wait for a chain's node, which asks several things.
-const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(3);
+const CHAIN_TIMEOUT: Duration = WAIT_MAX.saturating_mul(6);
 /// Longest wait for a worker to load; a node waits longer.
 const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -17,6 +17,16 @@ pub struct AnchorConfig {
     pub takeover: Duration,
 }
 
+/// Limits on the fees of anchors.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AnchorFees {
+    /// Lowest tip on an EVM chain, in wei per unit of gas.
+    pub tip_floor: u128,
+    /// Most that is spent in 24 hours, in the chain's smallest unit.
+    pub daily_budget: Option<u128>,
+}
+
 /// A chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AnchorBackend {
@@ -133,6 +143,23 @@ impl Resolver<'_> {
         };
         let takeover = Duration::from_secs(takeover.into());
         Some(AnchorConfig { backend, every: every.into(), takeover })
+    }
+
+    /// Call it after [`Self::anchor`]. Invalid values are reported as problems.
+    pub(super) fn anchor_fees(&mut self) -> AnchorFees {
+        let cap = self.last_value(&ANCHOR_FEE_CAP).parse::<u128>();
+        let cap = cap.map_or(u128::MAX, |gwei| gwei.saturating_mul(1_000_000_000));
+        let tip_floor = self.one(&ANCHOR_TIP_FLOOR, |text| match text.parse() {
+            Ok(wei) if wei <= cap => Ok(wei),
+            Ok(_) => Err(format!("must not exceed anchor_fee_cap, which is {cap} wei")),
+            Err(_) => Err("must be a whole number of wei".into()),
+        });
+        let daily_budget = self.one(&ANCHOR_DAILY_BUDGET, |text| match (text, text.parse()) {
+            ("none", _) => Ok(None),
+            (_, Ok(amount)) => Ok(Some(amount)),
+            _ => Err("must be none or a whole number of the chain's smallest unit".into()),
+        });
+        AnchorFees { tip_floor: tip_floor.unwrap_or(0), daily_budget: daily_budget.flatten() }
     }
 
     /// Commitments are made to a subnet of the chain, remarks to none.

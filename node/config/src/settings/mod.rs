@@ -14,7 +14,9 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-pub use anchor::{AnchorBackend, AnchorConfig, EvmConfig, SubstrateConfig, SubstratePlace};
+pub use anchor::{
+    AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
+};
 pub use anchor::{contract, genesis};
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
@@ -161,6 +163,8 @@ pub struct Config {
     pub registry_rpc: Option<String>,
     /// Where epochs are anchored.
     pub anchor: AnchorConfig,
+    /// Limits on the fees of anchors.
+    pub anchor_fees: AnchorFees,
     shown: Vec<Shown>,
 }
 

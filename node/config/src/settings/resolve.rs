@@ -76,7 +76,7 @@ pub fn resolve(
         r.one(&ARCHIVE, |text| text.parse().map_err(|_| "must be true or false".to_owned()));
     let snapshot_every = r.one(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
     let registry_rpc = r.one(&REGISTRY_RPC, socket_url);
-    let anchor = r.anchor();
+    let (anchor, anchor_fees) = (r.anchor(), r.anchor_fees());
 
     let Resolver { problems, shown, .. } = resolver;
     if !problems.is_empty() {
@@ -107,6 +107,7 @@ pub fn resolve(
         snapshot_every: snapshot_every.expect(unsaid).into(),
         registry_rpc,
         anchor: anchor.expect(unsaid),
+        anchor_fees,
         shown,
     })
 }

@@ -327,7 +327,7 @@ pub(super) const ANCHOR_FROM_BLOCK: Setting = setting!(
     "height",
     "0 to 4294967295",
     "0",
-    "Block in which the contract was deployed. The search for anchors starts there."
+    "Block in which the contract was deployed. No search for anchors goes below it."
 );
 pub(super) const ANCHOR_FEE_CAP: Setting = setting!(
     "anchor_fee_cap",
@@ -368,9 +368,29 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
     "How long this node waits, per validator with more stake, before it publishes the anchor \
      itself."
 );
+pub(super) const ANCHOR_TIP_FLOOR: Setting = setting!(
+    "anchor_tip_floor",
+    "GANGLION_ANCHOR_TIP_FLOOR",
+    false,
+    "wei",
+    "0 up to anchor_fee_cap; a gwei is 1000000000 wei",
+    "0",
+    "Lowest tip per unit of gas on an EVM chain. The node tips what the RPC endpoint suggests, or \
+     this if it is more."
+);
+pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
+    "anchor_daily_budget",
+    "GANGLION_ANCHOR_DAILY_BUDGET",
+    false,
+    "word or amount",
+    "none, or a whole number of the chain's smallest unit, such as wei or rao",
+    "\"none\"",
+    "Maximum that anchors may cost in any 24 hours. Once it is reached, epochs are queued and \
+     later anchored as one range."
+);
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 45] = [
+pub const SETTINGS: [Setting; 47] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -416,6 +436,8 @@ pub const SETTINGS: [Setting; 45] = [
     ANCHOR_FINALITY,
     ANCHOR_EVERY,
     ANCHOR_TAKEOVER,
+    ANCHOR_TIP_FLOOR,
+    ANCHOR_DAILY_BUDGET,
 ];
 
 /// Settings from flags. `None` and empty lists were not given.

@@ -212,7 +212,7 @@ fn anchors(
     hotkey: &KeyPair,
     node: (SubnetId, SharedReader, View),
 ) -> (Option<Anchors>, Option<anchors::Task>) {
-    match anchors::start(&config.anchor, &config.data_dir, hotkey, node) {
+    match anchors::start((&config.anchor, &config.anchor_fees), &config.data_dir, hotkey, node) {
         Ok(Some((anchors, task))) => (Some(anchors), Some(task)),
         Ok(None) => (None, None),
         Err(error) => {

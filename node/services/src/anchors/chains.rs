@@ -1,6 +1,8 @@
 //! Connects to the external chain named in the settings. Each chain is a Cargo feature.
 
+use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_chain::Anchor;
@@ -8,22 +10,57 @@ use ganglion_config::settings::{AnchorBackend, EvmConfig, SubstrateConfig};
 
 use super::StartError;
 
-/// The chain that the settings name. Asks nobody. `hotkey` signs where an account of the chain can be a hotkey; without it anchors
-/// there are looked for and not made.
+/// How a backend is used.
+#[derive(Clone, Copy, Debug)]
+pub struct Options<'a> {
+    /// How long a rate-limited request is retried.
+    pub patience: Duration,
+    /// Lowest tip on an EVM chain, in wei per unit of gas.
+    pub tip_floor: u128,
+    /// Directory for the search index; without it, the index stays in memory.
+    pub dir: Option<&'a Path>,
+}
+
+impl Options<'_> {
+    /// For a command that cannot try again later, and may share a rate limit with a node.
+    pub const COMMAND: Self = Self { patience: Duration::from_secs(120), tip_floor: 0, dir: None };
+    /// For a check that should rather report a rate limit than wait.
+    pub const CHECK: Self = Self { patience: Duration::from_secs(8), ..Self::COMMAND };
+}
+
+/// Opens the configured chain with [`Options::CHECK`].
 ///
 /// # Errors
-/// A key or an address that is none, or a chain that this program was built without.
+/// As [`open_with`].
 pub fn open(
     backend: &AnchorBackend,
     hotkey: Option<&SigningKey>,
 ) -> Result<Arc<dyn Anchor>, StartError> {
+    open_with(backend, hotkey, Options::CHECK)
+}
+
+/// Opens the configured chain without sending a request. `hotkey` signs on a Substrate chain;
+/// without it, anchors there are only read.
+///
+/// # Errors
+/// An invalid key or address, an unusable index file, or a chain that this program was built without.
+pub fn open_with(
+    backend: &AnchorBackend,
+    hotkey: Option<&SigningKey>,
+    options: Options<'_>,
+) -> Result<Arc<dyn Anchor>, StartError> {
     match backend {
-        AnchorBackend::Evm(config) => on_evm(config),
-        AnchorBackend::Substrate(config) => on_substrate(config, hotkey),
+        AnchorBackend::Evm(config) => on_evm(config, options),
+        AnchorBackend::Substrate(config) => on_substrate(config, hotkey, options),
         AnchorBackend::None | AnchorBackend::Embedded => {
             Err(StartError::Key("no chain is configured".into()))
         }
     }
+}
+
+#[cfg(any(feature = "evm", feature = "substrate"))]
+fn index_file(dir: &Path, anchor: &dyn Anchor) -> Result<Box<super::PaperFile>, StartError> {
+    Ok(Box::new(super::PaperFile::open(&super::file::path(dir, anchor.chain(), "index"))?))
 }
 
 /// What the operator should know of the way to a chain's node, if anything.
@@ -36,12 +73,12 @@ pub fn warning(backend: &AnchorBackend) -> Option<&'static str> {
 }
 
 #[cfg(feature = "evm")]
-fn on_evm(config: &EvmConfig) -> Result<Arc<dyn Anchor>, StartError> {
-    Ok(Arc::new(evm(config)?))
+fn on_evm(config: &EvmConfig, options: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
+    Ok(Arc::new(evm(config, options)?))
 }
 
 #[cfg(not(feature = "evm"))]
-const fn on_evm(_: &EvmConfig) -> Result<Arc<dyn Anchor>, StartError> {
+const fn on_evm(_: &EvmConfig, _: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
     Err(StartError::NotBuilt("evm"))
 }
 
@@ -49,14 +86,16 @@ const fn on_evm(_: &EvmConfig) -> Result<Arc<dyn Anchor>, StartError> {
 fn on_substrate(
     config: &SubstrateConfig,
     hotkey: Option<&SigningKey>,
+    options: Options<'_>,
 ) -> Result<Arc<dyn Anchor>, StartError> {
-    Ok(Arc::new(substrate(config, hotkey)?))
+    Ok(Arc::new(substrate(config, hotkey, options)?))
 }
 
 #[cfg(not(feature = "substrate"))]
 const fn on_substrate(
     _: &SubstrateConfig,
     _: Option<&SigningKey>,
+    _: Options<'_>,
 ) -> Result<Arc<dyn Anchor>, StartError> {
     Err(StartError::NotBuilt("substrate"))
 }
@@ -66,7 +105,10 @@ const fn on_substrate(
 /// # Errors
 /// If the key file or the settings cannot be used.
 #[cfg(feature = "evm")]
-pub fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartError> {
+pub fn evm(
+    config: &EvmConfig,
+    options: Options<'_>,
+) -> Result<ganglion_chain::evm::Evm, StartError> {
     use ganglion_chain::evm::{Evm, EvmFinality, EvmKey, EvmSettings};
     let key = match &config.key_file {
         None => None,
@@ -90,7 +132,11 @@ pub fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartError> {
         fee_cap: u128::from(config.fee_cap_gwei) * 1_000_000_000,
         finality: config.final_after.map_or(EvmFinality::Finalized, EvmFinality::Blocks),
     };
-    Ok(Evm::new(settings, key)?)
+    let evm = Evm::new(settings, key)?;
+    let evm = evm.with_tip_floor(options.tip_floor).with_patience(options.patience);
+    let Some(dir) = options.dir else { return Ok(evm) };
+    let index = index_file(dir, &evm)?;
+    Ok(evm.with_index(index))
 }
 
 /// The backend of a Substrate chain. It signs with the hotkey of the node, if with any.
@@ -98,6 +144,7 @@ pub fn evm(config: &EvmConfig) -> Result<ganglion_chain::evm::Evm, StartError> {
 fn substrate(
     config: &SubstrateConfig,
     key: Option<&SigningKey>,
+    options: Options<'_>,
 ) -> Result<ganglion_chain::substrate::Substrate, StartError> {
     use ganglion_chain::substrate::{ERA, Place, Settings, Substrate};
     use ganglion_config::settings::SubstratePlace;
@@ -113,7 +160,10 @@ fn substrate(
         era: ERA,
         lookback: ganglion_chain::limits::LOOKBACK_BLOCKS,
     };
-    Ok(Substrate::new(&settings, key.cloned())?)
+    let substrate = Substrate::new(&settings, key.cloned())?.with_patience(options.patience);
+    let Some(dir) = options.dir else { return Ok(substrate) };
+    let index = index_file(dir, &substrate)?;
+    Ok(substrate.with_index(index))
 }
 
 /// What the operator should know of the way to a chain's node, if anything. Without the address: it often holds a secret.

@@ -5,7 +5,14 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use ganglion_chain::Medium;
+use ganglion_chain::{ChainName, Medium};
+
+/// A file of one chain. Each chain has its own, so nothing signed for one is sent to another.
+pub(super) fn path(dir: &Path, chain: &ChainName, extension: &str) -> PathBuf {
+    let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
+    let name: String = chain.as_str().chars().map(plain).collect();
+    dir.join(format!("{name}.{extension}"))
+}
 
 /// One file, for its owner only.
 #[derive(Debug)]
@@ -50,7 +57,7 @@ impl Medium for PaperFile {
     }
 
     fn replace(&mut self, content: &[u8]) -> io::Result<()> {
-        let new = self.path.with_extension("new");
+        let new = self.path.with_added_extension("new");
         let mut options = OpenOptions::new();
         let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&new)?;
         file.write_all(content)?;

@@ -8,14 +8,17 @@
 //! The task owns the outbox and publishes its state as [`AnchorStatus`]. A file or chain failure stops
 //! or delays anchoring, but never stops the node.
 
+mod budget;
 pub mod chains;
 mod exchange;
 mod file;
+mod lookup;
 mod status;
 mod task;
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
 
 pub use exchange::Exchange;
 #[allow(deprecated, reason = "released name")]
@@ -26,7 +29,7 @@ use ganglion_chain::embedded::{Embedded, Entry, Reader};
 use ganglion_chain::outbox::{Cuts, Judged, Truth, judge};
 use ganglion_chain::{Anchor, AnchorError, CutHead, Reason, range_path};
 use ganglion_config::keys::KeyPair;
-use ganglion_config::settings::{AnchorBackend, AnchorConfig};
+use ganglion_config::settings::{AnchorBackend, AnchorConfig, AnchorFees};
 use ganglion_types::{Canonical as _, Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, limits};
 #[allow(deprecated, reason = "released name")]
 pub use status::Board;
@@ -46,6 +49,8 @@ pub const ORDERS: usize = 8;
 const DIR: &str = "anchors";
 /// Directory of the copies in it.
 const WITNESSES_DIR: &str = "witnesses";
+/// How long the node retries a rate-limited request before it reports the failure.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// What an operator wants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +65,7 @@ pub struct Anchors {
     board: Arc<RwLock<AnchorStatus>>,
     orders: mpsc::Sender<Order>,
     anchor: Arc<dyn Anchor>,
+    settled: lookup::Settled,
     witness: Option<Witness>,
     cuts: StoredCuts,
     subnet: SubnetId,
@@ -101,9 +107,10 @@ impl Anchors {
     /// Anchors on the chain that speak about an epoch, compared with this node's cuts.
     ///
     /// # Errors
-    /// What the chain says.
+    /// The chain's error, or that none was found in the blocks that have been searched so far.
     pub async fn find(&self, epoch: Epoch) -> Result<Vec<Judged>, AnchorError> {
-        let mut found = self.anchor.find(self.subnet, epoch..=epoch).await?;
+        let mut found =
+            lookup::find(self.anchor.as_ref(), &self.settled, self.subnet, epoch).await?;
         if let Some(shelf) = self.witness_logs() {
             let others = tokio::task::block_in_place(|| shelf.covering(epoch));
             let others = others.map_err(|error| {
@@ -198,12 +205,13 @@ pub enum StartError {
 /// # Errors
 /// [`StartError`]: the node runs without anchors then, and says so.
 pub fn start(
-    config: &AnchorConfig,
+    (config, fees): (&AnchorConfig, &AnchorFees),
     data_dir: &Path,
     hotkey: &KeyPair,
     (subnet, library, view): (SubnetId, SharedReader, View),
 ) -> Result<Option<(Anchors, Task)>, StartError> {
     let dir = data_dir.join(DIR);
+    let mut budget = None;
     let (anchor, witness): (Arc<dyn Anchor>, _) = match &config.backend {
         AnchorBackend::None => return Ok(None),
         AnchorBackend::Embedded => {
@@ -222,17 +230,23 @@ pub fn start(
             if let Some(warning) = chains::warning(outside) {
                 tracing::warn!(target: LOG, "{warning}");
             }
-            (chains::open(outside, Some(hotkey.signing_key()))?, None)
+            std::fs::create_dir_all(&dir)?;
+            let options =
+                chains::Options { patience: PATIENCE, tip_floor: fees.tip_floor, dir: Some(&dir) };
+            let anchor = chains::open_with(outside, Some(hotkey.signing_key()), options)?;
+            if let Some(limit) = fees.daily_budget {
+                let path = file::path(&dir, anchor.chain(), "budget");
+                budget = Some(budget::Budget::open(path, limit)?);
+            }
+            (anchor, None)
         }
     };
-    std::fs::create_dir_all(&dir)?;
     let cuts = StoredCuts(library.clone());
     let (orders, orders_out) = mpsc::channel(ORDERS);
     let board = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));
     let outbox = task::open(&dir, anchor.as_ref(), &library, config)?;
-    let anchors =
-        Anchors { board: board.clone(), orders, anchor: anchor.clone(), witness, cuts, subnet };
-    let cuts = anchors.cuts.clone();
-    let task = Task::new(outbox, anchor, cuts, (subnet, view, board, orders_out));
+    let settled = lookup::Settled::default();
+    let anchors = Anchors { board, orders, anchor, settled, witness, cuts, subnet };
+    let task = Task::new(outbox, budget, &anchors, (view, orders_out));
     Ok(Some((anchors, task)))
 }

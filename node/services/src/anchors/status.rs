@@ -66,6 +66,15 @@ pub struct AnchorStatus {
     /// Total cost of this node's final anchors since its anchor file was created, in the same unit.
     #[serde(default)]
     pub spent: String,
+    /// The rest of `anchor_daily_budget`, in the same unit; absent without a budget.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub budget_left: Option<String>,
+    /// Whether anchoring is held because the next anchor would exceed the daily budget.
+    #[serde(default)]
+    pub over_budget: bool,
+    /// Whether requests are being spaced because the chain's endpoint limits their rate.
+    #[serde(default)]
+    pub rate_limited: bool,
     /// Of that unit, once the chain was asked.
     #[serde(skip)]
     decimals: Option<u8>,
@@ -170,7 +179,7 @@ impl AnchorStatus {
             Notice::Settled(flight) => {
                 counter!(SETTLED).increment(1);
                 counter!(EPOCHS).increment(flight.payload.span());
-                self.failure = None;
+                self.failure.take_if(|_| !self.over_budget);
                 let (first, last) = (flight.payload.first(), flight.payload.last());
                 tracing::debug!(target: LOG, %first, %last, "an anchor is final");
             }
@@ -204,6 +213,18 @@ impl AnchorStatus {
                 self.stranger = Some(text);
             }
         }
+    }
+
+    pub(super) fn report_over_budget(&mut self, left: u128, price: u128) {
+        let text = format!(
+            "the daily budget is used up: {left} of anchor_daily_budget is left, and the next \
+             transaction may cost {price}"
+        );
+        if !std::mem::replace(&mut self.over_budget, true) {
+            counter!(FAILED, "reason" => "funds").increment(1);
+            tracing::warn!(target: LOG, "{text}; epochs continue and are anchored later");
+        }
+        self.failure = Some(text);
     }
 
     pub(super) fn surveyed(&mut self, survey: &Survey) {

@@ -4,14 +4,19 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
-use ganglion_chain::outbox::{Input, Next, Outbox, OutboxError, Pace, carry_out};
-use ganglion_chain::{Anchor, Medium as _};
+use ganglion_base::units::now_ms;
+use ganglion_chain::outbox::{
+    Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out_with,
+};
+use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_storage::Reader;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use tokio::sync::{mpsc, watch};
 
-use super::{AnchorStatus, Order, PaperFile, StartError, StoredCuts};
+use super::budget::Budget;
+use super::lookup::Settled;
+use super::{AnchorStatus, Anchors, Order, PaperFile, StartError, StoredCuts};
 use crate::shared_reader::SharedReader;
 use crate::view::View;
 
@@ -20,6 +25,10 @@ const LOG: &str = "ganglion::anchors::task";
 
 /// Between two looks at heights and balance.
 const SURVEY: Duration = Duration::from_secs(60);
+/// Time after a start in which a rate-limited endpoint is used for the first anchor only.
+const STARTUP: Duration = Duration::from_secs(45);
+/// Pause before a status request to a rate-limited endpoint, so that others can use the same limit.
+const REST: Duration = Duration::from_secs(2);
 /// Pause after the outbox's file failed, before it is opened anew.
 const REOPEN: Duration = Duration::from_secs(30);
 
@@ -81,10 +90,8 @@ pub(super) fn open(
     let poll = if shared { Pace::default().poll } else { 50 };
     let pace = Pace { every: config.every, takeover, poll, ..Pace::default() };
     let chain = anchor.chain().clone();
-    // A name of its own for every chain: what was signed for one is never given to another.
-    let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    let name: String = chain.as_str().chars().map(plain).collect();
-    let opening = Opening { path: dir.join(format!("{name}.outbox")), chain, done, pace, shared };
+    let opening =
+        Opening { path: super::file::path(dir, &chain, "outbox"), chain, done, pace, shared };
     let outbox = opening.open()?;
     Ok((opening, outbox))
 }
@@ -105,40 +112,40 @@ pub struct Task {
     rank: u32,
     /// When the outbox wants to go on.
     wake: Option<u64>,
+    survey_at: Instant,
+    budget: Option<Budget>,
+    settled: Settled,
 }
 
 impl Task {
     pub(super) fn new(
         (opening, outbox): (Opening, Outbox<PaperFile>),
-        anchor: Arc<dyn Anchor>,
-        cuts: StoredCuts,
-        (subnet, view, board, orders): (
-            SubnetId,
-            View,
-            Arc<RwLock<AnchorStatus>>,
-            mpsc::Receiver<Order>,
-        ),
+        budget: Option<Budget>,
+        anchors: &Anchors,
+        (view, orders): (View, mpsc::Receiver<Order>),
     ) -> Self {
-        let certified = view.certified();
+        let (certified, began) = (view.certified(), Instant::now());
         Self {
             opening,
             outbox,
-            anchor,
-            cuts,
-            subnet,
+            anchor: anchors.anchor.clone(),
+            cuts: anchors.cuts.clone(),
+            subnet: anchors.subnet,
             view,
             certified,
-            board,
+            board: anchors.board.clone(),
             orders,
-            began: Instant::now(),
+            began,
             rank: 0,
             wake: None,
+            survey_at: began,
+            budget,
+            settled: anchors.settled.clone(),
         }
     }
 
     /// Runs until it is aborted, which is safe at any point.
     pub async fn run(mut self) {
-        let mut surveyed: Option<Instant> = None;
         let mut input = self.newest();
         loop {
             if let Err(error) = self.feed(input).await {
@@ -146,11 +153,10 @@ impl Task {
                 self.tell(|board| board.failure = Some(error.to_string()));
                 self.reopen().await;
             }
-            if surveyed.is_none_or(|at| at.elapsed() >= SURVEY) {
-                surveyed = Some(Instant::now());
-                self.survey().await;
-            }
-            input = self.next(surveyed).await;
+            input = match self.survey_at <= Instant::now() {
+                true => self.survey_until_input().await,
+                false => self.next(self.survey_at).await,
+            };
         }
     }
 
@@ -160,11 +166,11 @@ impl Task {
         Input::Certified { epoch, rank: self.rank }
     }
 
-    /// Waits for the first of: an epoch, an order, the outbox's time, the next survey.
-    async fn next(&mut self, surveyed: Option<Instant>) -> Input {
-        let survey = surveyed.map_or(Duration::ZERO, |at| SURVEY.saturating_sub(at.elapsed()));
+    /// Waits for the first of: an epoch, an order, the outbox's time, `until`.
+    async fn next(&mut self, until: Instant) -> Input {
+        let left = until.saturating_duration_since(Instant::now());
         let now = self.now();
-        let wake = self.wake.map_or(survey, |wake| Duration::from_millis(wake.saturating_sub(now)));
+        let wake = self.wake.map_or(left, |wake| Duration::from_millis(wake.saturating_sub(now)));
         tokio::select! {
             changed = self.certified.changed() => match changed {
                 Ok(()) => self.newest(),
@@ -172,7 +178,7 @@ impl Task {
                 Err(_) => std::future::pending().await,
             },
             Some(Order::Retry) = self.orders.recv() => Input::Retry,
-            () = tokio::time::sleep(wake.min(survey)) => Input::Wake,
+            () = tokio::time::sleep(wake.min(left)) => Input::Wake,
         }
     }
 
@@ -180,26 +186,87 @@ impl Task {
         u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
+    /// Performs the outbox's requests until it has none.
     async fn feed(&mut self, input: Input) -> Result<(), OutboxError> {
-        let mut input = Some(input);
-        while let Some(next) = input.take() {
-            let now = self.now();
-            let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, next))?;
-            let rank = self.rank;
-            self.tell(|board| {
-                notices.iter().for_each(|notice| board.report(notice));
-                board.refresh(&self.outbox, rank);
-            });
-            match next {
-                Next::Sleep(until) => self.wake = until,
-                Next::Ask(request) => {
-                    let (anchor, cuts) = (self.anchor.as_ref(), &self.cuts);
-                    let reply = carry_out(anchor, cuts, self.subnet, request).await;
-                    input = Some(Input::Answer(reply));
-                }
+        let mut next = self.step(input)?;
+        while let Next::Ask(request) = next {
+            let reply = self.perform(request).await?;
+            // Behind a slow endpoint the outbox is never idle, so inputs cannot wait for that.
+            if self.certified.has_changed().unwrap_or(false) {
+                let newest = self.newest();
+                self.step(newest)?;
             }
+            if let Ok(Order::Retry) = self.orders.try_recv() {
+                self.step(Input::Retry)?;
+            }
+            next = self.step(Input::Answer(reply))?;
         }
         Ok(())
+    }
+
+    fn step(&mut self, input: Input) -> Result<Next, OutboxError> {
+        let now = self.now();
+        let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, input))?;
+        if let Next::Sleep(until) = next {
+            self.wake = until;
+        }
+        self.settled.refresh(&self.outbox, self.anchor.publisher());
+        let left = self.budget.as_mut().map(|budget| budget.left(now_ms()).to_string());
+        self.tell(|board| {
+            // An exhausted budget has been reported in its own words.
+            let over_budget = board.over_budget;
+            let told = |notice: &&Notice| over_budget && matches!(notice, Notice::Held(_));
+            notices.iter().filter(|notice| !told(notice)).for_each(|notice| board.report(notice));
+            board.refresh(&self.outbox, self.rank);
+            (board.budget_left, board.rate_limited) = (left, self.anchor.is_rate_limited());
+        });
+        Ok(next)
+    }
+
+    async fn perform(&mut self, request: Request) -> Result<Reply, OutboxError> {
+        if matches!(request, Request::Status { .. } | Request::Find { .. })
+            && self.began.elapsed() >= STARTUP
+        {
+            if self.survey_at <= Instant::now() {
+                let survey = self.anchor.survey().await;
+                self.surveyed(survey);
+            }
+            if self.anchor.is_rate_limited() {
+                tokio::time::sleep(REST).await;
+            }
+        }
+        // A later rank expects to find an anchor, and has no deadline.
+        let effort = if self.rank == 0 { Effort::Quick } else { Effort::Thorough };
+        let (anchor, cuts) = (self.anchor.as_ref(), &self.cuts);
+        let reply = carry_out_with(anchor, cuts, self.subnet, request.clone(), effort).await;
+        tokio::task::block_in_place(|| self.apply_budget(&request, reply))
+    }
+
+    /// Charges a new transaction before the outbox gets it, or withholds it.
+    fn apply_budget(&mut self, request: &Request, reply: Reply) -> Result<Reply, OutboxError> {
+        let Some(budget) = &mut self.budget else { return Ok(reply) };
+        match (request, &reply) {
+            (Request::Prepare { replaces, .. }, Reply::Prepared(Ok((_, prepared)))) => {
+                let (now, need) = (now_ms(), Budget::price(prepared, replaces));
+                if !budget.charge(now, prepared.id, need)? {
+                    let have = budget.left(now);
+                    self.tell(|board| board.report_over_budget(have, need));
+                    return Ok(Reply::Prepared(Err(AnchorError::Funds { have, need })));
+                }
+                self.tell(|board| board.over_budget = false);
+            }
+            // The account or the fee cap holds it now, whatever the budget would allow.
+            (_, Reply::Prepared(Err(error))) if !error.is_transient() => self.tell(|board| {
+                if std::mem::take(&mut board.over_budget) {
+                    board.failure = Some(error.to_string());
+                }
+            }),
+            (Request::Cost { transactions }, Reply::Cost(Ok(cost))) => {
+                budget.refund(transactions, *cost)?;
+            }
+            _ => {}
+        }
+        Ok(reply)
     }
 
     async fn reopen(&mut self) {
@@ -220,8 +287,32 @@ impl Task {
         }
     }
 
-    async fn survey(&self) {
-        match self.anchor.survey().await {
+    /// Surveys the chain while the outbox is idle, and returns the next input. After a start, the
+    /// survey is postponed if it would take a limited endpoint's requests from the first anchor.
+    async fn survey_until_input(&mut self) -> Input {
+        let (anchor, startup) = (self.anchor.clone(), self.began + STARTUP);
+        let mut survey = anchor.survey();
+        let input = tokio::select! {
+            survey = &mut survey => {
+                self.surveyed(survey);
+                return Input::Wake;
+            }
+            input = self.next(startup) => input,
+        };
+        while Instant::now() >= startup || !anchor.is_rate_limited() {
+            if let Ok(survey) = tokio::time::timeout(Duration::from_millis(100), &mut survey).await
+            {
+                self.surveyed(survey);
+                return input;
+            }
+        }
+        self.survey_at = startup;
+        input
+    }
+
+    fn surveyed(&mut self, survey: Result<Survey, AnchorError>) {
+        self.survey_at = Instant::now() + SURVEY;
+        match survey {
             Ok(survey) => self.tell(|board| board.surveyed(&survey)),
             Err(error) => self.tell(|board| board.warning = Some(error.to_string())),
         }

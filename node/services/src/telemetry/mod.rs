@@ -33,7 +33,8 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
     if !directives.contains(BFT_CORE) {
         directives = format!("{directives},{BFT_CORE}=warn");
     }
-    let filter = EnvFilter::new(&directives);
+    // Below `warn`, the RPC clients log complete URLs, which contain API keys.
+    let filter = EnvFilter::new(format!("{directives},jsonrpsee=warn,soketto=warn,ureq=warn"));
     let (writer, guard) = NonBlockingBuilder::default()
         .buffered_lines_limit(LINES_MAX)
         .thread_name("log")

@@ -112,7 +112,7 @@ impl AnchoredArgs {
         if let Some(warning) = chains::warning(&backend) {
             output::note(warning);
         }
-        chains::open(&backend, None)
+        chains::open_with(&backend, None, chains::Options::COMMAND)
             .map_err(|error| Failure::input(Code::CHAIN_ADDRESS, error.to_string()))
     }
 }

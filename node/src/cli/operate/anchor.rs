@@ -2,6 +2,7 @@
 //! anchor contract.
 
 use std::fmt::Write as _;
+use std::time::Duration;
 
 use clap::Subcommand;
 use comfy_table::Cell;
@@ -13,6 +14,9 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
+
+/// Longer than the node searches a slow chain.
+const FIND_WITHIN: Duration = Duration::from_secs(60);
 
 /// Inspect and manage anchoring.
 #[derive(Debug, Subcommand)]
@@ -68,6 +72,9 @@ pub(crate) struct DeployArgs {
     /// Maximum fee per unit of gas, in gwei
     #[arg(long, value_name = "GWEI", default_value_t = 100)]
     fee_cap: u64,
+    /// Lowest tip per unit of gas, in wei, if the chain's node suggests less
+    #[arg(long, value_name = "WEI", default_value_t = 0)]
+    tip_floor: u64,
 }
 
 pub(crate) fn run(global: &Global, command: &AnchorCommand) -> Result<(), Failure> {
@@ -133,6 +140,12 @@ fn status(board: &AnchorStatus) -> String {
     if !matches!(board.spent.as_str(), "" | "0") {
         line("fees", format!("{} for finalized anchors", board.spent));
     }
+    if let Some(left) = &board.budget_left {
+        line("budget", format!("{left} left of anchor_daily_budget"));
+    }
+    if board.rate_limited {
+        line("endpoint", "rate-limited; requests are spaced".into());
+    }
     for (name, value) in [
         ("PARKED", &board.parked),
         ("failure", &board.failure),
@@ -145,6 +158,8 @@ fn status(board: &AnchorStatus) -> String {
     }
     if board.parked.is_some() {
         line("help", "Fix the cause, then run `ganglion anchor retry`.".into());
+    } else if board.over_budget {
+        line("help", "Wait, or raise anchor_daily_budget and restart the node.".into());
     } else if board.held {
         line(
             "help",
@@ -176,7 +191,7 @@ fn cells(one: &FlightSeen) -> Vec<Cell> {
 
 fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
-    let value = client.get_value(&format!("/v1/anchors/find/{epoch}"))?;
+    let value = client.get_value_within(&format!("/v1/anchors/find/{epoch}"), FIND_WITHIN)?;
     if global.json {
         return output::print_json(&value);
     }
@@ -246,8 +261,6 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
 
 #[cfg(feature = "evm")]
 fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
-    use std::time::Duration;
-
     use crate::anchors::chains;
     use crate::config::AnchorBackend;
     let config = crate::config::EvmConfig {
@@ -265,7 +278,8 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     if let Some(warning) = chains::warning(&AnchorBackend::Evm(config.clone())) {
         output::note(warning);
     }
-    let evm = chains::evm(&config).map_err(|error| failed(&error))?;
+    let options = chains::Options { tip_floor: args.tip_floor.into(), ..chains::Options::COMMAND };
+    let evm = chains::evm(&config, options).map_err(|error| failed(&error))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(&error))?;
     let made = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));

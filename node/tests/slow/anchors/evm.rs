@@ -16,11 +16,16 @@ pub(super) const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae
 
 impl Anvil {
     pub(super) fn start() -> Self {
+        Self::start_with(&[])
+    }
+
+    pub(super) fn start_with(flags: &[&str]) -> Self {
         let path = std::env::var("GANGLION_ANVIL")
             .expect("GANGLION_ANVIL is the path of anvil: `.ci/run anchors` installs it");
         let mut child = Command::new(path)
             .args(["--host", "127.0.0.1", "--port", "0", "--block-time", "1"])
             .args(["--slots-in-an-epoch", "1"])
+            .args(flags)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())

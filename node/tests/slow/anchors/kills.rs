@@ -63,7 +63,7 @@ fn run_until_killed(home: &Ganglion, api: &str, orders: &Orders, killed: &Receiv
     assert!(ended.is_ok(), "{method} never came {at:?}: {}", node.log());
 }
 
-fn rpc(chain: &Anvil, method: &str, params: &Value) -> Value {
+pub(super) fn rpc(chain: &Anvil, method: &str, params: &Value) -> Value {
     let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
     let mut answer = ureq::post(&chain.1).send_json(&body).unwrap();
     let answer: Value = answer.body_mut().read_json().unwrap();

@@ -1,6 +1,9 @@
 //! Anchors of a running node on real chains.
 
 mod evm;
+mod hosted;
 mod kills;
+#[path = "../../../../chain/tests/slow/provider.rs"]
+mod provider;
 mod proxy;
 mod substrate;

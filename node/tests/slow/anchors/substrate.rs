@@ -10,18 +10,19 @@ use crate::process::{Node, pair, subnet_of_two};
 use crate::run::Ganglion;
 
 /// Hash of the first block of every chain of this kind.
-const GENESIS: &str = "0x4545454545454545454545454545454545454545454545454545454545454545";
+pub(super) const GENESIS: &str =
+    "0x4545454545454545454545454545454545454545454545454545454545454545";
 
 /// Chopsticks, with the runtime of Polkadot's bridge hub; makes a block for every transaction.
-struct Chain {
+pub(super) struct Chain {
     child: Child,
     /// `ws://127.0.0.1:PORT`.
-    url: String,
+    pub(super) url: String,
     _directory: tempfile::TempDir,
 }
 
 impl Chain {
-    fn start() -> Self {
+    pub(super) fn start() -> Self {
         let installed = std::env::var_os("GANGLION_CHOPSTICKS")
             .expect("GANGLION_CHOPSTICKS is where `.ci/run anchors` installs a Substrate node");
         let installed = PathBuf::from(installed);
@@ -52,7 +53,7 @@ impl Chain {
         Self { child, url, _directory: directory }
     }
 
-    fn ask(&self, method: &str, params: &Value) -> Value {
+    pub(super) fn ask(&self, method: &str, params: &Value) -> Value {
         let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
         let url = self.url.replace("ws://", "http://");
         let mut answer = ureq::post(&url).send_json(&body).expect("the chain's node answers");
@@ -61,7 +62,7 @@ impl Chain {
         answer["result"].clone()
     }
 
-    fn fund(&self, address: &str, amount: u64) {
+    pub(super) fn fund(&self, address: &str, amount: u64) {
         let account = json!({"providers": 1, "data": {"free": amount.to_string()}});
         self.ask("dev_setStorage", &json!([{"System": {"Account": [[[address], account]]}}]));
         self.ask("dev_newBlock", &json!([]));
