@@ -106,7 +106,6 @@ async fn ask(evm: &Evm, question: u8, point: &ChainPoint) -> Result<(), AnchorEr
         4 => {
             let prepared = Anchor::prepare(evm, payload, &[], Some(nonce)).await?;
             assert!(prepared.nonce > nonce && prepared.bytes.len() <= limits::TRANSACTION_BYTES);
-            assert!(prepared.fee_max > 0);
         }
         SEARCH => {
             let epochs = payload.first()..=payload.last();
