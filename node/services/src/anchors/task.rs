@@ -25,6 +25,8 @@ const LOG: &str = "ganglion::anchors::task";
 
 /// Between two looks at heights and balance.
 const SURVEY: Duration = Duration::from_secs(60);
+/// The same at a rate-limited endpoint, which several validators may share.
+const SURVEY_LIMITED: Duration = Duration::from_secs(300);
 /// Time after a start in which a rate-limited endpoint is used for the first anchor only.
 const STARTUP: Duration = Duration::from_secs(45);
 /// Pause before a status request to a rate-limited endpoint, so that others can use the same limit.
@@ -311,7 +313,8 @@ impl Task {
     }
 
     fn surveyed(&mut self, survey: Result<Survey, AnchorError>) {
-        self.survey_at = Instant::now() + SURVEY;
+        let rare = survey.is_ok() && self.anchor.is_rate_limited();
+        self.survey_at = Instant::now() + if rare { SURVEY_LIMITED } else { SURVEY };
         match survey {
             Ok(survey) => self.tell(|board| board.surveyed(&survey)),
             Err(error) => self.tell(|board| board.warning = Some(error.to_string())),
