@@ -284,6 +284,17 @@ fn relative_paths_given_to_init_work_from_another_directory() {
 }
 
 #[test]
+fn a_worker_command_that_needs_the_directory_of_init_runs_there() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "1h");
+    home.file("w.bin", "weights were read\n", 0o600);
+    let worker = ["--worker-command", "sh -c 'cat w.bin >&2; exec sleep 120'"];
+    let (_, api) = Node::init(&home, "home/keys/hotkeys/m.json", "m", &worker);
+    let dir = home.path("home/nodes/m").display().to_string();
+    Node::run(&Ganglion::new(), "m", &api, &["--data-dir", &dir]).until_logged("weights were read");
+}
+
+#[test]
 fn init_with_force_keeps_the_meaning_of_the_files_settings() {
     let home = Ganglion::new();
     subnet_of_two(&home, "1h");

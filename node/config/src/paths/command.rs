@@ -19,11 +19,22 @@ pub fn expand_home(command: &[String]) -> Result<Vec<String>, PathError> {
     command.iter().map(expand).collect()
 }
 
-/// Makes the words absolute that are paths relative to `dir`, so that the command runs anywhere.
+/// A form of the command that does the same in any working directory as it does in `dir`.
 ///
 /// # Errors
-/// When such a path cannot be written as absolute text.
-pub fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
+/// When a path cannot be written as absolute text.
+pub fn portable(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
+    let command = make_absolute(command, dir)?;
+    if ambiguous_argument(&command, dir).is_none() {
+        return Ok(command);
+    }
+    // It runs even if the directory is gone, because the argument may not have meant it.
+    let change_directory = ["/bin/sh", "-c", r#"cd "$0"; exec "$@""#].map(String::from);
+    Ok([&change_directory[..], &[absolute_text(dir)?], &command].concat())
+}
+
+/// Makes the words absolute that are paths relative to `dir`.
+fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
     let absolute = |(index, word): (usize, &String)| match assignment(word) {
         // A bare program name is looked up in PATH, as in a shell.
         _ if index == 0 && !word.contains('/') => Ok(word.clone()),
@@ -50,8 +61,7 @@ pub(crate) fn fall_back_to(command: &[String], dir: &Path) -> Vec<String> {
 
 /// An argument that [`make_absolute`] left alone but that may refer to something in `dir`: a bare
 /// directory name, a Python module, or a file inside a shell script's text.
-#[must_use]
-pub fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> {
+fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> {
     let is_local = |name: &&str| {
         let module = name.split('.').next().unwrap_or_default();
         let names = [(*name).to_owned(), module.to_owned(), format!("{module}.py")];

@@ -22,7 +22,8 @@ use crate::{manifest, units};
 #[command(after_help = "\
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
-Relative paths, also those in --worker-command, are stored as absolute paths.
+Relative paths, also those in --worker-command, are stored as absolute paths. A command that needs
+the current directory in another way, such as `python3 -m miner`, is stored with a `cd` to it.
 
 Examples:
   ganglion init --manifest demo.toml --hotkey v1 --node v1
@@ -138,14 +139,7 @@ fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
         ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
         (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
         ("worker_command", _, Worker::Command(words)) => {
-            let words = paths::command::make_absolute(words, Path::new("."))?;
-            if let Some(word) = paths::command::ambiguous_argument(&words, Path::new(".")) {
-                output::note(&format!(
-                    "warning: if {word:?} in the worker command is in this directory, the node finds \
-                     it only when started here. Write a directory as ./NAME, or use a script that \
-                     changes to this directory."
-                ));
-            }
+            let words = paths::command::portable(words, Path::new("."))?;
             Ok(vec![command_line(&words)])
         }
         _ => Ok(shown.values.clone()),
