@@ -27,6 +27,8 @@ const OFFLINE: &str = "
     ! keys export nobody
     subnet entry --role miner --hotkey m --coldkey c
     subnet new --name t --participants v.toml
+    subnet new --name draft
+    subnet new --name t --out -
     subnet show s.toml
     subnet id s.toml
     init --manifest s.toml --hotkey v --node v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0

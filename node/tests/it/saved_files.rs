@@ -146,6 +146,7 @@ fn an_empty_file_is_refused_as_empty() {
             ("yuma check empty", "empty contains no cases"),
             ("keys import --name k --dev --no-password --mnemonic-file empty", "empty is empty"),
             ("keys new --name k --password-file empty", "the password is empty"),
+            ("subnet new --name s --participants empty", "empty contains no participants"),
             ("task submit --file empty", "the task is empty"),
             ("chat --api-key-file empty hello", "empty is empty"),
         ] {

@@ -7,7 +7,7 @@ pub(crate) mod task;
 mod task_params;
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use ganglion_types::{
@@ -189,7 +189,7 @@ pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure
 fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     let mut genesis = Genesis::default();
     for path in &args.participants {
-        let more = manifest::load_genesis(path)?;
+        let more = read_participants(path)?;
         genesis.participants.extend(more.participants);
         genesis.accounts.extend(more.accounts);
     }
@@ -224,7 +224,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     genesis_keys::require_usable(global, &manifest)?;
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
-        return output::print(&text);
+        return print_manifest(global, &text);
     }
     let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
     let path = args.out.unwrap_or_else(default);
@@ -244,12 +244,32 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
                 "  help: Add the tables that `ganglion subnet entry` prints, then check it with \
                  `ganglion subnet show {shown}`."
             ));
-            Ok(())
+            // Without participants the manifest is invalid, so it has no id.
+            let file = json!({"schema": "ganglion/manifest-file/1", "path": shown, "subnet": null});
+            if global.json { output::print_json(&file) } else { Ok(()) }
         }
         Err(problems) => {
             output::note(&format!("Wrote {shown}; it needs editing:"));
             Err(problems.into())
         }
+    }
+}
+
+/// An empty file usually means that `subnet entry > FILE` failed.
+fn read_participants(path: &Path) -> Result<Genesis, Failure> {
+    let genesis = manifest::load_genesis(path)?;
+    if genesis == Genesis::default() {
+        let message = format!("{} contains no participants or accounts", path.display());
+        return Err(Failure::input(Code::FILE_RULES, message)
+            .with_hint("Write it with `ganglion subnet entry`."));
+    }
+    Ok(genesis)
+}
+
+fn print_manifest(global: &Global, text: &str) -> Result<(), Failure> {
+    match global.json {
+        true => output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text})),
+        false => output::print(text),
     }
 }
 
