@@ -1,10 +1,15 @@
 //! Addresses that cannot sign, have another role, were never seen, or were typed badly.
 
+use std::fs::File;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
 use ganglion::address::can_sign;
 use ganglion::api::types::{OpCheck, SubmitOp};
 use ganglion_types::ids::hex;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{Canonical as _, Coldkey, Operation, Rao};
+use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use crate::asking::{ask, home, ok};
 use crate::run::Ganglion;
@@ -115,4 +120,54 @@ fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
         }
     }
     ok(&home, &world, &["transfer", "1", "--to", &format!("\u{a0} {to}\r\n"), "--coldkey", &own]);
+}
+
+/// Runs a transfer to an unseen coldkey on a terminal, with `typed` as its input.
+fn on_terminal(home: &Ganglion, world: &World, more: &[&str], typed: &str) -> Option<i32> {
+    let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).unwrap();
+    grantpt(&master).and_then(|()| unlockpt(&master)).unwrap();
+    let name = ptsname(&master, Vec::new()).unwrap().into_string().unwrap();
+    let flags = rustix::fs::OFlags::RDWR | rustix::fs::OFlags::NOCTTY | rustix::fs::OFlags::CLOEXEC;
+    let terminal = rustix::fs::open(name, flags, rustix::fs::Mode::empty()).unwrap();
+    let mut master = File::from(master);
+    master.write_all(typed.as_bytes()).unwrap();
+    let status = Command::new(env!("CARGO_BIN_EXE_ganglion"))
+        .args([
+            "transfer",
+            "1",
+            "--to",
+            &coldkey(40).to_string(),
+            "--coldkey",
+            "c1",
+            "--api",
+            &world.api(),
+        ])
+        .args(more)
+        .env("GANGLION_HOME", home.path("home"))
+        .stdin(terminal.try_clone().unwrap())
+        .stdout(Stdio::null())
+        .stderr(terminal)
+        .status();
+    status.unwrap().code()
+}
+
+#[test]
+fn an_unseen_receiver_needs_a_yes_on_a_terminal_and_gets_a_warning_in_scripts() {
+    let home = home(&[1]);
+    for (more, typed, code) in
+        [(&[][..], "\n", 1), (&[], "n\n", 1), (&[], "y\n", 0), (&["--yes"], "n\n", 0)]
+    {
+        let world = World::new(&[100], 1).eager();
+        assert_eq!(on_terminal(&home, &world, more, typed), Some(code), "{typed:?}");
+        assert_eq!(world.view.state().accounts().contains_key(&coldkey(40)), code == 0);
+    }
+    let (world, to) = (World::new(&[100], 1).eager(), coldkey(40).to_string());
+    for warns in [true, false] {
+        let ended = ask(&home, &world, &["transfer", "1", "--to", &to, "--coldkey", "c1"]);
+        assert_eq!(
+            (ended.code, ended.err.contains("has never been seen")),
+            (0, warns),
+            "{ended:?}"
+        );
+    }
 }

@@ -56,6 +56,8 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
         "status",
         "peers --long",
         "metagraph --long",
+        "subnet parameters",
+        "subnet revisions",
         "epoch show 1",
         "epoch show 1 --explain",
         "epoch replay 1",

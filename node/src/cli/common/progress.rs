@@ -26,7 +26,7 @@ impl ProgressLine {
             let _ = write!(std::io::stderr(), "\r\x1b[K{}", ganglion_base::text::line(text));
             self.shown = true;
         } else if self.is_news(text) {
-            output::note(text);
+            output::note(&ganglion_base::text::line(text));
             self.logged = Some((Instant::now(), text.to_owned()));
         }
     }

@@ -11,6 +11,7 @@ use ganglion_chain::AnchorError;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
+use crate::address::can_sign;
 use crate::api::types::{RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
 use crate::cli::exit::Failure;
@@ -111,6 +112,9 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let proven = proven.collect::<Result<BTreeSet<Hotkey>, Failure>>()?;
     let registry = read(args, genesis)?;
     let listed = registry.listed(&proven);
+    if let Some(warning) = key_scheme_warning(&registry) {
+        output::note(&warning);
+    }
     if listed.len() > ganglion_types::limits::EXTERNAL_MEMBERS {
         output::note("A subnet needs registry.max_uids in its manifest to follow over 1024 uids.");
     }
@@ -152,6 +156,21 @@ fn failed(error: &AnchorError) -> Failure {
         AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, sentence),
         _ => Failure::input(Code::CHAIN_REFUSED, sentence),
     }
+}
+
+/// Warns about keys that are certainly not ed25519.
+fn key_scheme_warning(registry: &ExternalRegistry) -> Option<String> {
+    let members = registry.members();
+    let hotkeys = members.iter().filter(|one| !can_sign(one.hotkey.as_bytes())).count();
+    let coldkeys = members.iter().filter(|one| !can_sign(one.coldkey.as_bytes())).count();
+    (hotkeys + coldkeys > 0).then(|| {
+        format!(
+            "Warning: of {} members, {hotkeys} have a hotkey and {coldkeys} a coldkey that is not \
+             ed25519; Bittensor wallets are sr25519 by default. Such a hotkey cannot take part, and \
+             rewards paid to such a coldkey cannot be spent.",
+            members.len()
+        )
+    })
 }
 
 /// A word for what follows for a member.
@@ -236,6 +255,7 @@ mod tests {
             report["members"].as_array().unwrap().iter().map(|one| &one["standing"]).collect();
         assert_eq!(standings, ["permitted", "key unproven", "not permitted"]);
         assert_eq!(report["digest"], registry.digest().to_hex());
+        assert!(key_scheme_warning(&registry).is_some_and(|warning| warning.contains("sr25519")));
         let text = text(&registry, &listed);
         assert!(text.contains(&registry.digest().to_hex()), "{text}");
         for one in &listed {

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_base::text::line;
 use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
@@ -125,7 +126,7 @@ fn who_decides(changes: &[Change], state: &Revisions, signer: &str, alone: bool)
     if own < state.needed_rao && !others.is_empty() {
         text.push_str(" Other eligible voters:");
         for one in others {
-            let _ = write!(text, "\n  {} with {} units", one.coldkey, units(one.stake_rao));
+            let _ = write!(text, "\n  {} with {} units", line(&one.coldkey), units(one.stake_rao));
         }
     }
     text

@@ -57,11 +57,14 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     if global.json {
         return print(&client, "/v1/revisions", "ganglion/revisions/1");
     }
-    let all: Revisions = client.get("/v1/revisions")?;
+    let value = client.get_value("/v1/revisions")?;
+    // Task params are compared as they are, and escaped when they are shown.
+    let exact: Revisions = client.typed(value.clone())?;
+    let all: Revisions = client.typed(output::escaped(value))?;
     let pace = Pace::now(&client)?;
     let mut text = String::new();
-    for one in &all.revisions {
-        let _ = write!(text, "revision {}  {}", one.id, changes(&client, one)?);
+    for (one, exact) in all.revisions.iter().zip(&exact.revisions) {
+        let _ = write!(text, "revision {}  {}", one.id, changes(&client, exact)?);
         describe(&mut text, one, &all, pace);
     }
     if all.revisions.is_empty() {
@@ -105,7 +108,7 @@ fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
         .iter()
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
-    Ok(changes.join(", ") + "\n")
+    Ok(format!("{}\n", ganglion_base::text::line(&changes.join(", "))))
 }
 
 fn describe(text: &mut String, one: &RevisionRow, all: &Revisions, pace: Pace) {

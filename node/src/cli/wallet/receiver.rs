@@ -3,6 +3,7 @@
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
 
 use clap::Args;
+use ganglion_base::text::line;
 use ganglion_types::Coldkey;
 
 use super::operation::{SendArgs, unless_busy};
@@ -111,7 +112,7 @@ pub(crate) fn hotkey_role(
     let text = address.to_string();
     Ok(match graph.rows.iter().find(|row| row.hotkey == text) {
         Some(row) => {
-            Some(format!("the hotkey of uid {}, whose coldkey is {}", row.uid, row.coldkey))
+            Some(format!("the hotkey of uid {}, whose coldkey is {}", row.uid, line(&row.coldkey)))
         }
         None => {
             is_local_hotkey(global, address.as_bytes()).then(|| "a hotkey of this machine".into())

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_base::text::line;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Coldkey, CutId, Digest, Epoch, Hotkey, Operation, Rao, RegistryOp, Role, SubnetId,
@@ -190,10 +191,9 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
             "replaces": registration.replaces,
         }));
     }
-    let replaced = registration
-        .replaces
-        .as_ref()
-        .map_or_else(String::new, |one| format!("replaces     uid {}, {}\n", one.uid, one.hotkey));
+    let replaced = registration.replaces.as_ref().map_or_else(String::new, |one| {
+        format!("replaces     uid {}, {}\n", one.uid, line(&one.hotkey))
+    });
     output::print(&format!(
         "would sign   register a {} by work\nas           {hotkey}\nfor          {coldkey}\n\
          work         about {} hashes\n{replaced}check        nothing but the work is missing\n\
