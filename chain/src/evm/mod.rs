@@ -431,19 +431,36 @@ impl Evm {
             ..TxEip1559::default()
         };
         let prepared = self.sign(key, made).await?;
-        self.submit(&prepared).await?;
+        let address = Account::from(key.address()).create(nonce).into_array();
+        let uncertain = |cause: &str| {
+            let (id, address) = (ganglion_types::hex(&prepared.id), ganglion_types::hex(&address));
+            AnchorError::Unreachable(Reason::new(format!(
+                "transaction 0x{id} may have deployed the contract at 0x{address}, or may still: {cause}"
+            )))
+        };
+        // Without an answer the chain's node may have taken the transaction all the same.
+        let mut cause = match self.submit(&prepared).await {
+            Ok(()) => Reason::new("it is not in a block yet"),
+            Err(AnchorError::Unreachable(cause)) => cause,
+            Err(refused) => return Err(refused),
+        };
         for _ in 0..looks {
-            if let Some(receipt) = self.receipt(&prepared.id).await? {
-                let address = Account::from(key.address()).create(nonce).into_array();
-                return if receipt.succeeded {
-                    Ok((address, receipt.point.height))
-                } else {
-                    Err(AnchorError::Refused(Reason::new("the contract could not be deployed")))
-                };
+            match self.receipt(&prepared.id).await {
+                Ok(Some(receipt)) if receipt.succeeded => {
+                    return Ok((address, receipt.point.height));
+                }
+                Ok(Some(_)) => {
+                    let reason = Reason::new("the contract could not be deployed");
+                    return Err(AnchorError::Refused(reason));
+                }
+                Ok(None) => tokio::time::sleep(pause).await,
+                Err(error) => {
+                    cause = Reason::new(error.to_string());
+                    break;
+                }
             }
-            tokio::time::sleep(pause).await;
         }
-        Err(AnchorError::Unreachable(Reason::new("the contract deployment is not in a block yet")))
+        Err(uncertain(cause.as_str()))
     }
 }
 

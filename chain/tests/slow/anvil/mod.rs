@@ -367,3 +367,16 @@ async fn another_chain_no_contract_and_another_contract_are_refused_before_anyth
         assert!(ganglion_chain::evm::Evm::new(wrong, None).is_err(), "{rpc}");
     }
 }
+
+#[tokio::test]
+async fn a_deployment_without_a_known_outcome_names_its_transaction_and_contract() {
+    let chain = Anvil::start();
+    let maker = chain.backend([0; 20], KEY, 100);
+    let error = maker.deploy(1, std::time::Duration::ZERO).await.unwrap_err().to_string();
+    chain.mine(1);
+    let block = chain.rpc("eth_getBlockByNumber", json!(["latest", false]));
+    let receipt = chain.rpc("eth_getTransactionReceipt", json!([block["transactions"][0]]));
+    for named in [&receipt["transactionHash"], &receipt["contractAddress"]] {
+        assert!(error.contains(named.as_str().unwrap()), "{error}");
+    }
+}

@@ -283,7 +283,14 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(&error))?;
     let made = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));
-    let (address, height) = made.map_err(|error| failed(&error))?;
+    let (address, height) = made.map_err(|error| match error {
+        ganglion_chain::AnchorError::Unreachable(_) => failed(&error).with_hint(
+            "Check that the chain node responds. If the message names a contract, set it as \
+             anchor_contract and run `ganglion doctor` to see whether it exists. Deploying again \
+             costs at most a second fee.",
+        ),
+        _ => failed(&error),
+    })?;
     let address = format!("0x{}", ganglion_types::hex(&address));
     if global.json {
         return output::print_json(&serde_json::json!({
