@@ -304,7 +304,7 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
     };
     // The testnet may run in another directory.
     let words = paths::command::expand_home(&words)?;
-    let command = paths::command::make_absolute(&words, std::path::Path::new("."))?;
+    let command = paths::command::portable(&words, std::path::Path::new("."))?;
     let value = give(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
     if global.json {
         return output::print_json(&value);
