@@ -93,8 +93,12 @@ impl Scores {
 
     /// Whether the miners have been silent for [`SILENT_EPOCHS`].
     pub(crate) fn is_silent(&self) -> bool {
-        self.silence
-            .is_some_and(|(first, last)| last.get().saturating_sub(first.get()) >= SILENT_EPOCHS)
+        self.silent_epochs() >= SILENT_EPOCHS
+    }
+
+    /// Epochs from the first silent round to the last.
+    pub(crate) fn silent_epochs(&self) -> u64 {
+        self.silence.map_or(0, |(first, last)| last.get().saturating_sub(first.get()))
     }
 
     /// Whether a round that these miners answered counts: whether they hold at least half of all

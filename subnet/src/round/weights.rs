@@ -20,7 +20,7 @@ impl Participant {
         let Some(task_preimage) = self.seed_element() else { return };
         let Some((uid, _)) = self.own_entry() else { return };
         let entries = if self.scores.is_silent() {
-            withdrawal_row(&self.state, uid)
+            withdrawal_row(&self.state, uid, self.scores.silent_epochs())
         } else if self.round.made.is_none() && self.round.is_unanswered() {
             // Without tasks of its own, a validator sees silence only in the others' rounds.
             Vec::new()

@@ -15,11 +15,14 @@ use crate::participant::Participant;
 /// Epochs by which the weights of a validator that signs as often as it may can lag, beyond
 /// `weights_rate_limit`: one for commit-reveal, and one for a missed cut.
 const WEIGHTS_LAG: u64 = 2;
+/// Silent epochs after which more than half of the stake is enough to withdraw, in place of two
+/// thirds. With the default `activity_cutoff` that is just before the abstainers become inactive.
+const MAJORITY_AFTER: u64 = 18;
 /// Epochs without weights after which a validator renews its task-seed chain.
 const RENEW_AFTER: u64 = seed::GAP_MAX / 2;
 
 /// The vector with which `signer` withdraws its weights; empty if it should only abstain.
-pub(super) fn withdrawal_row(state: &State, signer: Uid) -> Vec<(u16, u16)> {
+pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> Vec<(u16, u16)> {
     let members = || state.participants().filter(|(_, one)| one.is_member());
     if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
         return Vec::new();
@@ -30,7 +33,9 @@ pub(super) fn withdrawal_row(state: &State, signer: Uid) -> Vec<(u16, u16)> {
         *uid == signer || is_stale || !pays_a_miner(state, *uid)
     });
     let stake = abstaining.fold(0u128, |sum, (_, one)| sum.saturating_add(one.stake.get().into()));
-    if stake.saturating_mul(3) <= u128::from(state.committee_stake().get()).saturating_mul(2) {
+    let (part, whole) = if silent_epochs < MAJORITY_AFTER { (2, 3) } else { (1, 2) };
+    let total = u128::from(state.committee_stake().get());
+    if stake.saturating_mul(whole) <= total.saturating_mul(part) {
         return Vec::new();
     }
     vacant_row(state, signer).unwrap_or_default()

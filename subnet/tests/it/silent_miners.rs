@@ -107,6 +107,16 @@ fn a_minority_that_repeats_its_weights_is_outvoted_whatever_the_weight_rules() {
 }
 
 #[test]
+fn a_simple_majority_ends_the_pay_in_time_and_stays_active() {
+    let mut cluster = paid_miners(&[60, 40], commit_reveal);
+    cluster.workers.without_scores = [1].into();
+    cluster.nodes.iter_mut().for_each(|node| node.skill = 0);
+    assert_eq!(paid(&mut cluster, LAST_WORK + 16), [true, true]);
+    assert_eq!(paid(&mut cluster, UNPAID), [false, false]);
+    assert!(cluster.host(0).results[&UNPAID].row(Uid::new(0)).unwrap().active);
+}
+
+#[test]
 fn a_validator_whose_scorer_is_down_keeps_paying_the_miners() {
     let mut cluster = paid_miners(&[100], commit_reveal);
     cluster.workers.without_scores = [0].into();
@@ -117,7 +127,7 @@ fn a_validator_whose_scorer_is_down_keeps_paying_the_miners() {
 
 #[test]
 fn a_cut_off_validator_only_abstains_and_keeps_its_averages() {
-    let mut cluster = paid_miners(&[60, 40], |manifest| {
+    let mut cluster = paid_miners(&[45, 55], |manifest| {
         commit_reveal(manifest);
         manifest.task.max_output_bytes = Some(99);
     });
