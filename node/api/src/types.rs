@@ -106,6 +106,9 @@ pub struct Status {
     /// Epochs with two certified cuts: the node is frozen.
     #[serde(default)]
     pub forks: Vec<ForkSeen>,
+    /// Whether `POST /v1/ops` honours the headers that reserve a nonce.
+    #[serde(default)]
+    pub reserves_nonces: bool,
 }
 
 /// Progress of joining from a snapshot.

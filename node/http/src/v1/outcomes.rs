@@ -12,6 +12,7 @@ use axum::extract::{Path, Query, State};
 use ganglion_api::types::{OUTCOME_GAP, OpStatus};
 use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
 use ganglion_services::audit::{self, AuditError};
+use ganglion_services::codes::{self, FINAL_REFUSALS};
 use ganglion_services::view::Snapshot;
 use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation};
 use serde::Deserialize;
@@ -91,8 +92,11 @@ pub(crate) async fn get(
         let epoch = epoch.map(Epoch::get);
         Ok(Json(OpStatus { id: id.to_hex(), state: state.into(), epoch, outcome }))
     };
-    // `Ok` if the next cut could include it, else the reason why not.
-    let open = item.as_ref().map(|item| admissible(&now.state, item));
+    // `Ok` if a later cut could include it, else the reason why none can.
+    let open = item.as_ref().map(|item| match admissible(&now.state, item) {
+        Err(reason) if FINAL_REFUSALS.contains(&codes::inadmissible(&reason)) => Err(reason),
+        _ => Ok(()),
+    });
     let absent = if search.since.is_some() { "absent" } else { UNKNOWN };
     match (found, open) {
         (Found::Included(epoch, outcome), open) => {

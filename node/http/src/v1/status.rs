@@ -45,6 +45,7 @@ fn status(app: &App) -> Status {
         listen: network.listen().iter().map(|at| format!("{at}/p2p/{peer_id}")).collect(),
         reach: network.reach().into(),
         peer_id,
+        reserves_nonces: true,
         epoch: epoch.get(),
         cut: cut.to_hex(),
         closing: now.state.next_epoch().get(),

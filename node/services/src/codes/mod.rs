@@ -3,4 +3,4 @@
 mod rules;
 pub mod store;
 
-pub use rules::{failed, inadmissible};
+pub use rules::{FINAL_REFUSALS, failed, inadmissible};

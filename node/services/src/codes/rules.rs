@@ -90,6 +90,17 @@ pub const fn failed(rule: &Failure) -> Code {
     }
 }
 
+/// The refusals that an operation cannot outlive once it was admissible. After any other, such as a
+/// balance below the minimum, a later cut may admit it again.
+pub const FINAL_REFUSALS: [Code; 6] = [
+    Code::RULE_NONCE,
+    Code::RULE_EXPIRED,
+    Code::RULE_NO_ACCOUNT,
+    Code::RULE_NOT_REGISTERED,
+    Code::RULE_ALREADY_REGISTERED,
+    Code::RULE_STALE_WORK,
+];
+
 #[cfg(test)]
 mod tests {
     use super::*;

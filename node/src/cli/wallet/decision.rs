@@ -1,11 +1,12 @@
 //! Follows a signed operation until its outcome is known, and words every failure on the way.
 //!
 //! Once a request may have reached a node, only the ledger can say that the operation had no effect:
-//! it must be inadmissible, and absent from every cut since it was signed.
+//! it must be inadmissible for good, and absent from every cut since it was signed.
 
 use std::time::{Duration, Instant};
 
 use ganglion_base::diagnostics::{Diagnose as _, Fault};
+use ganglion_services::codes::FINAL_REFUSALS;
 
 use super::journal::{Entry, Journal};
 use super::signed::Signed;
@@ -193,7 +194,8 @@ impl Tracker<'_> {
             return Ok(Some(match (is_unexecuted(&op), error.code()) {
                 (false, _) => Err(self.unknown("this node lacks the cuts that could include it")),
                 (true, Code::RULE_NONCE) => Ok(Fate::NonceTaken),
-                (true, _) => Ok(Fate::Refused(error)),
+                (true, code) if FINAL_REFUSALS.contains(&code) => Ok(Fate::Refused(error)),
+                (true, code) => Err(self.pending(code, &error.to_string())),
             }));
         }
         let status: Status = self.client.get("/v1/status")?;
@@ -238,9 +240,13 @@ impl Tracker<'_> {
                 return None;
             }
         };
+        Some(self.pending(code, &cause))
+    }
+
+    fn pending(&self, code: Code, cause: &str) -> Failure {
         let until = self.signed.op.valid_until;
         let state = format!("is still pending and may take effect up to epoch {until}");
-        Some(Failure::check(code, self.uncertain(&state, &cause)).with_hint(self.hint()))
+        Failure::check(code, self.uncertain(&state, cause)).with_hint(self.hint())
     }
 
     fn uncertain(&self, state: &str, cause: &str) -> String {
@@ -259,13 +265,16 @@ impl Tracker<'_> {
 
     fn hint(&self) -> String {
         let retry = match self.entry {
-            Some(_) => "Repeating this command here is safe: it does not take effect twice.".into(),
-            None => format!(
-                "To retry safely, repeat this command with --nonce {}.",
-                self.signed.op.nonce
-            ),
+            Some(_) => "Repeat this command here, which is safe: it follows this operation.".into(),
+            None => {
+                format!("Repeat this command with --nonce {}, which is safe.", self.signed.op.nonce)
+            }
         };
-        format!("Find out with `ganglion operation {}{}`. {retry}", self.signed.id(), self.flags)
+        format!(
+            "{retry} Or find out with `ganglion operation {}{}`, and repeat it only if it had no effect.",
+            self.signed.id(),
+            self.flags
+        )
     }
 
     /// The failure for every fate but acceptance and success.
@@ -281,7 +290,7 @@ impl Tracker<'_> {
             Fate::NonceTaken => {
                 let cause = format!("another operation used nonce {}", self.signed.op.nonce);
                 let failure = Failure::check(Code::NOT_DONE, no_effect(&cause));
-                Some(failure.with_hint("Run the command again, without --nonce."))
+                Some(failure.with_hint(Code::RULE_NONCE.hint()))
             }
             Fate::Refused(error) if error.code() == Code::RULE_EXPIRED => {
                 Some(Failure::check(Code::OPERATION_EXPIRED, no_effect(&error.to_string())))

@@ -75,6 +75,10 @@ impl Journal {
         Ok(Some(file))
     }
 
+    pub(crate) fn has_open(&self) -> bool {
+        self.files().iter().any(|path| is(path, OPEN))
+    }
+
     pub(crate) fn contains(&self, signed: &Signed) -> bool {
         [OPEN, SENT].iter().any(|state| self.path(signed, state).exists())
     }

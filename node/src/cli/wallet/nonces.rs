@@ -38,6 +38,10 @@ pub(crate) fn valid_until(status: &Status, own_nonce: bool) -> Epoch {
     if own_nonce {
         return Epoch::new(least);
     }
+    if !status.reserves_nonces {
+        // Such a node does not keep its own senders apart, so each picks a lane by chance.
+        return Epoch::new(next_in_lane(least, getrandom::u64().unwrap_or_default()));
+    }
     let unregistered = || blake3::hash(status.hotkey.as_bytes()).as_bytes()[0].into();
     Epoch::new(next_in_lane(least, status.uid.map_or_else(unregistered, u64::from)))
 }
@@ -130,8 +134,11 @@ impl Sender<'_> {
         let automatic = self.args.nonce.is_none();
         if automatic {
             // Sent through another node, or lost by this one: either way the node should have it.
-            let others = journal.in_flight(signed.op.nonce);
-            if others.iter().any(|other| other.post(&self.client, false).is_ok()) {
+            let holds_nonce = |other: &Signed| {
+                let status = other.post(&self.client, false).err().and_then(|error| error.status());
+                !matches!(status, Some(400..=408 | 410..500))
+            };
+            if journal.in_flight(signed.op.nonce).iter().any(holds_nonce) {
                 return Ok(None);
             }
         }

@@ -27,6 +27,7 @@ use super::describe::sentence;
 use super::hints::{coldkey_as_hotkey, refusal};
 use super::journal::{Entry, Journal};
 use super::nonces::{Nonces, valid_until};
+use super::receiver::account;
 use super::signed::Signed;
 use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp};
 use crate::api::{ApiError, Client};
@@ -129,7 +130,12 @@ impl<'a> Sender<'a> {
     pub(crate) fn coldkey(&self, name: &str) -> Result<Signer, Failure> {
         let (path, public) = local_key(self.global, KeyKind::Coldkey, name)?;
         let coldkey = Coldkey::new(public).to_string();
-        let nonces = Nonces::of_account(&self.account(&coldkey)?);
+        let nonces = match account(&self.client, &coldkey)? {
+            Some(account) => Nonces::of_account(&account),
+            // An interrupted earlier run may have sent everything, which removes the account.
+            None if self.journal(&public).has_open() => Nonces { due: 0, free: 0..0 },
+            None => Nonces::of_account(&self.account(&coldkey)?),
+        };
         Ok(Signer { kind: KeyKind::Coldkey, path, public, nonces, coldkey })
     }
 
@@ -200,6 +206,12 @@ impl<'a> Sender<'a> {
         }
         self.require(&op, &check)?;
         confirm()?;
+        if !self.status.reserves_nonces {
+            output::note(
+                "Warning: this node is too old to reserve nonces. Equal operations that other homes \
+                 send with this key at the same time may count as one.",
+            );
+        }
         let pair = KeyFile::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;
         let mut signings = 0;

@@ -2,13 +2,14 @@
 
 use std::net::SocketAddr;
 
+use ganglion_types::{Operation, Rao};
 use serde_json::Value;
 
 use super::relay::{Fault, relay};
 use super::{id_in, received, run, together, transfer, world};
 use crate::asking::home;
 use crate::run::{Ended, Ganglion};
-use crate::world::World;
+use crate::world::{World, coldkey};
 
 const SUBMIT: &str = "POST /v1/ops ";
 
@@ -87,6 +88,33 @@ fn a_retry_signs_again_if_another_operation_has_used_the_nonce() {
     assert_eq!(transfer(&home, world.address, "1", &[]).code, 0);
     let retried = transfer(&home, world.address, "5", &[]);
     assert_eq!((retried.code, received(&world)), (0, 6), "{retried:?}");
+}
+
+#[test]
+fn a_retry_finds_the_transfer_that_emptied_the_account() {
+    let (world, home) = (world().eager(), home(&[40]));
+    let (account, to) = (coldkey(40), coldkey(2).to_string());
+    let amount = Rao::new(5 * Rao::PER_UNIT);
+    world.submit(world.operation(1, 0, Operation::Transfer { to: account, amount }));
+    world.close();
+    let args = ["transfer", "5", "--to", &to, "--coldkey", "c40"];
+    let lost = run(&home, failing(&world, Fault::LoseReply, Fault::Block), &args);
+    assert!(!world.view.state().accounts().contains_key(&account));
+    let retried = run(&home, world.address, &args);
+    assert!(retried.code == 0 && retried.err.contains(uncertain(&lost)), "{retried:?}");
+    assert_eq!(received(&world), 5);
+}
+
+#[test]
+fn an_operation_that_may_become_admissible_again_stays_pending() {
+    let (world, home) = (world(), home(&[1]));
+    let second = transfer(&home, world.address, "3", &["--nonce", "1", "--no-wait"]);
+    world.close();
+    // The coldkey owns a miner, so its account outlasts an empty balance.
+    transfer(&home, world.address, "100", &["--nonce", "0", "--no-wait"]);
+    world.close();
+    let found = run(&home, world.address, &["operation", id_in(&second.out)]);
+    assert!(found.code == 1 && found.err.contains("may still take effect"), "{found:?}");
 }
 
 #[test]

@@ -27,7 +27,7 @@ area! { API "API"
     METHOD_NOT_ALLOWED "method-not-allowed" "The route does not support that method."
         "Use a method listed in the Allow header.";
     CONFLICT "conflict" "Another pending operation of the signer already has this nonce."
-        "Omit --nonce to use the next free one.";
+        "Omit --nonce to use the next free one, unless this is a retry: the other operation may be the first attempt.";
     TOO_LARGE "too-large" "The request body is too large."
         "Keep the body within the limit given in the message.";
     UNSUPPORTED_MEDIA_TYPE "unsupported-media-type" "The request body is not declared as JSON."

@@ -10,20 +10,20 @@ area! { OPERATIONS "Operations"
         "Check `ganglion status`: validators with more than two thirds of the stake must be online. The operation \
          stays pending; `ganglion operation ID` shows its outcome later.";
     OUTCOME_UNKNOWN "outcome-unknown" "The operation was signed and may have taken effect, but its outcome is not known."
-        "Run `ganglion operation ID`, if necessary with --api for another node. Repeating the command in the same \
-         home follows the same operation and does not send a second one.";
+        "Repeat the command in the same home, which follows the same operation. Or run `ganglion operation ID`, and \
+         repeat the command only if the operation had no effect.";
     OPERATION_PENDING "operation-pending" "No cut has executed the operation yet, and it may still take effect."
         "Run `ganglion operation ID --resend` to submit it again and wait for its outcome.";
     ALREADY_DONE "already-done" "An interrupted earlier run of the same command took effect, so nothing was sent."
         "Run the command again to send a second operation.";
     SIGNER_BUSY "signer-busy" "Another command in this home is signing with the same key and does not finish."
-        "End or resume that command, then try again. Nothing was signed.";
+        "Stop or resume that command, then try again. Nothing was signed.";
     ADDRESS_CANNOT_SIGN "address-cannot-sign" "The address does not belong to an ed25519 key."
-        "Ganglion keys are ed25519, but Bittensor wallets are sr25519 by default and cannot be used. The owner can \
-         create a key with `ganglion keys new`; importing a Bittensor phrase gives a different address.";
+        "Use the address of a key from `ganglion keys new`. Ganglion keys are ed25519, but Bittensor wallets are \
+         sr25519 by default, and importing a Bittensor phrase gives a different address.";
     ADDRESS_ROLE "address-role" "A hotkey was given in place of a coldkey, or the reverse."
-        "Coldkeys hold funds, and hotkeys run nodes. `ganglion keys list` and `ganglion metagraph --long` show which \
-         is which.";
+        "Check the address with `ganglion keys list` or `ganglion metagraph --long`. Coldkeys hold funds, and \
+         hotkeys run nodes.";
     NOT_CONFIRMED "not-confirmed" "The operation was not confirmed, so nothing was signed."
         "Check the address with its owner. Use --yes to skip the question.";
     NOT_DONE "not-done" "The operation was included in a cut but had no effect."
@@ -39,7 +39,7 @@ area! { RULES "Ledger rules"
     RULE_SUBNET "rule-subnet" "The item is signed for a different subnet."
         "Select a node of that subnet with --api.";
     RULE_CANNOT_SIGN "rule-cannot-sign"
-        "The receiver or coldkey is not an ed25519 key. The ledger would accept it, but its funds would be lost."
+        "The receiver or coldkey is not an ed25519 key, so its funds would be lost."
         "Use the address of a Ganglion coldkey. Bittensor wallets are sr25519 by default and cannot sign here.";
     RULE_KIND "rule-kind" "Items of this kind cannot be included in a cut."
         "Send operations only; docs/spec/operations.md lists them.";
@@ -96,7 +96,8 @@ area! { RULES "Ledger rules"
     RULE_NO_ACCOUNT "rule-no-account" "The coldkey has no account."
         "Fund the coldkey with a transfer, or register a hotkey for it.";
     RULE_NONCE "rule-nonce" "The nonce is already used or too far ahead."
-        "Omit --nonce to use the next one.";
+        "Omit --nonce to use the next one. If this is a retry, the first attempt may have used the nonce: check that \
+         with `ganglion operation ID` first.";
     RULE_MIN_BALANCE "rule-min-balance" "The account's balance is below the minimum for sending operations."
         "Fund the account with a transfer.";
     RULE_REGISTRATION_CLOSED "rule-registration-closed" "Registration on this subnet is closed."
