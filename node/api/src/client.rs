@@ -31,7 +31,7 @@ pub fn reachable(address: SocketAddr) -> SocketAddr {
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
     /// Not an address of an API.
-    #[error("invalid node API address {text:?}")]
+    #[error("invalid node API address {:?}", ganglion_base::text::redact_url(text))]
     Address {
         /// What was given.
         text: String,

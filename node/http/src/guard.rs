@@ -203,7 +203,8 @@ pub(super) async fn read_json<T: serde::de::DeserializeOwned>(
         return Err(too_large(limit));
     }
     let bytes = axum::body::to_bytes(body, limit).await.map_err(|_| too_large(limit))?;
-    serde_json::from_slice(&bytes)
+    // Some editors start a file with a byte-order mark, and `curl -d @FILE` sends it.
+    serde_json::from_slice(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes))
         .map_err(|error| ApiError::bad_request(format!("invalid request body: {error}")))
 }
 

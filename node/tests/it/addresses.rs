@@ -112,6 +112,7 @@ fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
             &["transfer", "1", "--to", bad, "--coldkey", "c1"][..],
             &["transfer", "1", "--to", &to, "--coldkey", bad],
             &["wallet", bad],
+            &["init", "--manifest", "s.toml", "--hotkey", bad],
             &["delegate", "1", "--hotkey", bad, "--coldkey", "c1"],
             &["subnet", "entry", "--role", "miner", "--hotkey", "h1", "--coldkey", bad],
             &["subnet", "new", "--name", "s", "--owner", bad],
@@ -120,6 +121,17 @@ fn blanks_around_an_address_are_ignored_and_a_typing_error_is_named() {
         }
     }
     ok(&home, &world, &["transfer", "1", "--to", &format!("\u{a0} {to}\r\n"), "--coldkey", &own]);
+}
+
+#[test]
+fn a_padded_address_works_in_a_manifest_and_names_a_local_hotkey_for_init() {
+    let (world, home) = (World::new(&[100], 1), home(&[1]));
+    let (address, padded) = (hotkey(1).to_string(), format!(" {} ", hotkey(1)));
+    let manifest = ganglion::manifest::render(&world.manifest).replace(&address, &padded);
+    let path = home.file("s.toml", &manifest, 0o600);
+    let made = home.json(&["init", "--manifest", &path, "--hotkey", &padded]);
+    assert_eq!(made["subnet"], world.manifest.subnet_id().to_hex());
+    assert_eq!(made["hotkey"], address);
 }
 
 /// Runs a transfer to an unseen coldkey on a terminal, with `typed` as its input.

@@ -193,6 +193,7 @@ fn whoever_changes_the_nodes_state_shows_its_token() {
     // What only reads, or asks, needs none.
     assert_eq!(get(&world, "/v1/status").0, 200);
     refusal(post(&world, "/v1/ops/check", json, "{}"), 400, "bad_request");
+    assert_eq!(post(&world, "/v1/tasks", json, "\u{feff}{\"input\": [1]}").0, 200);
     refusal(post(&world, "/v1/tasks", json, "{}"), 400, "bad_request");
 }
 

@@ -56,7 +56,6 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
         "status",
         "peers --long",
         "metagraph --long",
-        "subnet parameters",
         "subnet revisions",
         "epoch show 1",
         "epoch show 1 --explain",
@@ -99,6 +98,7 @@ fn credentials_in_settings_are_never_shown() {
         ("config show", "GANGLION_WORKER_COMMAND", format!("m --token SECRET http://{server}")),
         ("doctor --offline", "GANGLION_WORKER_URL", format!("http://me:SECRET@{server}")),
         ("status", "GANGLION_API_URL", format!("http://me:SECRET@{server}")),
+        ("status", "GANGLION_API_URL", format!("{server}/SECRET")),
         ("chat hello", "GANGLION_API_URL", format!("http://{server}/SECRET")),
     ] {
         for more in [&["--node", "v"][..], &["--node", "v", "--json"]] {

@@ -123,9 +123,9 @@ pub fn printable(line: &[u8], chars_max: usize) -> String {
     // Four bytes a character at most: a long line is not decoded in full.
     let head = &line[..line.len().min(chars_max.saturating_mul(4))];
     let text = ganglion_base::text::redact_urls(&String::from_utf8_lossy(head)).into_owned();
-    let mut out: String =
-        text.trim_end().chars().filter(|c| !is_unsafe(*c)).take(chars_max).collect();
-    if head.len() < line.len() || text.trim_end().chars().count() > chars_max {
+    let text = text.trim_end().replace(['\t', '\n'], " ");
+    let mut out: String = text.chars().filter(|c| !is_unsafe(*c)).take(chars_max).collect();
+    if head.len() < line.len() || text.chars().count() > chars_max {
         out.push_str("...");
     }
     out
@@ -199,6 +199,7 @@ mod tests {
     fn printable_text_has_no_control_characters_and_an_end() {
         assert_eq!(printable(b"a\x1b[31mb\r\n", 10), "a[31mb");
         assert_eq!(printable("a\u{9b}\u{202e}\u{2028}b".as_bytes(), 10), "ab");
+        assert_eq!(printable(b"0.5\t12\n", 10), "0.5 12");
         assert_eq!(printable(b"abcdef", 3), "abc...");
         assert_eq!(printable(b"\xff", 3), "\u{fffd}");
         assert_eq!(printable(b"http://a/KEY", 20), "http://a/***");

@@ -88,7 +88,7 @@ class Client:
     def from_data_dir(cls, path: str | os.PathLike[str]) -> "Client":
         """Returns a client, with token, for the running node that has this data directory."""
         try:
-            address = Path(path, "api.addr").read_text().strip()
+            address = Path(path, "api.addr").expanduser().read_text().strip()
         except OSError as error:
             raise ApiError(f"no running node found in {path}: {error.strerror}") from None
         return cls(address, token_file=Path(path, "api.token"))
@@ -155,7 +155,9 @@ class Client:
 
     def post(self, path: str, body: Any) -> Any:
         """Sends `body` to any POST route, with the token if there is one."""
-        token = self._token if self._token_file is None else Path(self._token_file).read_text()
+        token = self._token
+        if self._token_file is not None:
+            token = Path(self._token_file).expanduser().read_text(encoding="utf-8-sig")
         return self._request("POST", path, _json.encode(body), token=token)
 
     def _answer(self, raw: dict[str, Any], input_json: bytes, verify: bool) -> Answer:

@@ -51,6 +51,7 @@ def _parse(response: object) -> Mapping[str, Any] | list[Any]:
     if isinstance(response, bytes | bytearray):
         response = response.decode()
     if isinstance(response, str):
+        response = response.removeprefix("\ufeff")
         is_json = response.lstrip().startswith(("{", "["))
         response = json.loads(response) if is_json else _parse_stream(response)
     response = _plain(response)

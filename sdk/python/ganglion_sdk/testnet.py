@@ -26,7 +26,7 @@ _Path = str | os.PathLike[str]
 
 def find_binary(binary: _Path | None = None) -> str:
     """Returns the path of `binary`, of $GANGLION, or of `ganglion` in this environment or PATH."""
-    name = os.fspath(binary or os.environ.get("GANGLION") or "ganglion")
+    name = os.path.expanduser(binary or os.environ.get("GANGLION") or "ganglion")
     found = shutil.which(name, path=_search_path())
     if found is None:
         raise TestnetError(
@@ -78,9 +78,9 @@ class Testnet:
             f"{flag}={value}" for flag, value in options.items() if value is not None
         ]
         if file is not None:
-            self._arguments.append(os.path.abspath(file))
+            self._arguments.append(os.path.abspath(os.path.expanduser(file)))
         self._binary, self._timeout = find_binary(binary), timeout
-        self._kept_dir = None if dir is None else Path(dir).absolute()
+        self._kept_dir = None if dir is None else Path(dir).expanduser().absolute()
         self._process: subprocess.Popen[bytes] | None = None
         self._scratch = Path()
         self._finalizer: Callable[[], object] = lambda: None

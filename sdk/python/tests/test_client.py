@@ -48,6 +48,14 @@ def test_the_token_is_sent_only_with_post_and_never_redirected(server):
     assert "secret" not in repr(client)
 
 
+def test_a_token_file_may_have_a_tilde_and_a_byte_order_mark(server, tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    (tmp_path / "token").write_text("secret-secret-secret\r\n", encoding="utf-8-sig")
+    server.routes["/v1/ops"] = (200, {})
+    Client(server.address, token_file="~/token").post("/v1/ops", {})
+    assert [token for _, token, _ in server.requests] == ["Bearer secret-secret-secret"]
+
+
 def test_a_refusal_becomes_an_error_without_control_characters(server):
     server.routes["/v1/rounds?limit=2"] = (404, {"code": "c", "message": "a\x1bb", "cure": "Do."})
     with pytest.raises(ApiError) as caught:

@@ -143,6 +143,7 @@ def is_valid(response, request=REQUEST, **options):
 def test_every_form_of_a_response_verifies(name):
     response, output = CASES[name]
     forms = [response, json.dumps(response), json.dumps(response).encode()]
+    forms.append(json.dumps(response).encode("utf-8-sig"))
     if name in STREAMS:
         forms += [iter(response), event_stream(response), event_stream(response, "\r\n")]
     for form in forms:

@@ -66,7 +66,7 @@ pub fn texts(item: &Found<'_>) -> Result<Vec<String>, String> {
 /// # Errors
 /// What `T` says about it.
 pub fn parsed<T: std::str::FromStr<Err: fmt::Display>>(item: &Found<'_>) -> Result<T, String> {
-    text(item)?.parse().map_err(|error: T::Err| error.to_string())
+    crate::text::trim(&text(item)?).parse().map_err(|error: T::Err| error.to_string())
 }
 
 /// A duration with its unit, in milliseconds.

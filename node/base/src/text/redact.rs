@@ -10,6 +10,10 @@ const HIDDEN: &str = "***";
 const ROUTES: &str = "api apply-template chat completion completions detokenize embeddings health \
     metrics models openai props responses tokenize v1 v2 v3";
 
+/// Sites whose paths are shown, because libraries link to them in their messages.
+const PUBLIC_HOSTS: &str = "github.com huggingface.co hf.co pypi.org pytorch.org numpy.org \
+    scikit-learn.org docs.python.org docs.nvidia.com docs.vllm.ai docs.rs www.tensorflow.org";
+
 /// The last words of the names of options and variables that hold secrets.
 const SECRET_NAMES: [&str; 7] =
     ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
@@ -29,8 +33,11 @@ pub fn redact_url(url: &str) -> String {
         None => format!("{scheme}{authority}"),
     };
     let (path, query) = rest.split_at(rest.find(['?', '#']).unwrap_or(rest.len()));
+    let is_public_host = PUBLIC_HOSTS.split(' ').any(|host| host == authority)
+        || authority.ends_with(".readthedocs.io");
     for segment in path.split('/').skip(1) {
-        let is_public = segment.is_empty() || ROUTES.split(' ').any(|route| route == segment);
+        let is_public =
+            is_public_host || segment.is_empty() || ROUTES.split(' ').any(|route| route == segment);
         shown.push('/');
         shown.push_str(if is_public { segment } else { HIDDEN });
     }
@@ -67,7 +74,11 @@ pub fn redact_urls(text: &str) -> Cow<'_, str> {
 pub fn redact_command(words: &[String]) -> Vec<String> {
     let mut is_value = false;
     let redact = |word: &String| {
-        let is_option = word.starts_with('-') && !word.contains('=') && names_secret(word);
+        if word.is_empty() {
+            return String::new();
+        }
+        let is_option = (word.starts_with('-') && !word.contains('=') && names_secret(word))
+            || word.eq_ignore_ascii_case("bearer");
         match (std::mem::replace(&mut is_value, is_option), word.split_once('=')) {
             (true, _) => HIDDEN.to_owned(),
             (_, Some((name, _))) if names_secret(name) => format!("{}={HIDDEN}", redact_urls(name)),
@@ -102,6 +113,7 @@ mod tests {
             ("http://[::1]:80/KEY/v1/models", "http://[::1]:80/***/v1/models"),
             ("example.org/KEY?next=http://a", "example.org/***?***"),
             ("http://127.0.0.1:8080/v1/", "http://127.0.0.1:8080/v1/"),
+            ("https://huggingface.co/org/model?t=KEY", "https://huggingface.co/org/model?***"),
             ("", ""),
         ] {
             assert_eq!(redact_url(url), shown);
@@ -114,7 +126,8 @@ mod tests {
         for (command, shown) in [
             ("env|HF_TOKEN=S|m.py|--api-key|S|-v", "env|HF_TOKEN=***|m.py|--api-key|***|-v"),
             ("m|--password=S|--url=http://a/S?k=S", "m|--password=***|--url=http://a/***?***"),
-            ("sh|-c|m --token S", "sh|-c|m --token ***"),
+            ("sh|-c|m --token  S", "sh|-c|m --token  ***"),
+            ("m|-H|Authorization: Bearer S", "m|-H|Authorization: Bearer ***"),
             ("m|--key-file|f|--max-tokens=5", "m|--key-file|f|--max-tokens=5"),
         ] {
             let words: Vec<String> = command.split('|').map(str::to_owned).collect();

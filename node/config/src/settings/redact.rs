@@ -1,18 +1,42 @@
 //! Hides credentials in the values of settings.
 
-use ganglion_base::text;
+use ganglion_base::{files, text};
 
-use super::Setting;
+use super::{Setting, split_words};
 
 impl Setting {
     /// The values of this setting as they may be shown: without credentials in URLs and commands.
     #[must_use]
     pub fn redact(&self, values: &[String]) -> Vec<String> {
         let redact: fn(&String) -> String = match self.field.unit {
-            _ if self.field.key == "worker_command" => return text::redact_command(values),
+            _ if self.field.key == "worker_command" => return command(values),
             "URL" | "URLs" => |url| text::redact_url(url),
             _ => |value| text::redact_urls(value).into_owned(),
         };
         values.iter().map(redact).collect()
+    }
+}
+
+/// A command that is given as one line or as a list. A line without secrets stays as it was written.
+fn command(values: &[String]) -> Vec<String> {
+    let [line] = values else { return text::redact_command(values) };
+    let Some(words) = split_words(line) else { return text::redact_command(values) };
+    let redacted = text::redact_command(&words);
+    if redacted == words {
+        return values.to_vec();
+    }
+    let quote =
+        |word: &String| if word.contains(' ') { files::shell_word(word) } else { word.clone() };
+    vec![redacted.iter().map(quote).collect::<Vec<_>>().join(" ")]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quoted_secret_is_hidden_whole() {
+        assert_eq!(command(&["m  --api-key 'a S' 'b c'".into()]), ["m --api-key *** 'b c'"]);
+        assert_eq!(command(&["m  \"b c\"".into()]), ["m  \"b c\""]);
     }
 }

@@ -112,6 +112,7 @@ impl Request {
     /// The first rule that it breaks.
     pub fn parse(route: Route, json: &[u8]) -> Result<Self, Invalid> {
         check_size(json)?;
+        let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
         let value: Value = serde_json::from_slice(json)
             .map_err(|error| Invalid::whole(format!("the body is not valid JSON: {error}")))?;
         if !value.is_object() {

@@ -48,6 +48,16 @@ pub(crate) fn local_key(
     Err(Failure::input(Code::NO_SUCH_KEY, sentence))
 }
 
+/// `text` with an address replaced by the name of its local key, for a setting that takes only names
+/// and paths.
+pub(crate) fn as_name(global: &Global, kind: KeyKind, text: &str) -> Result<String, Failure> {
+    if exists(global, kind, text) || !resembles_address(text::trim(text)) {
+        return Ok(text.into());
+    }
+    let (_, key) = local_key(global, kind, text)?;
+    Ok(local_name(global, kind, &key).unwrap_or_else(|| text.into()))
+}
+
 /// The name of the local key of this kind that has the address.
 pub(crate) fn local_name(global: &Global, kind: KeyKind, key: &[u8; 32]) -> Option<String> {
     let home = global.home();

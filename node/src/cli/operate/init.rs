@@ -8,6 +8,7 @@ use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
+use crate::cli::common::address;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker};
@@ -48,7 +49,10 @@ pub(crate) struct Prepared {
     pub(crate) hotkey: Hotkey,
 }
 
-pub(crate) fn run(global: &Global, args: InitArgs) -> Result<(), Failure> {
+pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
+    if let Some(hotkey) = &mut args.config.hotkey {
+        *hotkey = address::as_name(global, KeyKind::Hotkey, hotkey)?;
+    }
     let prepared = prepare(global, &args)?;
     let subnet = prepared.manifest.subnet_id();
     match Store::init(&prepared.config.data_dir, *subnet.as_bytes()) {
