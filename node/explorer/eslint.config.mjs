@@ -6,7 +6,7 @@ import typescript from "typescript-eslint";
 const markupSinks = "/^(innerHTML|outerHTML|insertAdjacentHTML|dangerouslySetInnerHTML)$/";
 
 export default defineConfig(
-  { ignores: ["dist/"] },
+  { ignores: ["dist/", "src/api/schema.ts"] },
   js.configs.recommended,
   typescript.configs.recommended,
   {

@@ -1,0 +1,47 @@
+// Sums up the node's status in one word.
+import { useContext } from "preact/hooks";
+import { nodeNow } from "./client.ts";
+import { BasicsContext, useClock } from "./hooks.ts";
+import { isCatchingUp, isJoining, live, type Live } from "./live.ts";
+import { useStore } from "./store.ts";
+import type { EpochSummary, Status } from "./types.ts";
+
+export type Condition =
+  | "connecting"
+  | "disconnected"
+  | "forked"
+  | "halted"
+  | "joining"
+  | "catching_up"
+  | "waiting"
+  | "stalled"
+  | "live";
+
+/** An epoch counts as overdue one epoch length after its deadline, within these bounds. */
+const MIN_OVERDUE_MS = 8_000;
+const MAX_OVERDUE_MS = 60_000;
+/** After a pause the last epoch is old, but agreement on the next one still needs a moment. */
+const AGREEMENT_MS = 3_000;
+
+function isStalled(status: Status, closedAt: number, last: EpochSummary | undefined): boolean {
+  if (status.deadline_in_ms > 0 || last?.epoch !== status.epoch) return false;
+  const deadline = Math.max(last.time, status.genesis_time) + status.epoch_ms;
+  const allowed = Math.min(Math.max(status.epoch_ms, MIN_OVERDUE_MS), MAX_OVERDUE_MS);
+  return nodeNow() - deadline > allowed && Date.now() - closedAt > AGREEMENT_MS;
+}
+
+function conditionOf({ status, connection, closedAt }: Live, last: EpochSummary | undefined): Condition {
+  if (connection === "lost") return "disconnected";
+  if (!status) return "connecting";
+  if (status.forks.length > 0) return "forked";
+  if (status.halted != null) return "halted";
+  if (isJoining(status)) return "joining";
+  if (isCatchingUp(status)) return "catching_up";
+  if (status.epoch === 0 && nodeNow() < status.genesis_time) return "waiting";
+  return isStalled(status, closedAt, last) ? "stalled" : "live";
+}
+
+export function useCondition(): Condition {
+  useClock(1_000);
+  return conditionOf(useStore(live), useContext(BasicsContext)?.epochs[0]);
+}

@@ -1,0 +1,96 @@
+// Says on every page when its figures are not current, and why.
+import type { ComponentChildren } from "preact";
+import { useCondition, type Condition } from "../api/condition.ts";
+import { live } from "../api/live.ts";
+import { useStore } from "../api/store.ts";
+import type { Status } from "../api/types.ts";
+import {
+  formatBytes,
+  formatCount,
+  formatDuration,
+  formatTime,
+  Notice,
+  sentence,
+  Text,
+  type Tone,
+} from "../ui/index.ts";
+
+const remaining = (seconds: number | null | undefined) =>
+  seconds ? ` About ${formatDuration(seconds * 1_000)} to go.` : "";
+
+function joiningText({ joining }: Status): string {
+  if (!joining) return "It is looking for a peer that has one.";
+  const { cut, epoch, chunks_all, bytes, bytes_all, eta_s } = joining;
+  return chunks_all === 0
+    ? `It has verified the certificates up to epoch ${cut} of ${epoch}.`
+    : `It has ${formatBytes(bytes)} of ${formatBytes(bytes_all)} of the state at epoch ${epoch}.${remaining(eta_s)}`;
+}
+
+function catchingUpText({ epoch, behind, sync }: Status): string {
+  const target = behind == null ? "" : ` of ${formatCount(behind)}`;
+  return `It has verified epoch ${formatCount(epoch)}${target}, so these figures are behind the subnet.${remaining(sync?.eta_s)}`;
+}
+
+function stalledText({ closing, peers }: Status): string {
+  const cause =
+    peers === 0
+      ? "This node has no peers, so it cannot tell whether the subnet continues."
+      : "Certifying it needs validators with more than two thirds of the stake to be online and to reach each other.";
+  return `Epoch ${closing} is overdue. ${cause} Payouts and operations wait until it is certified.`;
+}
+
+type Message = [tone: Tone, title: string, text: ComponentChildren];
+
+function message(condition: Condition, status: Status | null, at: number): Message | null {
+  if (condition === "disconnected") {
+    const shown = status
+      ? ` These figures are from epoch ${status.epoch}, last confirmed ${formatTime(at)}.`
+      : "";
+    return ["bad", "Disconnected from the node.", `Reconnecting automatically.${shown}`];
+  }
+  if (!status) return null;
+  switch (condition) {
+    case "forked": {
+      const text = `Validators certified two different results for epoch ${status.forks[0]?.epoch}. This node is frozen; do not rely on figures from that epoch on.`;
+      return ["bad", "The subnet has forked.", text];
+    }
+    case "halted":
+      return ["bad", "This node has halted.", <Text>{sentence(status.halted ?? "")}</Text>];
+    case "joining":
+      return ["warn", "This node is joining from a snapshot.", joiningText(status)];
+    case "catching_up":
+      return ["warn", "This node is catching up.", catchingUpText(status)];
+    case "stalled":
+      return ["warn", "No quorum.", stalledText(status)];
+    case "waiting":
+      return [
+        "neutral",
+        "The subnet has not started.",
+        `Its first epoch opens on ${formatTime(status.genesis_time)}.`,
+      ];
+    default:
+      return null;
+  }
+}
+
+export function Banners() {
+  const state = useStore(live);
+  const [tone, title, text] = message(useCondition(), state.status, state.at) ?? [];
+  return (
+    <aside class="banners" aria-label="Node notices" aria-live="polite">
+      {title && (
+        <Notice tone={tone} title={title}>
+          {text}
+        </Notice>
+      )}
+      {state.replaced !== null && (
+        <Notice tone="accent" title="This address now serves a different subnet.">
+          It served <Text>{state.replaced}</Text> before; these figures are from the new one.{" "}
+          <button type="button" class="button" onClick={() => live.set({ ...live.value, replaced: null })}>
+            Dismiss
+          </button>
+        </Notice>
+      )}
+    </aside>
+  );
+}

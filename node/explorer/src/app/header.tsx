@@ -1,0 +1,85 @@
+import { useCondition, type Condition } from "../api/condition.ts";
+import { live } from "../api/live.ts";
+import { useStore } from "../api/store.ts";
+import { clean, Icon, type Tone } from "../ui/index.ts";
+import { Search } from "./search.tsx";
+import { chooseTheme, useTheme } from "./theme.ts";
+
+const SECTIONS = [
+  { label: "Overview", path: "/" },
+  { label: "Metagraph", path: "/metagraph", within: /^\/(uid|account)\// },
+  { label: "Epochs", path: "/epochs", within: /^\/(epoch|operation)\// },
+  { label: "Network", path: "/network" },
+  { label: "Parameters", path: "/parameters" },
+  { label: "Playground", path: "/playground" },
+  { label: "Verify", path: "/verify" },
+];
+
+const CONDITIONS: Record<Condition, [label: string, tone: Tone]> = {
+  connecting: ["Connecting", "neutral"],
+  disconnected: ["Disconnected", "bad"],
+  forked: ["Forked", "bad"],
+  halted: ["Halted", "bad"],
+  joining: ["Joining", "warn"],
+  catching_up: ["Catching up", "warn"],
+  waiting: ["Not started", "neutral"],
+  stalled: ["Stalled", "warn"],
+  live: ["Live", "ok"],
+};
+
+function LiveIndicator() {
+  const condition = useCondition();
+  const epoch = useStore(live).status?.epoch;
+  const [label, tone] = CONDITIONS[condition];
+  return (
+    <div class={`live tone-${tone}`} data-condition={condition} data-epoch={epoch}>
+      <span class="live-dot" key={epoch} />
+      <strong>{label}</strong>
+      {epoch !== undefined && <span class="muted hide-phone">epoch {epoch} certified</span>}
+    </div>
+  );
+}
+
+function ThemeSwitch() {
+  const other = useTheme() === "dark" ? "light" : "dark";
+  const label = `Switch to ${other} theme`;
+  return (
+    <button
+      type="button"
+      class="button theme"
+      aria-label={label}
+      title={label}
+      onClick={() => chooseTheme(other)}
+    >
+      <Icon name={other === "dark" ? "moon" : "sun"} />
+    </button>
+  );
+}
+
+export function Header({ path }: { path: string }) {
+  const { status } = useStore(live);
+  return (
+    <header class="header">
+      <div class="frame header-grid">
+        <a class="brand" href="#/">
+          <img src="assets/icon.svg" alt="" width="30" height="30" />
+          <span class={status ? "hide-phone" : undefined}>Ganglion</span>
+          {status && <bdi class="brand-subnet">{clean(status.name)}</bdi>}
+        </a>
+        <Search />
+        <LiveIndicator />
+        <ThemeSwitch />
+        <nav aria-label="Sections">
+          {SECTIONS.map((section) => (
+            <a
+              href={`#${section.path}`}
+              aria-current={section.path === path ? "page" : section.within?.test(path)}
+            >
+              {section.label}
+            </a>
+          ))}
+        </nav>
+      </div>
+    </header>
+  );
+}

@@ -1,0 +1,135 @@
+import type { MetagraphRow, RecentHistory } from "../../api/types.ts";
+import { links } from "../../app/router.ts";
+import {
+  Amount,
+  Badge,
+  Hash,
+  None,
+  Percent,
+  RoleBadge,
+  Trend,
+  TREND_EPOCHS,
+  UidLink,
+  type Column,
+} from "../../ui/index.ts";
+
+type Row = MetagraphRow;
+type Fraction = "incentive" | "consensus" | "dividends" | "validator_trust";
+
+const isValidator = (row: Row) => row.role === "validator";
+
+/** A fraction that belongs to one role. The other role shows it only if it is not zero. */
+function fraction(
+  key: Fraction,
+  role: string,
+  label: string,
+  help: string,
+  hide: Column<Row>["hide"],
+): Column<Row> {
+  const applies = (row: Row) => row.role === role || row[key] > 0;
+  return {
+    key,
+    label,
+    help,
+    hide,
+    numeric: true,
+    render: (row) => (applies(row) ? <Percent value={row[key]} /> : <None />),
+    sortBy: (row) => (applies(row) ? row[key] : null),
+  };
+}
+
+function Flags({ row, epoch }: { row: Row; epoch: number }) {
+  if (!isValidator(row))
+    return row.registered_at > 0 && row.immune_until > epoch ? <Badge>immune</Badge> : null;
+  if (!row.permit) return <Badge tone="warn">no permit</Badge>;
+  return row.active || epoch === 0 ? null : <Badge tone="warn">inactive</Badge>;
+}
+
+function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
+  return [
+    { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare />, sortBy: (row) => row.uid },
+    {
+      key: "role",
+      label: "Role",
+      render: (row) => (
+        <span class="metagraph-role">
+          <RoleBadge role={row.role} />
+          {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
+          <Flags row={row} epoch={epoch} />
+        </span>
+      ),
+      sortBy: (row) => row.role,
+    },
+    {
+      key: "hotkey",
+      label: "Hotkey",
+      help: "The key that signs its work",
+      hide: "phone",
+      render: (row) => <Hash value={row.hotkey} what={`hotkey of uid ${row.uid}`} />,
+      sortBy: (row) => row.hotkey,
+    },
+    {
+      key: "coldkey",
+      label: "Coldkey",
+      help: "The account that receives its rewards",
+      hide: "tablet",
+      render: (row) => <Hash value={row.coldkey} href={links.account(row.coldkey)} copy={false} />,
+      sortBy: (row) => row.coldkey,
+    },
+  ];
+}
+
+const FIGURES: Column<Row>[] = [
+  {
+    key: "rank",
+    label: "Rank",
+    help: "Position among miners, by incentive",
+    numeric: true,
+    ascending: true,
+    hide: "phone",
+    render: (row) => row.rank ?? <None />,
+    sortBy: (row) => row.rank,
+  },
+  fraction("incentive", "miner", "Incentive", "Share of the miners' rewards", "phone"),
+  fraction("consensus", "miner", "Consensus", "The weight that a majority of stake supports", "tablet"),
+  {
+    key: "stake",
+    label: "Stake",
+    help: "In units, including delegations",
+    numeric: true,
+    hide: "phone",
+    render: (row) =>
+      isValidator(row) || Number(row.stake_rao) > 0 ? <Amount rao={row.stake_rao} decimals={2} /> : <None />,
+    sortBy: (row) => BigInt(row.stake_rao),
+  },
+  fraction("dividends", "validator", "Dividends", "Share of the validators' rewards", "phone"),
+  fraction(
+    "validator_trust",
+    "validator",
+    "Trust",
+    "Share of its weights left after clipping to consensus",
+    "tablet",
+  ),
+  {
+    key: "paid",
+    label: "Paid",
+    help: "Units paid in the last epoch, including to delegators",
+    numeric: true,
+    render: (row) => <Amount rao={row.paid_rao} />,
+    sortBy: (row) => BigInt(row.paid_rao),
+  },
+];
+
+/** The columns that can be sorted by. */
+export const sortableColumns = (epoch: number, ownUid: number | null) => [
+  ...identityColumns(epoch, ownUid),
+  ...FIGURES,
+];
+
+export const trendColumn = (history: RecentHistory | undefined): Column<Row> => ({
+  key: "trend",
+  label: "Trend",
+  help: `Incentive of a miner, or dividends of a validator, over the last ${TREND_EPOCHS} epochs`,
+  numeric: true,
+  render: (row) => <Trend row={row} history={history} />,
+});

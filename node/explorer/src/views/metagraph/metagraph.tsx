@@ -1,0 +1,178 @@
+import { useMemo } from "preact/hooks";
+import { useApi, useStatus, useSubnet } from "../../api/hooks.ts";
+import type { Metagraph as Snapshot, MetagraphRow } from "../../api/types.ts";
+import { parseAddress } from "../../app/address.ts";
+import { parseIndex, setQuery, useChoice, useParam } from "../../app/router.ts";
+import {
+  Async,
+  Card,
+  Empty,
+  EpochLink,
+  formatCount,
+  Icon,
+  PageHeader,
+  Pager,
+  Segmented,
+  sortRows,
+  Table,
+  TREND_EPOCHS,
+  usePage,
+  useSort,
+  useTrends,
+  type Column,
+  type Sort,
+} from "../../ui/index.ts";
+import { sortableColumns, trendColumn } from "./columns.tsx";
+import "./metagraph.css";
+
+const PAGE_SIZE = 50;
+const ROLES = ["all", "miner", "validator"] as const;
+const ROLE_LABELS = { all: "All", miner: "Miners", validator: "Validators" };
+
+/** A number finds that uid; other text finds a part of either key. */
+function search(rows: MetagraphRow[], text: string): MetagraphRow[] {
+  const uid = parseIndex(text.replace(/^uid\s*/i, ""));
+  if (uid !== null) return rows.filter((row) => row.uid === uid);
+  const part = (parseAddress(text) ?? text).toLowerCase();
+  return rows.filter(
+    (row) => row.hotkey.toLowerCase().includes(part) || row.coldkey.toLowerCase().includes(part),
+  );
+}
+
+const withRole = (rows: MetagraphRow[], role: string) =>
+  rows.filter((row) => role === "all" || row.role === role);
+
+interface SortMenuProps {
+  columns: Column<MetagraphRow>[];
+  sort: Sort;
+  onSort: (sort: Sort) => void;
+}
+
+/** A phone has no room for most headings, so it sorts through a menu. */
+function SortMenu({ columns, sort, onSort }: SortMenuProps) {
+  const choose = (key: string) => {
+    const column = columns.find((one) => one.key === key);
+    onSort({ key, descending: Boolean(column?.numeric && !column.ascending) });
+  };
+  return (
+    <div class="metagraph-sort">
+      <select aria-label="Sort by" value={sort.key} onChange={(event) => choose(event.currentTarget.value)}>
+        {columns.map(({ key, label }) => (
+          <option value={key}>By {label.toLowerCase()}</option>
+        ))}
+      </select>
+      <button
+        type="button"
+        class="button"
+        aria-label="Reverse the order"
+        onClick={() => onSort({ ...sort, descending: !sort.descending })}
+      >
+        <Icon name={sort.descending ? "down" : "up"} />
+      </button>
+    </div>
+  );
+}
+
+function Filters({ found }: { found: MetagraphRow[] }) {
+  const [text] = useParam("q");
+  const [role] = useChoice("role", ROLES);
+  const options = ROLES.map((value) => ({
+    value,
+    label: `${ROLE_LABELS[value]} ${formatCount(withRole(found, value).length)}`,
+  }));
+  return (
+    <>
+      <Segmented
+        label="Role"
+        options={options}
+        value={role}
+        onChange={(next) => setQuery({ role: next === "all" ? null : next, page: null })}
+      />
+      <input
+        type="search"
+        aria-label="Filter by uid, hotkey or coldkey"
+        placeholder="Filter by uid or key"
+        spellcheck={false}
+        value={text}
+        onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
+      />
+    </>
+  );
+}
+
+/** A phone shows one figure per row: the one that the rows are sorted by, or else the payout. */
+function forPhone(columns: Column<MetagraphRow>[], sort: Sort): Column<MetagraphRow>[] {
+  if (!columns.some(({ key, hide }) => key === sort.key && hide)) return columns;
+  return columns.map((column) => {
+    if (column.key === sort.key) return { ...column, hide: undefined };
+    return column.key === "paid" ? { ...column, hide: "phone" } : column;
+  });
+}
+
+function Participants({ snapshot: { epoch, rows } }: { snapshot: Snapshot }) {
+  const ownUid = useStatus().uid;
+  const [text] = useParam("q");
+  const [role] = useChoice("role", ROLES);
+  const columns = sortableColumns(epoch, ownUid);
+  const [sort, onSort] = useSort(columns, { key: "paid", descending: true });
+  const found = useMemo(() => search(rows, text.trim()), [rows, text]);
+  const sorted = useMemo(
+    () => sortRows(withRole(found, role), columns, sort),
+    [found, role, sort.key, sort.descending],
+  );
+  const [shown, paging] = usePage(sorted, PAGE_SIZE);
+  const history = useTrends(shown);
+  return (
+    <Card class="metagraph">
+      <div class="metagraph-tools">
+        <Filters found={found} />
+        <SortMenu columns={columns} sort={sort} onSort={onSort} />
+      </div>
+      {shown.length === 0 ? (
+        <Empty title="No participant matches">
+          <a href="#/metagraph">Clear the filters</a> to see all {formatCount(rows.length)}.
+        </Empty>
+      ) : (
+        <Table
+          label="Participants"
+          columns={[...forPhone(columns, sort), trendColumn(history)]}
+          rows={shown}
+          rowKey={(row) => row.uid}
+          highlight={(row) => row.uid === ownUid}
+          sort={sort}
+          onSort={onSort}
+        />
+      )}
+      <Pager {...paging} />
+      <p class="hint">
+        Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the
+        validators'. The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale
+        from zero. Stake and payouts are in units.
+      </p>
+    </Card>
+  );
+}
+
+export function Metagraph() {
+  const { max_uids } = useSubnet();
+  const metagraph = useApi<Snapshot>("v1/metagraph");
+  const { data } = metagraph;
+  return (
+    <>
+      <PageHeader title="Metagraph">
+        Every participant and what it earned
+        {data && (
+          <>
+            {" in "}
+            <EpochLink epoch={data.epoch} />. {formatCount(data.rows.length)} of {formatCount(max_uids)} uids
+            are taken
+          </>
+        )}
+        .
+      </PageHeader>
+      <Async of={metagraph} what="the metagraph">
+        {(snapshot) => <Participants snapshot={snapshot} />}
+      </Async>
+    </>
+  );
+}

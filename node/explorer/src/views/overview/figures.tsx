@@ -1,0 +1,122 @@
+// The stake that secures the subnet, and the emission that it pays.
+import { useApi, useRecentEpochs, useStatus } from "../../api/hooks.ts";
+import type { Payouts } from "../../api/types.ts";
+import { Amount, Async, Bar, Card, Empty, EpochLink, formatPercent, ratio } from "../../ui/index.ts";
+import { stakeOnline } from "./summary.ts";
+
+export function Quorum() {
+  const status = useStatus();
+  const epochs = useRecentEpochs();
+  const { epoch, stake_total_rao: total, stake_to_certify_rao: needed } = status;
+  const online = stakeOnline(status, epochs);
+  const [share, quorum] = [ratio(online, total), ratio(needed, total)];
+  return (
+    <Card title="Stake online" hint="An epoch is certified when more than two thirds of the stake signs it">
+      {epoch === 0 ? (
+        <Empty title="Not measured yet">
+          The first epoch needs <Amount rao={needed} /> of <Amount rao={total} unit />.
+        </Empty>
+      ) : (
+        <>
+          <p class="overview-figure" data-stat="Stake online">
+            <span class="stat-value">{formatPercent(share, 1)}</span>{" "}
+            <span class="muted">
+              took part in <EpochLink epoch={epoch} />
+            </span>
+          </p>
+          <Bar
+            share={share}
+            mark={quorum}
+            color={2}
+            label={`${formatPercent(share, 1)} online; the quorum is ${formatPercent(quorum, 1)}`}
+          />
+          <dl class="overview-legend">
+            {(
+              [
+                ["Online", online, "series-2"],
+                ["Quorum", needed, "legend-mark"],
+                ["Committee", total, "legend-track"],
+              ] as const
+            ).map(([label, rao, key]) => (
+              <div data-fact={label}>
+                <dt class={key}>{label}</dt>
+                <dd>
+                  <Amount rao={rao} decimals={2} unit />
+                </dd>
+              </div>
+            ))}
+          </dl>
+        </>
+      )}
+    </Card>
+  );
+}
+
+const RECIPIENTS = [
+  ["Miners", "miners_rao", "series-1"],
+  ["Validators", "validators_rao", "series-2"],
+  ["Delegators", "delegators_rao", "series-3"],
+  ["Owner", "owner_rao", "series-4"],
+] as const;
+
+function Split({ payouts }: { payouts: Payouts }) {
+  const parts = RECIPIENTS.filter(([, field], index) => index < 2 || Number(payouts[field]) > 0);
+  return (
+    <>
+      <p class="overview-figure" data-stat="Emission">
+        <span class="stat-value">
+          <Amount rao={payouts.emitted_rao} unit />
+        </span>{" "}
+        <span class="muted">
+          paid in <EpochLink epoch={payouts.epoch} />
+        </span>
+      </p>
+      <div class="overview-split">
+        {parts.map(([label, field, color]) => (
+          <span
+            key={label}
+            class={color}
+            style={{ width: `${100 * ratio(payouts[field], payouts.budget_rao)}%` }}
+          />
+        ))}
+      </div>
+      <dl class="overview-legend">
+        {parts.map(([label, field, color]) => (
+          <div key={label} data-fact={label}>
+            <dt class={color}>{label}</dt>
+            <dd>
+              <Amount rao={payouts[field]} unit />
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </>
+  );
+}
+
+export function Emission() {
+  const { budget_rao } = useStatus();
+  const epoch = useRecentEpochs()[0]?.epoch ?? 0;
+  const payouts = useApi<Payouts>(epoch > 0 ? `v1/epochs/${epoch}/payouts` : null, {
+    live: false,
+    keep: true,
+  });
+  return (
+    <Card
+      title="Emission"
+      hint={
+        <>
+          Each epoch pays out up to <Amount rao={budget_rao} unit />
+        </>
+      }
+    >
+      {epoch === 0 ? (
+        <Empty title="Nothing paid yet">Payouts begin once an epoch is certified.</Empty>
+      ) : (
+        <Async of={payouts} what="the payouts">
+          {(data) => <Split payouts={data} />}
+        </Async>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,93 @@
+// The best-paid miners and validators.
+import type { Resource } from "../../api/hooks.ts";
+import type { Metagraph, MetagraphRow, RecentHistory } from "../../api/types.ts";
+import { href } from "../../app/router.ts";
+import {
+  Amount,
+  Async,
+  Card,
+  Empty,
+  Hash,
+  Percent,
+  rewardOf,
+  Table,
+  Trend,
+  TREND_EPOCHS,
+  UidLink,
+  useTrends,
+  type Column,
+} from "../../ui/index.ts";
+
+const SHOWN = 5;
+
+const KINDS = [
+  {
+    role: "miner",
+    title: "Top miners",
+    reward: "Incentive",
+    hint: "By share of the miners' rewards in the last epoch",
+  },
+  {
+    role: "validator",
+    title: "Top validators",
+    reward: "Dividends",
+    hint: "By share of the validators' rewards in the last epoch",
+  },
+];
+
+function best(rows: readonly MetagraphRow[], role: string): MetagraphRow[] {
+  return rows
+    .filter((row) => row.role === role)
+    .sort((a, b) => b[rewardOf(b)] - a[rewardOf(a)] || Number(b.stake_rao) - Number(a.stake_rao))
+    .slice(0, SHOWN);
+}
+
+const columns = (reward: string, history: RecentHistory | undefined): Column<MetagraphRow>[] => [
+  { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare /> },
+  {
+    key: "hotkey",
+    label: "Hotkey",
+    hide: "tablet",
+    render: (row) => <Hash value={row.hotkey} copy={false} />,
+  },
+  {
+    key: reward.toLowerCase(),
+    label: reward,
+    numeric: true,
+    render: (row) => <Percent value={row[rewardOf(row)]} />,
+  },
+  { key: "paid", label: "Paid (units)", numeric: true, render: (row) => <Amount rao={row.paid_rao} /> },
+  {
+    key: "trend",
+    label: `${TREND_EPOCHS} epochs`,
+    numeric: true,
+    render: (row) => <Trend row={row} history={history} />,
+  },
+];
+
+export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
+  const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
+  const history = useTrends(groups.flatMap(({ rows }) => rows));
+  return (
+    <div class="grid-2">
+      {groups.map(({ role, title, reward, hint, rows }) => (
+        <Card title={title} hint={hint} actions={<a href={href("/metagraph", { role })}>All {role}s</a>}>
+          <Async of={metagraph} what={`the ${role}s`}>
+            {() =>
+              rows.length === 0 ? (
+                <Empty title={`No ${role} is registered`} />
+              ) : (
+                <Table
+                  label={title}
+                  columns={columns(reward, history)}
+                  rows={rows}
+                  rowKey={(row) => row.uid}
+                />
+              )
+            }
+          </Async>
+        </Card>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,80 @@
+// What the subnet does and whether it is well, in words.
+import type { Condition } from "../../api/condition.ts";
+import type { EpochSummary, MetagraphRow, Status, Subnet } from "../../api/types.ts";
+import { clean, formatDuration, formatPercent, plural, ratio, shorten } from "../../ui/format.ts";
+import type { Tone } from "../../ui/layout.tsx";
+
+/** The longest task type or model name that is quoted in full, per end. */
+const NAME_ENDS = 24;
+
+const quote = (text: string) => clean(shorten(text, NAME_ENDS));
+
+/** Completes "5 miners compete to …". */
+function work({ task, task_params }: Subnet): string {
+  const model = (task_params as { model?: unknown } | null)?.model;
+  const using = typeof model === "string" ? ` with ${quote(model)}` : "";
+  if (task === "digits") return "recognise handwritten digits";
+  if (task === "chat") return `answer chat requests${using}`;
+  if (task === "embeddings") return `compute text embeddings${using}`;
+  return `answer “${quote(task)}” tasks${using}`;
+}
+
+export function purpose(subnet: Subnet, rows: readonly MetagraphRow[] | undefined): string {
+  if (!rows) return `Miners compete to ${work(subnet)}`;
+  const miners = rows.filter(({ role }) => role === "miner").length;
+  const validators = plural(rows.length - miners, "validator");
+  if (miners === 0) return `This subnet pays miners to ${work(subnet)}, but none has registered yet`;
+  return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}, scored by ${validators}`;
+}
+
+export const mechanism = ({ epoch_ms }: Subnet): string =>
+  `Every ${formatDuration(epoch_ms)}, validators test the miners and agree on a ranking. Better answers earn a larger share of the rewards, and anyone can check each payout.`;
+
+/** The stake that took part in the last epoch. A node that fetched the epoch knows only its signers. */
+export function stakeOnline(status: Status, epochs: readonly EpochSummary[]): bigint {
+  const [seen, signed] = [BigInt(status.stake_seen_rao), BigInt(epochs[0]?.signed_rao ?? 0)];
+  const online = seen > signed ? seen : signed;
+  const total = BigInt(status.stake_total_rao);
+  return online < total ? online : total;
+}
+
+export interface Verdict {
+  tone: Tone;
+  title: string;
+  reason: string;
+}
+
+const TROUBLE: Record<Exclude<Condition, "live">, Verdict> = {
+  connecting: { tone: "neutral", title: "Unknown", reason: "Waiting for the node." },
+  disconnected: { tone: "neutral", title: "Unknown", reason: "The node does not answer." },
+  forked: { tone: "bad", title: "Forked", reason: "Validators certified conflicting results." },
+  halted: { tone: "bad", title: "Unknown", reason: "This node has halted and no longer follows the subnet." },
+  joining: { tone: "neutral", title: "Unknown", reason: "This node is still joining." },
+  catching_up: { tone: "warn", title: "Catching up", reason: "This node has not reached the latest epoch." },
+  waiting: { tone: "neutral", title: "Not started", reason: "The first epoch has not opened." },
+  stalled: { tone: "bad", title: "Stalled", reason: "This node sees no quorum, so nobody is being paid." },
+};
+
+/** Scores reach the ledger this many epochs after genesis at the latest, with commit-reveal. */
+const WARM_UP_EPOCHS = 3;
+
+export function verdict(
+  condition: Condition,
+  status: Status,
+  epochs: readonly EpochSummary[],
+  rows: readonly MetagraphRow[] | undefined,
+): Verdict {
+  if (condition !== "live") return TROUBLE[condition];
+  if (status.epoch === 0)
+    return { tone: "accent", title: "Starting", reason: "The first epoch is under way." };
+  const share = ratio(stakeOnline(status, epochs), status.stake_total_rao);
+  const online = `${formatPercent(share, 0)} of the stake is online`;
+  if (rows && !rows.some(({ role, incentive }) => role === "miner" && incentive > 0)) {
+    return status.epoch <= WARM_UP_EPOCHS
+      ? { tone: "accent", title: "Starting", reason: `${online}; rewards begin with the first scores.` }
+      : { tone: "warn", title: "Idle", reason: `${online}, but no miner earned anything in the last epoch.` };
+  }
+  if (epochs[0]?.missed)
+    return { tone: "warn", title: "Delayed", reason: `${online}, but the last epoch was late.` };
+  return { tone: "ok", title: "Healthy", reason: `${online}, and epochs are being certified.` };
+}
