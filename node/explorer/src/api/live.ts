@@ -67,7 +67,8 @@ export function receive({ status, at }: Update): void {
     closedAt: advanced || last.deadline_in_ms > 0 ? at : before.closedAt,
     replaced: last.subnet === status.subnet ? before.replaced : last.name,
   });
-  due ||= advanced || before.connection === "lost";
+  // For another subnet the views start over, and must not repeat their old requests.
+  due = last.subnet === status.subnet && (due || advanced || before.connection === "lost");
   refreshIfDue();
 }
 

@@ -35,7 +35,9 @@ function LiveIndicator() {
     <div class={`live tone-${tone}`} data-condition={condition} data-epoch={epoch}>
       <span class="live-dot" key={epoch} />
       <strong>{label}</strong>
-      {epoch !== undefined && <span class="muted hide-phone">epoch {epoch} certified</span>}
+      {epoch !== undefined && (
+        <span class="muted hide-phone">{epoch === 0 ? "at genesis" : `epoch ${epoch} certified`}</span>
+      )}
     </div>
   );
 }

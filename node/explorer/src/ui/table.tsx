@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { parseIndex, setQuery, useQuery } from "../app/router.ts";
 import { formatCount } from "./format.ts";
 import { Icon } from "./icon.tsx";
@@ -63,7 +64,7 @@ function Heading<Row>({ column, sort, onSort }: Sorting & { column: Column<Row> 
   const descending = active ? !active.descending : !(column.ascending ?? !column.numeric);
   const order = active && (active.descending ? "descending" : "ascending");
   return (
-    <th scope="col" class={cellClass(column)} title={help} aria-sort={order}>
+    <th scope="col" class={cellClass(column)} data-heading={key} title={help} aria-sort={order}>
       {sortBy && onSort ? (
         <button type="button" onClick={() => onSort({ key, descending })}>
           {label}
@@ -86,10 +87,21 @@ interface TableProps<Row> extends Sorting {
   highlight?: (row: Row) => boolean;
 }
 
+/** Moving a row to its new position takes the focus from its links; this gives it back. */
+function useKeptFocus() {
+  const box = useRef<HTMLDivElement>(null);
+  const focused = document.activeElement;
+  useLayoutEffect(() => {
+    const lost = document.activeElement === document.body && box.current?.contains(focused);
+    if (lost && focused instanceof HTMLElement) focused.focus({ preventScroll: true });
+  });
+  return box;
+}
+
 /** A table that scrolls sideways within its own box. */
 export function Table<Row>({ label, columns, rows, rowKey, highlight, sort, onSort }: TableProps<Row>) {
   return (
-    <div class="table-scroll" role="group" aria-label={label} tabIndex={0}>
+    <div ref={useKeptFocus()} class="table-scroll" role="group" aria-label={label} tabIndex={0}>
       <table class="table" aria-label={label}>
         <thead>
           <tr>

@@ -1,4 +1,4 @@
-import type { MetagraphRow, RecentHistory } from "../../api/types.ts";
+import type { Metagraph, MetagraphRow, RecentHistory } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
@@ -110,20 +110,25 @@ const FIGURES: Column<Row>[] = [
     "Share of its weights left after clipping to consensus",
     "tablet",
   ),
-  {
-    key: "paid",
-    label: "Paid",
-    help: "Units paid in the last epoch, including to delegators",
-    numeric: true,
-    render: (row) => <Amount rao={row.paid_rao} />,
-    sortBy: (row) => BigInt(row.paid_rao),
-  },
 ];
 
+const paidColumn = (decimals: number): Column<Row> => ({
+  key: "paid",
+  label: "Paid",
+  help: "Units paid in the last epoch, including to delegators",
+  numeric: true,
+  render: (row) => <Amount rao={row.paid_rao} decimals={decimals} />,
+  sortBy: (row) => BigInt(row.paid_rao),
+});
+
+/** Above this many uids, payouts are too small to tell apart with four decimals. */
+const MANY_UIDS = 256;
+
 /** The columns that can be sorted by. */
-export const sortableColumns = (epoch: number, ownUid: number | null) => [
+export const sortableColumns = ({ epoch, rows }: Metagraph, ownUid: number | null) => [
   ...identityColumns(epoch, ownUid),
   ...FIGURES,
+  paidColumn(rows.length > MANY_UIDS ? 6 : 4),
 ];
 
 export const trendColumn = (history: RecentHistory | undefined): Column<Row> => ({

@@ -91,7 +91,7 @@ function Filters({ found }: { found: MetagraphRow[] }) {
       <input
         type="search"
         aria-label="Filter by uid, hotkey or coldkey"
-        placeholder="Filter by uid or key"
+        placeholder="Uid or key"
         spellcheck={false}
         value={text}
         onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
@@ -109,11 +109,12 @@ function forPhone(columns: Column<MetagraphRow>[], sort: Sort): Column<Metagraph
   });
 }
 
-function Participants({ snapshot: { epoch, rows } }: { snapshot: Snapshot }) {
+function Participants({ snapshot }: { snapshot: Snapshot }) {
+  const { rows } = snapshot;
   const ownUid = useStatus().uid;
   const [text] = useParam("q");
   const [role] = useChoice("role", ROLES);
-  const columns = sortableColumns(epoch, ownUid);
+  const columns = sortableColumns(snapshot, ownUid);
   const [sort, onSort] = useSort(columns, { key: "paid", descending: true });
   const found = useMemo(() => search(rows, text.trim()), [rows, text]);
   const sorted = useMemo(
@@ -122,6 +123,10 @@ function Participants({ snapshot: { epoch, rows } }: { snapshot: Snapshot }) {
   );
   const [shown, paging] = usePage(sorted, PAGE_SIZE);
   const history = useTrends(shown);
+  const turnPage = (page: number) => {
+    paging.onPage(page);
+    scrollTo(0, 0);
+  };
   return (
     <Card class="metagraph">
       <div class="metagraph-tools">
@@ -143,7 +148,7 @@ function Participants({ snapshot: { epoch, rows } }: { snapshot: Snapshot }) {
           onSort={onSort}
         />
       )}
-      <Pager {...paging} />
+      <Pager {...paging} onPage={turnPage} />
       <p class="hint">
         Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the
         validators'. The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale

@@ -27,13 +27,13 @@ export function Quorum() {
           <Bar
             share={share}
             mark={quorum}
-            color={2}
+
             label={`${formatPercent(share, 1)} online; the quorum is ${formatPercent(quorum, 1)}`}
           />
           <dl class="overview-legend">
             {(
               [
-                ["Online", online, "series-2"],
+                ["Online", online, "series-1"],
                 ["Quorum", needed, "legend-mark"],
                 ["Committee", total, "legend-track"],
               ] as const

@@ -12,7 +12,6 @@ import {
   rewardOf,
   Table,
   Trend,
-  TREND_EPOCHS,
   UidLink,
   useTrends,
   type Column,
@@ -59,7 +58,7 @@ const columns = (reward: string, history: RecentHistory | undefined): Column<Met
   { key: "paid", label: "Paid (units)", numeric: true, render: (row) => <Amount rao={row.paid_rao} /> },
   {
     key: "trend",
-    label: `${TREND_EPOCHS} epochs`,
+    label: "Trend",
     numeric: true,
     render: (row) => <Trend row={row} history={history} />,
   },

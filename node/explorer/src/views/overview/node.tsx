@@ -128,7 +128,7 @@ export function Anchors() {
   const enabled = useNode().anchors;
   const anchors = useApi<AnchorStatus>(enabled ? "v1/anchors" : null);
   return (
-    <Card title="Anchors" hint="Outside records that expose any later rewrite of history">
+    <Card title="Anchors" hint="Records of certified epochs that would expose a rewrite of history">
       {enabled ? (
         <Async of={anchors} what="the anchors">
           {(data) => <AnchorFacts anchors={data} />}
