@@ -1,10 +1,24 @@
 import type { ComponentType } from "preact";
+import { Account } from "../views/account/account.tsx";
+import { Epoch } from "../views/epoch/epoch.tsx";
+import { Epochs } from "../views/epochs/epochs.tsx";
 import { Metagraph } from "../views/metagraph/metagraph.tsx";
+import { Network } from "../views/network/network.tsx";
+import { Operation } from "../views/operation/operation.tsx";
 import { Overview } from "../views/overview/overview.tsx";
+import { Parameters } from "../views/parameters/parameters.tsx";
+import { Participant } from "../views/participant/participant.tsx";
 import type { ViewProps } from "./router.ts";
 
 /** The view of each path. A colon stands for the view's `param`. */
 export const routes: Record<string, ComponentType<ViewProps>> = {
   "/": Overview,
   "/metagraph": Metagraph,
+  "/uid/:": Participant,
+  "/epochs": Epochs,
+  "/epoch/:": Epoch,
+  "/account/:": Account,
+  "/operation/:": Operation,
+  "/network": Network,
+  "/parameters": Parameters,
 };

@@ -1,0 +1,171 @@
+// An epoch's payouts, operations and evidence.
+import type { EpochDetail, Offence, OperationOutcome, ResultRow } from "../../api/types.ts";
+import { href, links } from "../../app/router.ts";
+import {
+  Amount,
+  Card,
+  Empty,
+  EpochLink,
+  Hash,
+  None,
+  Pager,
+  Percent,
+  RoleBadge,
+  sortRows,
+  Table,
+  Text,
+  UidLink,
+  usePage,
+  useSort,
+  type Column,
+} from "../../ui/index.ts";
+import { operationName, Outcome, Signer } from "../operation/parts.tsx";
+import { shareDecimals, validates } from "./matrix.ts";
+
+type Share = "incentive" | "consensus" | "dividends" | "validator_trust";
+
+function shareColumn(
+  key: Share,
+  label: string,
+  ofValidators: boolean,
+  hide: "phone" | "tablet",
+): Column<ResultRow> {
+  const render = (row: ResultRow) =>
+    row[key] > 0 || validates(row) === ofValidators ? (
+      <Percent value={row[key]} decimals={shareDecimals(row[key])} />
+    ) : (
+      <None />
+    );
+  return { key, label, numeric: true, hide, sortBy: (row) => row[key], render };
+}
+
+const role = (row: ResultRow) => (validates(row) ? "validator" : "miner");
+
+function payoutColumns(epoch: number): Column<ResultRow>[] {
+  return [
+    { key: "uid", label: "Uid", sortBy: ({ uid }) => uid, render: ({ uid }) => <UidLink uid={uid} bare /> },
+    { key: "role", label: "Role", sortBy: role, render: (row) => <RoleBadge role={role(row)} /> },
+    {
+      key: "coldkey",
+      label: "Paid to",
+      hide: "tablet",
+      render: ({ coldkey }) => <Hash value={coldkey} href={links.account(coldkey)} copy={false} />,
+    },
+    shareColumn("consensus", "Consensus", false, "tablet"),
+    shareColumn("incentive", "Incentive", false, "phone"),
+    shareColumn("validator_trust", "Validator trust", true, "tablet"),
+    shareColumn("dividends", "Dividends", true, "phone"),
+    {
+      key: "paid",
+      label: "Paid (units)",
+      numeric: true,
+      sortBy: (row) => BigInt(row.paid_rao),
+      render: (row) => <Amount rao={row.paid_rao} />,
+    },
+    {
+      key: "proof",
+      label: "Proof",
+      numeric: true,
+      render: ({ uid, hotkey }) => (
+        <a href={links.verify(epoch, hotkey)} aria-label={`Verify the payout of uid ${uid}`}>
+          Verify
+        </a>
+      ),
+    },
+  ];
+}
+
+export function PayoutsCard({ detail }: { detail: EpochDetail }) {
+  const columns = payoutColumns(detail.epoch);
+  const [sort, setSort] = useSort(columns, { key: "paid", descending: true });
+  const [shown, paging] = usePage(sortRows(detail.rows, columns, sort), 16);
+  return (
+    <Card title="Payouts" hint="A validator’s amount includes its delegators’ part.">
+      <Table
+        label="Payouts"
+        columns={columns}
+        rows={shown}
+        rowKey={({ uid }) => uid}
+        sort={sort}
+        onSort={setSort}
+      />
+      <Pager {...paging} />
+    </Card>
+  );
+}
+
+const Pruned = () => (
+  <Empty title="Pruned from this node">An archive node has the items of this epoch.</Empty>
+);
+
+export function OperationsCard({ detail }: { detail: EpochDetail }) {
+  const [shown, paging] = usePage(detail.operations, 10, "operations");
+  const columns: Column<OperationOutcome>[] = [
+    {
+      key: "id",
+      label: "Id",
+      render: ({ id }) => <Hash value={id} href={links.operation(id)} copy={false} />,
+    },
+    { key: "operation", label: "Operation", render: ({ operation }) => operationName(operation) },
+    {
+      key: "signer",
+      label: "Signer",
+      hide: "phone",
+      render: (row) => <Signer operation={row} rows={detail.rows} />,
+    },
+    { key: "outcome", label: "Outcome", render: ({ outcome }) => <Outcome outcome={outcome} /> },
+  ];
+  const none = detail.items_kept ? (
+    <Empty title="No operations">Nobody registered, staked or transferred in this epoch.</Empty>
+  ) : (
+    <Pruned />
+  );
+  return (
+    <Card title="Operations">
+      {shown.length === 0 ? (
+        none
+      ) : (
+        <Table label="Operations" columns={columns} rows={shown} rowKey={({ id }) => id} />
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}
+
+const SLASHED_KINDS = ["vote", "proposal"];
+
+const EVIDENCE: Column<Offence>[] = [
+  {
+    key: "offender",
+    label: "Offender",
+    render: ({ offender }) => (
+      <Hash value={offender} what="hotkey" href={href(`/uid/${encodeURIComponent(offender)}`)} />
+    ),
+  },
+  { key: "kind", label: "Conflicting", render: ({ kind }) => <Text>{kind.replaceAll("_", " ")}</Text> },
+  { key: "epoch", label: "Epoch", render: ({ epoch }) => <EpochLink epoch={epoch} bare /> },
+  {
+    key: "penalty",
+    label: "Penalty",
+    render: ({ kind }) => (SLASHED_KINDS.includes(kind) ? "Stake slashed" : "Dividends forfeited"),
+  },
+];
+
+export function EvidenceCard({ detail }: { detail: EpochDetail }) {
+  const [shown, paging] = usePage(detail.evidence, 10, "evidence");
+  const none = detail.items_kept ? (
+    <Empty title="No evidence">This epoch proves no case of a validator signing conflicting messages.</Empty>
+  ) : (
+    <Pruned />
+  );
+  return (
+    <Card title="Evidence">
+      {shown.length === 0 ? (
+        none
+      ) : (
+        <Table label="Evidence" columns={EVIDENCE} rows={shown} rowKey={(_, index) => index} />
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}

@@ -1,0 +1,87 @@
+// What each parameter means (docs/spec/manifest.md), by topic.
+import type { ParameterRow } from "../../api/types.ts";
+
+const TOPICS: Record<string, Record<string, string>> = {
+  "Rewards and consensus": {
+    emission: "Paid out in each epoch.",
+    kappa: "Share of the stake that must support a weight.",
+    yuma3_enabled: "Bonds change independently (Yuma3) instead of being normalised.",
+    bonds_moving_avg: "Share of the previous bonds kept in each epoch.",
+    bonds_penalty: "How much clipping also reduces bonds.",
+    liquid_alpha_enabled: "Bonds adjust at a rate that depends on the distance from consensus.",
+    liquid_alpha_consensus_mode: "Which epoch’s consensus liquid alpha uses.",
+    alpha_low: "Lowest rate under liquid alpha.",
+    alpha_high: "Highest rate under liquid alpha.",
+    alpha_sigmoid_steepness: "How sharply liquid alpha moves between those rates.",
+  },
+  Weights: {
+    commit_reveal_weights_enabled: "Weights stay hidden for an epoch, so that they cannot be copied.",
+    reveal_grace: "Extra time to reveal committed weights.",
+    weights_rate_limit: "Shortest interval between a validator’s weights.",
+    activity_cutoff: "Time without weights after which a validator is ignored.",
+    min_allowed_weights: "Fewest miners in a weight vector.",
+    max_weights_limit: "Largest share of a weight vector for one miner.",
+  },
+  "Stake and governance": {
+    max_validators: "Number of validator permits.",
+    stake_threshold: "Smaller stakes do not count.",
+    min_balance: "Least that an account needs to send operations.",
+    unbonding_epochs: "How long unstaked amounts stay locked.",
+    slash_fraction: "Stake lost for signing conflicting votes or proposals.",
+    revision_delay: "Least time from a revision’s approval to its effect.",
+  },
+  Registration: {
+    registration_allowed: "Whether newcomers may register.",
+    max_allowed_uids: "Most participants in the subnet.",
+    max_registrations_per_epoch: "Most newcomers in one epoch.",
+    immunity_period: "How long a newcomer is protected from replacement.",
+    min_non_immune_uids: "With this many unprotected participants or fewer, an immune one is replaced.",
+    min_difficulty: "Least proof of work for a registration.",
+    max_difficulty: "Most proof of work for a registration.",
+    min_burn: "Lowest price of a registration by burn.",
+    max_burn: "Highest price of a registration by burn.",
+  },
+  Timing: {
+    epoch_length: "Time from one epoch to the next.",
+    commit_deadline: "When miners must have committed to their answers.",
+    margin: "Wait before miners reveal their answers.",
+    weights: "When validators publish their weights.",
+    least_window: "Shortest epoch after a late one.",
+    grace: "Wait for further inclusion lists.",
+    propose: "Timeout for a proposal.",
+    vote: "Timeout for a split vote.",
+    delta: "Added to the timeouts in each further round.",
+  },
+};
+
+export interface Described extends ParameterRow {
+  meaning: string;
+}
+
+/** The parameters by topic. Those of a later version come last, without a description. */
+export function byTopic(parameters: readonly ParameterRow[]): [string, Described[]][] {
+  const rest = new Map(parameters.map((row) => [row.name.replace(/^phases\./, ""), row]));
+  const groups = Object.entries(TOPICS).map(([topic, meanings]): [string, Described[]] => [
+    topic,
+    Object.entries(meanings).flatMap(([name, meaning]) => {
+      const row = rest.get(name);
+      rest.delete(name);
+      return row ? { ...row, meaning } : [];
+    }),
+  ]);
+  groups.push(["Other", [...rest.values()].map((row) => ({ ...row, meaning: "" }))]);
+  return groups.filter(([, rows]) => rows.length > 0);
+}
+
+/** A short unit for a value; for a fraction, its percentage. */
+export function unitOf({ unit, value }: ParameterRow): string {
+  const percent = (whole: number) => `= ${Number(((Number(value) / whole) * 100).toFixed(1))}%`;
+  if (unit.startsWith("u16 fraction")) return percent(65_535);
+  if (unit === "millionths") return percent(1_000_000);
+  if (unit.startsWith("thousandths")) return `${percent(1_000)} of the epoch`;
+  if (["true or false", "duration", "mode"].includes(unit)) return "";
+  const name = unit.replace(/,.*/, "");
+  return Number(value) === 1 && name !== "units"
+    ? name.replace(/ies$/, "y").replace(/(?<=sh)es$|s$/, "")
+    : name;
+}

@@ -1,0 +1,170 @@
+// The subnet's rules: parameters in force, the task's settings and pending revisions.
+import { useApi, useSubnet } from "../../api/hooks.ts";
+import type { InForce, ParameterRow, Revisions } from "../../api/types.ts";
+import { useChoice } from "../../app/router.ts";
+import {
+  Async,
+  Badge,
+  Card,
+  Code,
+  Empty,
+  Fact,
+  Facts,
+  formatBytes,
+  formatPercent,
+  PageHeader,
+  plural,
+  Segmented,
+  Table,
+  Text,
+  type Column,
+} from "../../ui/index.ts";
+import { byTopic, unitOf, type Described } from "./catalogue.ts";
+import "./parameters.css";
+import { RevisionsCard } from "./revisions.tsx";
+
+const changed = ({ text, genesis }: ParameterRow) => text !== genesis;
+
+function Name({ name, meaning }: Described) {
+  return (
+    <div class="wrap">
+      <code>
+        <Text>{name}</Text>
+      </code>
+      <p class="hint">{meaning}</p>
+    </div>
+  );
+}
+
+function Value(row: Described) {
+  return (
+    <div class="wrap">
+      <data value={String(row.value)}>
+        <strong>
+          <Text>{row.text}</Text>
+        </strong>
+      </data>{" "}
+      <span class="muted">
+        <Text>{unitOf(row)}</Text>
+      </span>
+      {changed(row) && (
+        <p class="hint">
+          <Badge tone="accent">Changed</Badge> from <Text>{row.genesis}</Text>
+        </p>
+      )}
+    </div>
+  );
+}
+
+function columns(owned: boolean): Column<Described>[] {
+  return [
+    { key: "name", label: "Parameter", render: (row) => <Name {...row} /> },
+    { key: "value", label: "Value", render: (row) => <Value {...row} /> },
+    {
+      key: "class",
+      label: "Revised by",
+      hide: "phone",
+      render: (row) => (owned && row.class === "owner" ? "Owner or validators" : "Validators"),
+    },
+  ];
+}
+
+function TaskCard({ task_params, task_params_genesis }: InForce) {
+  const subnet = useSubnet();
+  const [now, genesis] = [JSON.stringify(task_params, null, 2), JSON.stringify(task_params_genesis, null, 2)];
+  return (
+    <div class="grid-2">
+      <Card title="Task" hint="Fixed when the subnet was created.">
+        <Facts>
+          <Fact label="Type">
+            <Text>{subnet.task}</Text>
+          </Fact>
+          <Fact label="Scorer">
+            <Text>{subnet.scorer}</Text>
+          </Fact>
+          <Fact label="Batch size">{plural(subnet.batch_size, "task")} per validator and epoch</Fact>
+          <Fact label="Moving average">The latest score counts {formatPercent(subnet.alpha / 1e6, 1)}</Fact>
+          <Fact label="Score power">
+            Weight = score<sup>{subnet.score_power}</sup>, normalised
+          </Fact>
+          <Fact label="Largest input">{formatBytes(subnet.max_input_bytes)}</Fact>
+        </Facts>
+      </Card>
+      <Card
+        title="Task params"
+        hint="Passed to every miner’s and validator’s worker."
+        actions={now !== genesis && <Badge tone="accent">Changed</Badge>}
+      >
+        {task_params === null ? (
+          <Empty title="No task params">This subnet’s manifest defines none.</Empty>
+        ) : (
+          <Code label="Task params in force">{now}</Code>
+        )}
+        {now !== genesis && (
+          <details>
+            <summary>At genesis</summary>
+            <Code label="Task params at genesis">{genesis}</Code>
+          </details>
+        )}
+      </Card>
+    </div>
+  );
+}
+
+function Topics({ parameters }: { parameters: ParameterRow[] }) {
+  const owned = useSubnet().owner !== null;
+  if (parameters.length === 0)
+    return (
+      <Card>
+        <Empty title="No parameter has changed">All of them have the values of the manifest.</Empty>
+      </Card>
+    );
+  return (
+    <>
+      {byTopic(parameters).map(([topic, rows]) => (
+        <Card key={topic} title={topic} class="parameter-topic">
+          <Table
+            label={topic}
+            columns={columns(owned)}
+            rows={rows}
+            rowKey={({ number }) => number}
+            highlight={changed}
+          />
+        </Card>
+      ))}
+    </>
+  );
+}
+
+export function Parameters() {
+  const inForce = useApi<InForce>("v1/parameters");
+  const revisions = useApi<Revisions>("v1/revisions");
+  const [show, setShow] = useChoice("show", ["all", "changed"]);
+  const revised = inForce.data?.parameters.filter(changed) ?? [];
+  const options = [
+    { value: "all", label: "All" },
+    { value: "changed", label: `Changed since genesis (${revised.length})` },
+  ] as const;
+  return (
+    <>
+      <PageHeader
+        title="Parameters"
+        actions={<Segmented label="Parameters to show" options={options} value={show} onChange={setShow} />}
+      >
+        The rules that every node applies{inForce.data && ` in epoch ${inForce.data.epoch}`}. They begin with
+        the manifest’s values, and only a revision changes them.
+      </PageHeader>
+      <Async of={revisions} what="the revisions">
+        {(all) => <RevisionsCard all={all} />}
+      </Async>
+      <Async of={inForce} what="the parameters">
+        {(data) => (
+          <>
+            <Topics parameters={show === "all" ? data.parameters : revised} />
+            <TaskCard {...data} />
+          </>
+        )}
+      </Async>
+    </>
+  );
+}

@@ -1,0 +1,160 @@
+// Proposed changes to the parameters, and how far their approval is.
+import type { ChangeRow, RevisionRow, Revisions } from "../../api/types.ts";
+import { links } from "../../app/router.ts";
+import {
+  Amount,
+  Badge,
+  Bar,
+  Card,
+  Code,
+  Empty,
+  EpochLink,
+  Fact,
+  Facts,
+  formatPercent,
+  Hash,
+  plural,
+  ratio,
+  Table,
+  Text,
+  type Column,
+} from "../../ui/index.ts";
+
+const CHANGES: Column<ChangeRow>[] = [
+  {
+    key: "name",
+    label: "Parameter",
+    render: ({ name }) => (
+      <code class="wrap">
+        <Text>{name}</Text>
+      </code>
+    ),
+  },
+  { key: "from", label: "In force", numeric: true, render: ({ from }) => <Text>{from}</Text> },
+  {
+    key: "to",
+    label: "Proposed",
+    numeric: true,
+    render: ({ to }) => (
+      <strong>
+        <Text>{to}</Text>
+      </strong>
+    ),
+  },
+];
+
+const account = (coldkey: string) => (
+  <Hash key={coldkey} value={coldkey} href={links.account(coldkey)} copy={false} />
+);
+
+interface RevisionProps {
+  revision: RevisionRow;
+  all: Revisions;
+}
+
+function Progress({
+  revision: { support_rao, approvals },
+  all: { needed_rao, committee_rao },
+}: RevisionProps) {
+  return (
+    <>
+      <Fact label="Support">
+        <div class="revision-support">
+          <span>
+            <Amount rao={support_rao} decimals={2} /> of the <Amount rao={needed_rao} decimals={2} unit />{" "}
+            needed
+          </span>
+          <Bar share={ratio(support_rao, committee_rao)} mark={ratio(needed_rao, committee_rao)} color={2} />
+          <span class="hint">
+            {formatPercent(ratio(support_rao, committee_rao), 1)} of the stake approves; it takes more than
+            2/3.
+          </span>
+        </div>
+      </Fact>
+      {approvals.length > 0 && (
+        <Fact label="Approved by">
+          <div class="row">{approvals.map(({ coldkey }) => account(coldkey))}</div>
+        </Fact>
+      )}
+    </>
+  );
+}
+
+function Revision({ revision, all }: RevisionProps) {
+  const { id, proposer, proposed_at, decided_at, effective, lapses_at, changes, task_params } = revision;
+  const byOwner = revision.class === "owner" && proposer === all.owner;
+  const earliest = Math.max(effective, all.epoch + all.revision_delay);
+  return (
+    <div class="revision">
+      <div class="row">
+        <h3>Revision {id}</h3>
+        {decided_at === null ? (
+          <Badge tone="warn">Waiting for approval</Badge>
+        ) : (
+          <Badge tone="ok">Approved</Badge>
+        )}
+      </div>
+      <div class="grid-2">
+        <div>
+          {changes.length > 0 ? (
+            <Table
+              label={`Changes of revision ${id}`}
+              columns={CHANGES}
+              rows={changes}
+              rowKey={({ number }) => number}
+            />
+          ) : (
+            <>
+              <p class="hint">Replaces the task params with:</p>
+              <Code label={`Task params of revision ${id}`}>{JSON.stringify(task_params, null, 2)}</Code>
+            </>
+          )}
+        </div>
+        <Facts>
+          <Fact label="Proposed">
+            By {account(proposer)} in <EpochLink epoch={proposed_at} />
+          </Fact>
+          {byOwner ? (
+            <Fact label="Support">The owner decides this alone.</Fact>
+          ) : (
+            <Progress revision={revision} all={all} />
+          )}
+          {decided_at === null ? (
+            <Fact label="Takes effect" hint={`Without approval, it lapses after epoch ${lapses_at}.`}>
+              In epoch {earliest} at the earliest
+            </Fact>
+          ) : (
+            <Fact
+              label="Takes effect"
+              hint={`${plural(Math.max(0, effective - all.epoch), "epoch")} from now; approved in epoch ${decided_at}.`}
+            >
+              In epoch {effective}
+            </Fact>
+          )}
+        </Facts>
+      </div>
+    </div>
+  );
+}
+
+export function RevisionsCard({ all }: { all: Revisions }) {
+  const hint =
+    all.owner === null ? (
+      "This subnet has no owner, so every change needs validators with more than 2/3 of the stake."
+    ) : (
+      <>
+        The owner, {account(all.owner)}, may change some parameters alone. Validators with more than 2/3 of
+        the stake may change any.
+      </>
+    );
+  return (
+    <Card title="Pending revisions" hint={hint}>
+      {all.revisions.length === 0 && (
+        <Empty title="No revision is pending">A proposal appears here until it takes effect or lapses.</Empty>
+      )}
+      {all.revisions.map((revision) => (
+        <Revision key={revision.id} revision={revision} all={all} />
+      ))}
+    </Card>
+  );
+}

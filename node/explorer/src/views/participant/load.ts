@@ -1,0 +1,57 @@
+// Loads one participant together with the epoch that its figures come from.
+import { get } from "../../api/client.ts";
+import type {
+  EpochDetail,
+  Explanation,
+  InForce,
+  Metagraph,
+  MetagraphRow,
+  NodeInfo,
+  Registration,
+  ResultRow,
+} from "../../api/types.ts";
+import { hasResult, optional } from "../epoch/load.ts";
+import { buildMatrix, type Matrix } from "../epoch/matrix.ts";
+
+/** The participant's part in the latest epoch. */
+export interface Standing {
+  result: ResultRow;
+  detail: EpochDetail;
+  matrix: Matrix;
+}
+
+export interface Profile {
+  epoch: number;
+  row: MetagraphRow;
+  /** All participants. */
+  rows: MetagraphRow[];
+  /** Absent at genesis, and in the epoch of its registration. */
+  standing?: Standing;
+  explanation?: Explanation;
+  registration?: Registration;
+  /** The parameters in force, by name, as encoded in a revision. */
+  rules: ReadonlyMap<string, number>;
+}
+
+/** Null if no participant has this uid or hotkey. */
+export async function loadProfile(
+  key: number | string,
+  node: NodeInfo,
+  signal: AbortSignal,
+): Promise<Profile | null> {
+  const { epoch, rows } = await get<Metagraph>("v1/metagraph", signal);
+  const row = rows.find(({ uid, hotkey }) => uid === key || hotkey === key);
+  if (!row) return null;
+  const paid = hasResult(epoch, node) && row.registered_at < epoch;
+  const explained = paid && epoch >= node.items_from;
+  const [detail, explanation, registration, { parameters }] = await Promise.all([
+    paid ? optional<EpochDetail>(`v1/epochs/${epoch}`, signal) : undefined,
+    explained ? optional<Explanation>(`v1/epochs/${epoch}/explain?uid=${row.uid}`, signal) : undefined,
+    node.registry ? undefined : optional<Registration>("v1/registration", signal),
+    get<InForce>("v1/parameters", signal),
+  ]);
+  const result = detail?.rows.find(({ hotkey }) => hotkey === row.hotkey);
+  const standing = detail && result && { result, detail, matrix: buildMatrix(detail) };
+  const rules = new Map(parameters.map(({ name, value }) => [name, Number(value)]));
+  return { epoch, row, rows, standing, explanation, registration, rules };
+}

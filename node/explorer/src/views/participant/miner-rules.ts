@@ -1,0 +1,165 @@
+// Why a miner earned what it did, and what would raise it (docs/spec/yuma.md and tasks.md).
+import type { Subnet } from "../../api/types.ts";
+import { formatFraction, formatPercent, plural, sumRao } from "../../ui/format.ts";
+import {
+  clippedPart,
+  formatShare,
+  influenceOf,
+  setsConsensus,
+  shareOf,
+  validates,
+  type Validator,
+} from "../epoch/matrix.ts";
+import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
+import type { Standing } from "./load.ts";
+
+type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal">;
+
+const named = (validators: Validator[]) => nameUids(validators.map(({ result }) => result.uid));
+const stakeOf = (validators: Validator[]) =>
+  `${formatPercent(influenceOf(validators), 1)} of the active stake`;
+const counted = ({ matrix }: Standing) => matrix.validators.filter(({ influence }) => influence > 0);
+
+function weighed(standing: Standing): Finding {
+  const all = counted(standing);
+  const shares = all.map((one) => shareOf(one, standing.result)).filter((share) => share > 0);
+  const title = `${shares.length} of ${plural(all.length, "active validator")} gave it weight`;
+  if (shares.length === 0)
+    return { title, text: "A miner is paid only for the weight that validators give it." };
+  const [least, most] = [formatShare(Math.min(...shares)), formatShare(Math.max(...shares))];
+  const range = least === most ? least : `between ${least} and ${most}`;
+  return {
+    title,
+    text: `Each validator divides its weight among the miners by their scores. This miner received ${range}.`,
+  };
+}
+
+function agreed(standing: Standing, { kappa }: Rules): Finding {
+  const { result } = standing;
+  const title = `Its consensus weight is ${formatShare(result.consensus)}`;
+  const rule = `That is the highest weight that ${formatFraction(kappa, 0)} of the active stake supports.`;
+  if (result.consensus === 0) {
+    const backers = counted(standing).filter((one) => shareOf(one, result) > 0);
+    return { title, text: `${rule} Validators with ${stakeOf(backers)} gave it any.` };
+  }
+  const setters = counted(standing).filter((one) => setsConsensus(one, result));
+  return { title, text: setters.length > 0 ? `${rule} It was set by ${named(setters)}.` : rule };
+}
+
+function clipped(standing: Standing): Finding | undefined {
+  const { result } = standing;
+  const above = counted(standing).filter((one) => clippedPart(one, result) > 0);
+  if (above.length === 0) return undefined;
+  const weighted = (part: typeof shareOf) =>
+    counted(standing).reduce((sum, one) => sum + one.influence * part(one, result), 0);
+  return {
+    title: `Clipping removed ${formatPercent(weighted(clippedPart) / weighted(shareOf), 1)} of its weight`,
+    text: `Weight above the consensus does not count, and ${named(above)} gave more.`,
+  };
+}
+
+function paid({ result, detail }: Standing): Finding {
+  const pool = sumRao(detail.rows.filter((row) => !validates(row)).map((row) => row.paid_rao));
+  return {
+    title: `It earned ${units(result.paid_rao)}`,
+    text: `The weights that count, averaged by stake and compared with all other miners’, give it an incentive of ${formatShare(result.incentive)}. That is its share of the ${units(pool)} paid to miners.`,
+  };
+}
+
+function missingValidators(standing: Standing): Finding | undefined {
+  const silent = counted(standing).filter(
+    (one) => one.shares.size > 0 && shareOf(one, standing.result) === 0,
+  );
+  if (silent.length === 0) return undefined;
+  return {
+    title: "Get a score from every validator",
+    text: `It has no weight from ${named(silent)}, with ${stakeOf(silent)}. Either its answers do not arrive there in time, or they score 0. On the miner’s node, “ganglion doctor” and the round report show which.`,
+    urgent: true,
+  };
+}
+
+function nextRank({ result, detail }: Standing, { score_power }: Rules): Finding | undefined {
+  if (result.incentive === 0) return undefined;
+  const others = detail.rows
+    .filter((row) => !validates(row) && row.uid !== result.uid)
+    .sort((a, b) => b.incentive - a.incentive);
+  const next = others.findLast(({ incentive }) => incentive > result.incentive);
+  const power = score_power === 1 ? "in proportion to scores" : `scores raised to the power ${score_power}`;
+  if (!next) {
+    const [second] = others;
+    if (!second)
+      return {
+        title: "It is the only miner",
+        text: "It already receives everything that is paid to miners.",
+      };
+    const lead =
+      second.incentive === result.incentive
+        ? `It is level with uid ${second.uid}`
+        : `The next miner, uid ${second.uid}, has an incentive of ${formatShare(second.incentive)}`;
+    return {
+      title: "No miner earns more",
+      text: `${lead}. Weights are relative and are ${power}, so only a larger lead in score raises its pay.`,
+    };
+  }
+  const factor = next.incentive / result.incentive;
+  const gain = (times: number) =>
+    times >= 3
+      ? `${times.toFixed(1)} times as high`
+      : `${formatPercent(Math.max(0.001, times - 1), 1)} higher`;
+  return {
+    title: `Score about ${gain(factor ** (1 / score_power))} to catch uid ${next.uid}`,
+    text: `That miner is one rank up, with an incentive of ${formatShare(next.incentive)} and ${units(next.paid_rao)} paid. The estimate assumes that other scores stay the same, and that weights are ${power}.`,
+  };
+}
+
+function majority(standing: Standing, { kappa }: Rules): Finding | undefined {
+  const { result } = standing;
+  const above = counted(standing).filter((one) => clippedPart(one, result) > 0);
+  const nearest = counted(standing)
+    .filter((one) => one.shares.size > 0 && clippedPart(one, result) === 0)
+    .sort((a, b) => shareOf(b, result) - shareOf(a, result));
+  if (above.length === 0 || nearest.length === 0) return undefined;
+  return {
+    title: "Improve where its weight is lowest",
+    text: `More weight from ${named(above)} would be clipped. The consensus rises only when ${formatFraction(kappa, 0)} of the active stake gives more; ${formatPercent(influenceOf(above), 1)} does now. The others are ${named(nearest)}.`,
+  };
+}
+
+function delay({ alpha, commit_reveal }: Rules): Finding {
+  const half = Math.max(1, Math.ceil(Math.log(0.5) / Math.log(1 - alpha / 1e6)));
+  return {
+    title: "Allow time for a change to show",
+    text: `Scores are moving averages, so half of an improvement shows after ${plural(half, "epoch")}.${commit_reveal ? " Commit-reveal delays the weights by one more." : ""}`,
+  };
+}
+
+export function assessMiner(standing: Standing, rules: Rules): Assessment {
+  if (!standing.detail.items_kept) {
+    return { reasons: [paid(standing)], advice: present([nextRank(standing, rules), delay(rules)]) };
+  }
+  if (counted(standing).every(({ shares }) => shares.size === 0)) {
+    return {
+      reasons: [
+        {
+          title: "No active validator had weights in effect",
+          text: "Without weights, no miner is paid. This is normal in a subnet’s first epochs, and it also happens if no miner has answered for a long time.",
+        },
+      ],
+      advice: [
+        {
+          title: "Keep answering tasks",
+          text: "Miners are paid as soon as validators have scored them and their weights count.",
+        },
+      ],
+    };
+  }
+  return {
+    reasons: present([weighed(standing), agreed(standing, rules), clipped(standing), paid(standing)]),
+    advice: present([
+      missingValidators(standing),
+      nextRank(standing, rules),
+      majority(standing, rules),
+      delay(rules),
+    ]),
+  };
+}

@@ -1,0 +1,95 @@
+// One participant, by uid or hotkey: what it earns, and why.
+import { useApi, useLoad, useNode, useStatus } from "../../api/hooks.ts";
+import type { MetagraphRow, Rounds } from "../../api/types.ts";
+import { href, parseIndex, type ViewProps } from "../../app/router.ts";
+import { Async, Badge, Card, Empty, Hash, Notice, PageHeader, RoleBadge, Text } from "../../ui/index.ts";
+import { Answers } from "./answers.tsx";
+import { HistoryCard } from "./history.tsx";
+import { loadProfile, type Profile } from "./load.ts";
+import "./participant.css";
+import { replacementRisk } from "./replacement.ts";
+import { RoundsCard } from "./rounds.tsx";
+import { Headline, MembershipCard } from "./summary.tsx";
+import { WeightsGiven, WeightsReceived } from "./weights.tsx";
+
+const ROUNDS = "v1/rounds?limit=6";
+
+function Badges({ row, own }: { row: MetagraphRow; own: boolean }) {
+  const validator = row.role === "validator";
+  return (
+    <>
+      <RoleBadge role={row.role} />
+      {own && <Badge tone="accent">This node</Badge>}
+      {validator && !row.permit && <Badge tone="warn">No permit</Badge>}
+      {validator && !row.active && <Badge tone="warn">Inactive</Badge>}
+    </>
+  );
+}
+
+function Registered({ profile, own }: { profile: Profile; own: boolean }) {
+  const { row, epoch, standing } = profile;
+  const full = useNode().access === "full";
+  const rounds = useApi<Rounds>(own && full ? ROUNDS : null);
+  const risk = replacementRisk(profile);
+  return (
+    <>
+      {risk?.urgent && (
+        <Notice tone="warn" title={`${risk.title}.`}>
+          {risk.text}
+        </Notice>
+      )}
+      <Headline {...profile} />
+      <Answers profile={profile} rounds={rounds.data} />
+      <HistoryCard row={row} epoch={epoch} />
+      {standing &&
+        (row.role === "validator" ? (
+          <WeightsGiven standing={standing} />
+        ) : (
+          <WeightsReceived standing={standing} />
+        ))}
+      {own && <RoundsCard rounds={rounds} />}
+      <MembershipCard profile={profile} />
+    </>
+  );
+}
+
+function Unregistered({ uid }: { uid: number | null }) {
+  return (
+    <Card>
+      <Empty title={uid === null ? "No participant has this hotkey" : `No participant has uid ${uid}`}>
+        It has never been registered, or its participant has left. The{" "}
+        <a href={href("/metagraph")}>metagraph</a> lists all current ones.
+      </Empty>
+    </Card>
+  );
+}
+
+export function Participant({ param }: ViewProps) {
+  const node = useNode();
+  const { hotkey } = useStatus();
+  const asked = parseIndex(param);
+  const profile = useLoad(param, (signal) => loadProfile(asked ?? param, node, signal));
+  const row = profile.data?.row;
+  const uid = row?.uid ?? asked;
+  const own = row?.hotkey === hotkey;
+  return (
+    <>
+      <PageHeader
+        title={uid === null ? "Participant" : `Uid ${uid}`}
+        eyebrow={<a href={href("/metagraph")}>All participants</a>}
+        badges={row && <Badges row={row} own={own} />}
+      >
+        {row && <Hash value={row.hotkey} what="hotkey" />}
+        {own && node.worker_name !== null && (
+          <>
+            {" "}
+            runs <Text>{node.worker_name}</Text>
+          </>
+        )}
+      </PageHeader>
+      <Async of={profile} what="the participant">
+        {(data) => (data ? <Registered profile={data} own={own} /> : <Unregistered uid={asked} />)}
+      </Async>
+    </>
+  );
+}

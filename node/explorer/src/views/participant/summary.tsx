@@ -1,0 +1,109 @@
+// A participant's headline figures, keys and membership.
+import { links } from "../../app/router.ts";
+import {
+  Amount,
+  Badge,
+  Card,
+  EpochLink,
+  Fact,
+  Facts,
+  formatAmount,
+  formatCount,
+  Hash,
+  Percent,
+  plural,
+  Stat,
+  Stats,
+} from "../../ui/index.ts";
+import { shareDecimals } from "../epoch/matrix.ts";
+import type { Profile } from "./load.ts";
+import { replacementRisk } from "./replacement.ts";
+
+export function Headline({ row, rows, epoch }: Profile) {
+  const miners = rows.filter(({ role }) => role === "miner").length;
+  const share = (value: number) => <Percent value={value} decimals={shareDecimals(value)} />;
+  return (
+    <Stats>
+      <Stat label="Paid" hint={`In epoch ${epoch}`}>
+        <Amount rao={row.paid_rao} unit />
+      </Stat>
+      {row.role === "validator" ? (
+        <>
+          <Stat label="Dividends" hint="Of validator rewards">
+            {share(row.dividends)}
+          </Stat>
+          <Stat label="Stake" hint={`${formatAmount(row.delegated_rao, 2)} units delegated`}>
+            <Amount rao={row.stake_rao} decimals={2} unit />
+          </Stat>
+          <Stat label="Validator trust" hint="Weight left after clipping">
+            {share(row.validator_trust)}
+          </Stat>
+        </>
+      ) : (
+        <>
+          <Stat label="Incentive" hint="Of miner rewards">
+            {share(row.incentive)}
+          </Stat>
+          <Stat label="Rank" hint={`Of ${plural(miners, "miner")}`}>
+            {formatCount(row.rank ?? miners)}
+          </Stat>
+          <Stat label="Consensus" hint="Median weight, by stake">
+            {share(row.consensus)}
+          </Stat>
+        </>
+      )}
+    </Stats>
+  );
+}
+
+export function MembershipCard({ profile }: { profile: Profile }) {
+  const { row, epoch } = profile;
+  const risk = replacementRisk(profile);
+  return (
+    <Card title="Keys and membership">
+      <Facts>
+        <Fact label="Hotkey" hint="Signs its work.">
+          <Hash value={row.hotkey} what="hotkey" full />
+        </Fact>
+        <Fact label="Coldkey" hint="Receives its rewards.">
+          <Hash value={row.coldkey} what="coldkey" href={links.account(row.coldkey)} full />
+        </Fact>
+        <Fact label="Registered">
+          {row.registered_at === 0 ? (
+            "At genesis"
+          ) : (
+            <>
+              In <EpochLink epoch={row.registered_at} />
+            </>
+          )}
+        </Fact>
+        <Fact label="Immunity">
+          {row.immune_until > epoch + 1 ? "Ends" : "Ended"} with epoch{" "}
+          {Math.max(row.registered_at, row.immune_until - 1)}
+        </Fact>
+        {risk && (
+          <Fact label="Risk of replacement" hint={risk.text}>
+            <Badge tone={risk.urgent ? "bad" : "neutral"}>{risk.title}</Badge>
+          </Fact>
+        )}
+        {row.role === "validator" && (
+          <>
+            <Fact label="Permit">{row.permit ? "Yes: it may set weights" : "No"}</Fact>
+            <Fact label="Last weights">
+              {row.last_update > row.registered_at ? (
+                <>
+                  From <EpochLink epoch={row.last_update} />
+                </>
+              ) : (
+                "None yet"
+              )}
+            </Fact>
+            <Fact label="Take" hint="The owner’s share of what delegated stake earns.">
+              <Percent value={row.take} />
+            </Fact>
+          </>
+        )}
+      </Facts>
+    </Card>
+  );
+}
