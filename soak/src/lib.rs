@@ -13,6 +13,7 @@ mod disk;
 mod figures;
 mod floods;
 mod footprint;
+mod generate;
 mod history;
 mod kills;
 mod latency;
@@ -47,9 +48,17 @@ use crate::report::Report;
 #[command(name = "ganglion-soak", version, max_term_width = 100)]
 struct Cli {
     #[command(subcommand)]
-    trial: Trial,
+    action: Action,
     #[command(flatten)]
     options: Options,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    #[command(flatten)]
+    Trial(Trial),
+    /// Write the data directory of a node with a long history, for benchmarks
+    Generate(generate::Generate),
 }
 
 /// Options common to all trials.
@@ -183,15 +192,18 @@ pub fn run() -> ExitCode {
         };
     }
     let cli = Cli::parse();
-    let held = match cli.trial {
-        Trial::All => each(cli.options.jobs),
-        trial => one(trial, &cli.options).map(|report| report.held()),
+    let (name, held) = match cli.action {
+        Action::Generate(options) => ("generate", generate::run(&options).map(|()| true)),
+        Action::Trial(Trial::All) => (Trial::All.name(), each(cli.options.jobs)),
+        Action::Trial(trial) => {
+            (trial.name(), one(trial, &cli.options).map(|report| report.held()))
+        }
     };
     match held {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("{}: {error:#}", cli.trial.name());
+            eprintln!("{name}: {error:#}");
             ExitCode::from(2)
         }
     }

@@ -1,0 +1,196 @@
+//! A subnet whose validators all commit and reveal a weight for every miner in every epoch.
+
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use ed25519_dalek::SigningKey;
+use ganglion_consensus::ledger::{State, execute};
+use ganglion_subnet::Commit;
+use ganglion_types::sign::{hotkey_of, tagged_hash};
+use ganglion_types::{
+    Body, Certificate, Coldkey, Cut, Digest, Epoch, EpochBundle, GenesisParticipant,
+    Hyperparameters, Item, ItemId, Manifest, Operation, Phases, Rao, RegistryOp, Role, Round,
+    TaskSpec, Vote, VoteType, WeightCommit, WeightReveal, seed,
+};
+
+/// Epochs after which a validator registers a new seed chain.
+const CHAIN_EPOCHS: u64 = 4_096;
+
+/// Bytes that depend only on a purpose and two numbers.
+fn derive(purpose: &str, first: u64, second: u64) -> Digest {
+    tagged_hash("ganglion soak", &[purpose.as_bytes(), &first.to_be_bytes(), &second.to_be_bytes()])
+}
+
+fn key(purpose: &str, uid: u16) -> SigningKey {
+    SigningKey::from_bytes(derive(purpose, uid.into(), 0).as_bytes())
+}
+
+/// The tail of a seed chain, and the elements for the epochs after it.
+fn chain(uid: u16, epoch: u64) -> Vec<Digest> {
+    let start = derive("seed", uid.into(), epoch);
+    let mut elements: Vec<Digest> = (0..=CHAIN_EPOCHS)
+        .scan(start, |at, _| Some(std::mem::replace(at, seed::step(at))))
+        .collect();
+    elements.reverse();
+    elements
+}
+
+struct Validator {
+    uid: u16,
+    key: SigningKey,
+    chain: Vec<Digest>,
+    /// Opens the commit of the last epoch.
+    reveal: Option<WeightReveal>,
+}
+
+pub(super) struct Subnet {
+    validators: Vec<Validator>,
+    miners: std::ops::Range<u16>,
+}
+
+impl Subnet {
+    pub(super) fn new(validators: u16, miners: u16) -> Self {
+        let validator =
+            |uid| Validator { uid, key: key("hot", uid), chain: chain(uid, 0), reveal: None };
+        Self {
+            validators: (0..validators).map(validator).collect(),
+            miners: validators..validators + miners,
+        }
+    }
+
+    pub(super) fn manifest(&self) -> Manifest {
+        let participant = |uid: u16| {
+            let validator = self.validators.get(usize::from(uid));
+            GenesisParticipant {
+                hotkey: hotkey_of(&key("hot", uid)),
+                coldkey: Coldkey::new(key("cold", uid).verifying_key().to_bytes()),
+                role: if validator.is_some() { Role::Validator } else { Role::Miner },
+                stake: Rao::new(
+                    validator.map_or(0, |_| (1_000 + u64::from(uid) * 20) * Rao::PER_UNIT),
+                ),
+                seed_tail: validator.map(|validator| validator.chain[0]),
+            }
+        };
+        let defaults = Hyperparameters::default();
+        Manifest {
+            name: "generated".into(),
+            salt: [0; 16],
+            genesis_time: 1_700_000_000_000,
+            epoch_ms: 10_000,
+            phases: Phases::default(),
+            task: TaskSpec::default(),
+            hyperparameters: Hyperparameters {
+                max_allowed_uids: defaults.max_allowed_uids.max(self.miners.end),
+                max_validators: defaults.max_validators.max(self.miners.start),
+                ..defaults
+            },
+            participants: (0..self.miners.end).map(participant).collect(),
+            accounts: Vec::new(),
+            owner: None,
+            parent: None,
+            registry: None,
+        }
+    }
+
+    /// Decides and executes the next epoch.
+    pub(super) fn close(&mut self, state: &State) -> anyhow::Result<Commit> {
+        let epoch = state.next_epoch();
+        let miners = self.miners.clone();
+        let signed = self.validators.iter_mut().flat_map(|one| one.items(state, miners.clone()));
+        let mut items: Vec<Item> = signed.collect();
+        items.sort_by_key(Item::id);
+        let list =
+            |one: &Validator| ItemId::new(*derive("list", one.uid.into(), epoch.get()).as_bytes());
+        let mut lists: Vec<ItemId> = self.validators.iter().map(list).collect();
+        lists.sort_unstable();
+        let time = state.chain().time + state.timing().epoch_ms;
+        let executed = execute(state, time, &items).context("the ledger refused the items")?;
+        let cut = Cut {
+            subnet: *state.subnet(),
+            epoch,
+            prev: state.head(),
+            lists,
+            items: items.iter().map(Item::id).collect(),
+            time,
+            registry: Digest::ZERO,
+            result_root: executed.roots.result_root,
+            state_root: executed.roots.state_root,
+            next_committee_root: executed.roots.next_committee_root,
+        };
+        let (id, certificate) = (cut.id(), self.certificate(&cut));
+        let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let next = executed.into_state(id);
+        let rows = next.changed_rows(state);
+        let bundle = EpochBundle { cut, certificate, items };
+        Ok(Commit { bundle, id, rows, result, receipts, state: Arc::new(next) })
+    }
+
+    fn certificate(&self, cut: &Cut) -> Certificate {
+        let (epoch, round, id) = (cut.epoch, Round::new(0), cut.id());
+        let sign = |one: &Validator| {
+            let vote =
+                Vote::sign(&cut.subnet, VoteType::Precommit, epoch, round, Some(id), &one.key);
+            (vote.signer, vote.signature)
+        };
+        let mut signatures: Vec<_> = self.validators.iter().map(sign).collect();
+        signatures.sort_unstable_by_key(|(signer, _)| *signer);
+        Certificate { epoch, round, cut: id, signatures }
+    }
+}
+
+impl Validator {
+    fn items(&mut self, state: &State, miners: std::ops::Range<u16>) -> Vec<Item> {
+        let (subnet, epoch, signer) = (*state.subnet(), state.next_epoch(), hotkey_of(&self.key));
+        let position = (epoch.get() - 1) % CHAIN_EPOCHS + 1;
+        let reveal = WeightReveal {
+            signer,
+            mechid: 0,
+            epoch,
+            seq: epoch.get() * 2 + 1,
+            committer: signer,
+            entries: weights(self.uid, epoch, miners),
+            score_root: derive("scores", self.uid.into(), epoch.get()),
+            salt: derive("salt", self.uid.into(), epoch.get()),
+            task_preimage: self.chain[position as usize],
+        };
+        let commitment = reveal.commitment(&subnet);
+        let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get() * 2, commitment };
+        let mut bodies = vec![Body::WeightCommit(commit)];
+        bodies.extend(self.reveal.replace(reveal).map(Body::WeightReveal));
+        if position == CHAIN_EPOCHS {
+            self.chain = chain(self.uid, epoch.get());
+            bodies.push(Body::RegistryOp(RegistryOp {
+                signer: *signer.as_bytes(),
+                nonce: epoch.get() / CHAIN_EPOCHS - 1,
+                valid_until: epoch,
+                operation: Operation::Serve {
+                    role: Role::Validator,
+                    seed_tail: Some(self.chain[0]),
+                },
+            }));
+        }
+        bodies.into_iter().map(|body| Item::sign(subnet, body, &self.key)).collect()
+    }
+}
+
+/// Each miner's quality rises and falls at its own pace, and each validator sees it with noise.
+fn weights(validator: u16, epoch: Epoch, miners: std::ops::Range<u16>) -> Vec<(u16, u16)> {
+    let mix = |value: u64| {
+        value
+            .wrapping_mul(0x9e37_79b9_7f4a_7c15)
+            .rotate_left(29)
+            .wrapping_mul(0xbf58_476d_1ce4_e5b9)
+            >> 32
+    };
+    let score = |miner: u16| {
+        let own = mix(miner.into());
+        let period = 1_000 + own % 4_000;
+        let drift = ((epoch.get() + own) % period).abs_diff(period / 2) * 8_000 / period;
+        let noise = mix(epoch.get() << 32 | u64::from(validator) << 16 | u64::from(miner)) % 600;
+        (miner, 500 + own % 9_000 + drift + noise)
+    };
+    let scores: Vec<(u16, u64)> = miners.map(score).collect();
+    let best = scores.iter().map(|(_, score)| *score).max().unwrap_or(1);
+    let scale = |score: u64| u16::try_from(score * 65_535 / best).unwrap_or(u16::MAX);
+    scores.into_iter().map(|(miner, score)| (miner, scale(score))).collect()
+}
