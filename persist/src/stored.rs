@@ -43,6 +43,14 @@ impl StoredResult {
         let tables = tables.as_deref().map(decode_tables).unwrap_or_default();
         Ok(Self { header, rows, tables })
     }
+
+    /// Only the encoded header, which costs one row instead of one per uid.
+    ///
+    /// # Errors
+    /// The store failed.
+    pub fn read_header(reader: &Reader, epoch: Epoch) -> Result<Option<Vec<u8>>, StoreError> {
+        reader.result(epoch.get(), HEADER)
+    }
 }
 
 /// The rows under which a decided epoch's result is stored.

@@ -3,11 +3,13 @@
 //! [`types`] is the contract shared by the server, the command line and the testnet. [`Client`]
 //! uses it to query a node.
 
+pub mod about;
 mod accounts;
 mod amount;
 mod anchors;
 mod client;
 mod explanation;
+pub mod history;
 mod ledger;
 mod miners;
 mod registry;

@@ -42,11 +42,34 @@ pub(super) fn load(
     state: &State,
     epoch: Epoch,
 ) -> Result<Option<Decided>, ApiError> {
-    let Some(cut) = reader.cut(epoch.get())? else {
+    load_with(reader, state, epoch, result)
+}
+
+/// Like [`load`], without the result's rows.
+pub(super) fn load_summary(
+    reader: &Reader,
+    state: &State,
+    epoch: Epoch,
+) -> Result<Option<Decided>, ApiError> {
+    load_with(reader, state, epoch, |reader, epoch| {
+        let Some(bytes) = StoredResult::read_header(reader, epoch)? else {
+            return result(reader, epoch);
+        };
+        let header = ResultHeader::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))?;
+        Ok(EpochResult { header, rows: Vec::new() })
+    })
+}
+
+fn load_with(
+    reader: &Reader,
+    state: &State,
+    epoch: Epoch,
+    result: fn(&Reader, Epoch) -> Result<EpochResult, ApiError>,
+) -> Result<Option<Decided>, ApiError> {
+    let Some(cut) = cut(reader, epoch)? else {
         // Genesis follows from the manifest, even before it is stored.
         return Ok(state.genesis_cut().filter(|cut| cut.epoch == epoch).map(genesis));
     };
-    let cut: Cut = decode(&cut)?;
     if epoch == Epoch::GENESIS {
         return Ok(Some(genesis(cut)));
     }
@@ -60,10 +83,57 @@ fn genesis(cut: Cut) -> Decided {
     Decided { id: cut.id(), cut, certificate: None, result: EpochResult::default() }
 }
 
+/// The cut of a stored epoch.
+pub(super) fn cut(reader: &Reader, epoch: Epoch) -> Result<Option<Cut>, ApiError> {
+    reader.cut(epoch.get())?.as_deref().map(decode).transpose()
+}
+
+fn corrupt(epoch: Epoch) -> ApiError {
+    ApiError::internal(&format!("the stored result of epoch {epoch} is corrupt"))
+}
+
+/// One uid's row of a stored result.
+pub(super) fn result_row(
+    reader: &Reader,
+    epoch: Epoch,
+    uid: Uid,
+) -> Result<Option<ResultRow>, ApiError> {
+    let bytes = reader.result(epoch.get(), uid.get())?;
+    bytes.map(|bytes| ResultRow::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))).transpose()
+}
+
+/// The oldest epoch whose result is stored; one after `last` if there is none.
+pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
+    let is_stored = |epoch| Ok(StoredResult::read_header(reader, Epoch::new(epoch))?.is_some());
+    first_stored(1, last.next().get(), is_stored)
+}
+
+/// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was mended from
+/// one, holds the later epochs only, and genesis.
+pub(super) fn first_stored(
+    from: u64,
+    last: u64,
+    is_held: impl Fn(u64) -> Result<bool, ApiError>,
+) -> Result<u64, ApiError> {
+    if from >= last || is_held(from)? {
+        return Ok(from);
+    }
+    let (mut missing, mut held) = (from, last);
+    while held - missing > 1 {
+        let middle = missing.midpoint(held);
+        if is_held(middle)? {
+            held = middle;
+        } else {
+            missing = middle;
+        }
+    }
+    Ok(held)
+}
+
 /// The result of a decided epoch.
 pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
     let StoredResult { header, rows, .. } = StoredResult::read(reader, epoch)?;
-    let broken = || ApiError::internal(&format!("the stored result of epoch {epoch} is corrupt"));
+    let broken = || corrupt(epoch);
     let rows: Vec<ResultRow> = rows
         .iter()
         .map(|(_, bytes)| ResultRow::from_bytes(bytes).ok_or_else(broken))
@@ -180,4 +250,21 @@ impl Search {
 /// Decodes what this node wrote itself.
 fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
     T::from_bytes(bytes, usize::MAX).map_err(|error| ApiError::internal(&error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_page_begins_with_the_first_epoch_that_is_held() {
+        for begins in [1, 2, 129, 296, 300] {
+            let is_held = |epoch| Ok(epoch == 0 || epoch >= begins);
+            for from in [0, 1, 2, 128, 129, 130, 295, 300] {
+                let expected = if from == 0 { 0 } else { from.max(begins) };
+                assert_eq!(first_stored(from, 300, is_held).unwrap(), expected, "{from}, {begins}");
+            }
+        }
+        assert_eq!(first_stored(301, 300, |_| Ok(false)).unwrap(), 301);
+    }
 }

@@ -31,6 +31,10 @@ impl ApiError {
         Self::new(StatusCode::BAD_REQUEST, message)
     }
 
+    pub(super) fn forbidden(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::FORBIDDEN, message)
+    }
+
     pub(super) fn not_found(message: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, message)
     }
@@ -82,6 +86,7 @@ const fn code_of(status: StatusCode) -> Code {
     match status {
         StatusCode::BAD_REQUEST => Code::BAD_REQUEST,
         StatusCode::UNAUTHORIZED => Code::UNAUTHORIZED,
+        StatusCode::FORBIDDEN => Code::FORBIDDEN,
         StatusCode::NOT_FOUND => Code::NOT_FOUND,
         StatusCode::CONFLICT => Code::CONFLICT,
         StatusCode::GONE => Code::GONE,

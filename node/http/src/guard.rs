@@ -1,18 +1,18 @@
-//! Middleware for every request: host check, body and concurrency limits, timeout, and JSON errors.
+//! Middleware for every request: access check, body and concurrency limits, timeout, and JSON errors.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
 use axum::extract::{ConnectInfo, MatchedPath, Request, State};
-use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use ganglion_gateway::{Client, Gateway};
 use tokio::sync::Semaphore;
 
 use super::BODY_BYTES_MAX;
+use super::access::{Access, Hosts};
 use super::error::{ApiError, word_of};
 use super::listen::Connection;
 
@@ -54,14 +54,23 @@ pub(super) async fn check(
     request: Request,
     next: Next,
 ) -> Response {
-    if let Some(gateway) = guard.gateway.as_ref().filter(|_| Gateway::handles(request.uri().path()))
-    {
-        return to_gateway(gateway, &guard.hosts, request).await;
+    let matched = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+    let (path, route) = (request.uri().path(), matched.unwrap_or("none").to_owned());
+    let access = guard.hosts.check(request.uri(), request.headers());
+    let host_is_allowed = access.is_ok();
+    let access = access.and_then(|access| {
+        access.check(request.method(), matched.unwrap_or(path)).map(|()| access)
+    });
+    // The gateway words its own refusal of a host name.
+    let gateway = guard.gateway.as_ref().filter(|_| access.is_ok() || !host_is_allowed);
+    if let Some(gateway) = gateway.filter(|_| Gateway::handles(path)) {
+        return to_gateway(gateway, host_is_allowed, request).await;
     }
-    let route = request.extensions().get::<MatchedPath>();
-    let route = route.map_or("none", MatchedPath::as_str).to_owned();
     let answering = ganglion_services::metrics::Answering::begin();
-    let response = admit(&guard, request, next).await;
+    let response = match access {
+        Ok(access) => admit(&guard, access, request, next).await,
+        Err(error) => error.into_response(),
+    };
     let status = response.status();
     // A node that is not ready says so with an error's status, as probes want it.
     let refused = (status.is_client_error() || status.is_server_error()) && route != "/readyz";
@@ -69,25 +78,27 @@ pub(super) async fn check(
     response
 }
 
-fn connection(request: &Request) -> Option<Connection> {
+pub(super) fn connection(request: &Request) -> Option<Connection> {
     request.extensions().get::<ConnectInfo<Connection>>().map(|info| info.0.clone())
 }
 
 /// Hands a request to the gateway, which has its own limits and its own shape of errors.
-pub(super) async fn to_gateway(gateway: &Gateway, hosts: &Hosts, request: Request) -> Response {
+pub(super) async fn to_gateway(
+    gateway: &Gateway,
+    host_is_allowed: bool,
+    request: Request,
+) -> Response {
     let connection = connection(&request);
     let client = Client {
         is_local: connection.as_ref().is_some_and(|connection| connection.is_local),
-        host_is_allowed: hosts.check(request.uri(), request.headers()).is_ok(),
+        host_is_allowed,
         keep_open: &|| Box::new(connection.as_ref().map(|connection| connection.slot.begin_call())),
     };
     gateway.respond(request, client).await
 }
 
-async fn admit(guard: &Guard, request: Request, next: Next) -> Response {
-    if let Err(error) = guard.hosts.check(request.uri(), request.headers()) {
-        return error.into_response();
-    }
+async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) -> Response {
+    request.extensions_mut().insert(access);
     // Whether the process lives and does its part must be told even when it is busy: both come from memory.
     // Metrics are made for all who wait at once, so that waiting for them takes no place.
     if matches!(request.uri().path(), "/healthz" | "/readyz" | "/metrics") {
@@ -208,48 +219,6 @@ pub(super) async fn read_json<T: serde::de::DeserializeOwned>(
         .map_err(|error| ApiError::bad_request(format!("invalid request body: {error}")))
 }
 
-/// Names this server answers to.
-///
-/// A browser on this machine can be led here by a page whose own name was made to resolve to our
-/// address; it then sends that name. An address in the header cannot have come about that way.
-#[derive(Clone, Debug)]
-pub(super) struct Hosts {
-    names: Vec<String>,
-}
-
-impl Hosts {
-    pub(super) fn new(names: &[String]) -> Self {
-        Self { names: names.iter().map(|name| name.to_ascii_lowercase()).collect() }
-    }
-
-    fn check(&self, uri: &Uri, headers: &HeaderMap) -> Result<(), ApiError> {
-        let header = headers.get(header::HOST).and_then(|value| value.to_str().ok());
-        let Some(authority) = uri.authority().map(|name| name.as_str()).or(header) else {
-            return Err(ApiError::bad_request("the request has no Host header"));
-        };
-        if self.admits(authority) {
-            return Ok(());
-        }
-        Err(ApiError::new(
-            StatusCode::MISDIRECTED_REQUEST,
-            "host name not allowed: use the node's IP address or localhost, or add the name to the setting api_hosts",
-        ))
-    }
-
-    fn admits(&self, authority: &str) -> bool {
-        let host = host_of(authority).trim_end_matches('.').to_ascii_lowercase();
-        host == "localhost" || host.parse::<IpAddr>().is_ok() || self.names.contains(&host)
-    }
-}
-
-/// The host of `host`, `host:port`, `[v6]` or `[v6]:port`.
-fn host_of(authority: &str) -> &str {
-    if let Some(rest) = authority.strip_prefix('[') {
-        return rest.split(']').next().unwrap_or("");
-    }
-    authority.rsplit_once(':').map_or(authority, |(host, _)| host)
-}
-
 #[cfg(test)]
 mod tests {
     use axum::Router;
@@ -262,7 +231,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_probe_is_answered_while_every_place_is_taken() {
-        let guard = Arc::new(Guard::new(Hosts::new(&[]), BODY_BYTES_MAX, None));
+        let guard =
+            Arc::new(Guard::new(Hosts::new(&[], &Default::default()), BODY_BYTES_MAX, None));
         let all = u32::try_from(REQUESTS_MAX).unwrap();
         let _held = guard.requests.try_acquire_many(all).expect("all are free");
         let routes = ["/healthz", "/readyz", "/v1/status"];
@@ -279,26 +249,6 @@ mod tests {
             let mut answer = String::new();
             stream.read_to_string(&mut answer).await.unwrap();
             assert!(answer.starts_with(&format!("HTTP/1.1 {status}")), "{route}: {answer}");
-        }
-    }
-
-    #[test]
-    fn addresses_and_own_names_are_hosts_and_others_are_not() {
-        let hosts = Hosts::new(&["Node-1.example".into()]);
-        for good in [
-            "127.0.0.1",
-            "127.0.0.1:7880",
-            "[::1]:7880",
-            "[::1]",
-            "LOCALHOST:1",
-            "localhost.",
-            "10.0.0.7:80",
-            "node-1.example:7880",
-        ] {
-            assert!(hosts.admits(good), "{good}");
-        }
-        for bad in ["", "evil.example", "127.0.0.1.evil.example:7880", "localhost.evil", "[evil]"] {
-            assert!(!hosts.admits(bad), "{bad}");
         }
     }
 }

@@ -14,6 +14,7 @@ use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
 use ganglion_types::{Coldkey, Rao};
 
+use super::access::Access;
 use super::{App, Shared, WorkerHealth};
 
 /// Above what the driver may take for one thing: the close of a large epoch, a write to a busy disk.
@@ -50,22 +51,32 @@ fn life(still: Duration) -> (StatusCode, &'static str) {
     )
 )]
 pub(super) async fn ready(State(app): Shared) -> impl IntoResponse {
-    let ready = look(&app);
+    let ready = readiness(&app, Access::Full);
     let status = if ready.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(ready))
 }
 
 /// The same for metrics.
 pub(super) fn is_ready(app: &App) -> bool {
-    look(app).ready
+    readiness(app, Access::Full).ready
 }
 
-fn look(app: &App) -> Ready {
+/// Public callers get no text that a worker or the file system produced, which may contain paths or
+/// secrets.
+pub(super) fn readiness(app: &App, access: Access) -> Ready {
     let peers = app.context.network.peers();
     let connected = peers.iter().filter(|peer| peer.connected).count();
     let view = &app.context.view;
-    let mut ready = judge(&app.now(), view.still(), connected, &(app.context.worker)());
-    if let Some((epoch, problems)) = view.rounds().last_problems() {
+    let (mut now, mut worker) = (app.now(), (app.context.worker)());
+    if access.is_public() {
+        let withheld = || "details are not published".to_owned();
+        now.storage = now.storage.map(|_| withheld());
+        if let WorkerHealth::Failing { reason } = &mut worker {
+            *reason = withheld();
+        }
+    }
+    let mut ready = judge(&now, view.still(), connected, &worker);
+    if let Some((epoch, problems)) = view.rounds().last_problems().filter(|_| !access.is_public()) {
         let warning = |problem: RoundProblem| format!("round {epoch}: {}", problem.message);
         ready.warnings.extend(problems.into_iter().map(warning));
     }

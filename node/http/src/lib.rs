@@ -4,25 +4,27 @@
 //! server's dependencies. `v1` has one file per resource; `docs/API.md` is the reference.
 //!
 //! ```text
-//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (host, body, permits, time)          ─► route
+//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (access, body, permits, time)        ─► route
 //!                                                                  view ── store ── driver ┘
 //! ```
 //! By default the server listens on loopback only. The host check and the required content type of
 //! a `POST` reject cross-site browser requests. Routes that change node state require the
 //! [`ApiToken`].
 
+mod access;
+mod committees;
 mod epochs;
 mod error;
 mod guard;
 mod health;
 mod listen;
 mod rendering;
+mod server;
 mod slots;
 mod submissions;
 mod token;
 mod v1;
 
-use std::future::Future;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -36,7 +38,6 @@ use axum::routing::get;
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
-use ganglion_gateway::Gateway;
 pub use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
 pub use ganglion_services::submit::{Submit, SubmitError};
@@ -45,20 +46,14 @@ use ganglion_storage::Reader;
 pub use health::stranded_text;
 pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
-use tokio::net::TcpListener;
+pub use server::{Server, router, serve, serve_with};
 
 use self::rendering::Rendering;
 
 /// Bytes of a request's body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
-/// Connections at a time, besides those of calls to miners.
-const CONNECTIONS_MAX: usize = 256;
-/// Silence after which a connection is closed.
-const SILENCE_MAX: Duration = Duration::from_secs(75);
 /// Time from one scrape to the next: one takes some 8 ms of a core, and anybody may ask.
 const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
-/// Time for open requests once the node stops.
-const FAREWELL: Duration = Duration::from_secs(2);
 /// File in the data directory with the address that is served, for a port that was 0.
 const ADDRESS_FILE: &str = "api.addr";
 
@@ -131,9 +126,23 @@ pub(crate) struct App {
     /// Executing epochs again takes a core and the memory of a state: one at a time.
     auditing: Arc<tokio::sync::Semaphore>,
     scraping: Rendering,
+    events: v1::events::Events,
+    genesis: std::sync::OnceLock<Option<committees::Genesis>>,
 }
 
 impl App {
+    fn new(context: Context) -> Arc<Self> {
+        Arc::new(Self {
+            context,
+            submissions: submissions::Submissions::default(),
+            replayed: v1::outcomes::Replayed::default(),
+            auditing: Arc::new(tokio::sync::Semaphore::new(1)),
+            scraping: Rendering::new(SCRAPE_PAUSE),
+            events: v1::events::Events::new(),
+            genesis: std::sync::OnceLock::new(),
+        })
+    }
+
     fn now(&self) -> Snapshot {
         self.context.view.now()
     }
@@ -171,84 +180,6 @@ impl App {
 
 type Shared = State<Arc<App>>;
 
-/// Serves until `shutdown` is done; requests that are under way then get two seconds.
-///
-/// # Errors
-/// If the socket cannot be served at all.
-pub async fn serve(
-    listener: TcpListener,
-    context: Context,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    serve_with(listener, context, Router::new(), shutdown).await
-}
-
-/// Like [`serve`], with `extra` routes. They pass the same host check and limits as the built-in ones.
-///
-/// # Errors
-/// If the socket cannot be served at all.
-///
-/// # Panics
-/// If an extra route collides with a built-in one.
-pub async fn serve_with(
-    listener: TcpListener,
-    context: Context,
-    extra: Router,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    run(listener, router_with(context, extra, None), shutdown).await
-}
-
-/// Like [`serve_with`], with the OpenAI routes of `gateway`, which have limits of their own. A
-/// `public` listener serves those routes only.
-///
-/// # Errors
-/// If a socket cannot be served at all.
-pub async fn serve_with_gateway(
-    (listener, public): (TcpListener, Option<TcpListener>),
-    context: Context,
-    (extra, gateway): (Router, Gateway),
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    let shutdown = futures::FutureExt::shared(shutdown);
-    let state = Arc::new((gateway.clone(), guard::Hosts::new(&context.hosts)));
-    let private = run(listener, router_with(context, extra, Some(gateway)), shutdown.clone());
-    let Some(public) = public else { return private.await };
-    let only = async |State(state): State<Arc<(Gateway, guard::Hosts)>>, request| {
-        guard::to_gateway(&state.0, &state.1, request).await
-    };
-    tokio::try_join!(private, run(public, Router::new().fallback(only).with_state(state), shutdown))
-        .map(drop)
-}
-
-async fn run(
-    listener: TcpListener,
-    router: Router,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    let router = router.into_make_service_with_connect_info::<listen::Connection>();
-    let listener =
-        listen::Bounded::new(listener, (CONNECTIONS_MAX, listen::callers_max()), SILENCE_MAX);
-    let (stopping, stopped) = tokio::sync::oneshot::channel();
-    let signal = async move {
-        shutdown.await;
-        // The other end is below, and lives as long as the server.
-        let _ = stopping.send(());
-    };
-    let serving = axum::serve(listener, router).with_graceful_shutdown(signal).into_future();
-    let late = async {
-        if stopped.await.is_ok() {
-            tokio::time::sleep(FAREWELL).await;
-        } else {
-            std::future::pending::<()>().await;
-        }
-    };
-    tokio::select! {
-        served = serving => served,
-        () = late => Ok(()),
-    }
-}
-
 /// Notes in the data directory where the API is served, so that commands find a port that the system
 /// chose.
 ///
@@ -264,32 +195,18 @@ pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
     std::fs::read_to_string(data_dir.join(ADDRESS_FILE)).ok()?.trim().parse().ok()
 }
 
-/// The server's routes behind its request guard, without a listener.
-pub fn router(context: Context) -> Router {
-    router_with(context, Router::new(), None)
-}
-
-fn router_with(context: Context, extra: Router, gateway: Option<Gateway>) -> Router {
-    let task_body_bytes = v1::tasks::body_bytes(&context.view.state());
-    let guard =
-        Arc::new(guard::Guard::new(guard::Hosts::new(&context.hosts), task_body_bytes, gateway));
-    let app = Arc::new(App {
-        context,
-        submissions: submissions::Submissions::default(),
-        replayed: v1::outcomes::Replayed::default(),
-        auditing: Arc::new(tokio::sync::Semaphore::new(1)),
-        scraping: Rendering::new(SCRAPE_PAUSE),
-    });
+/// The built-in routes and `extra`, without a guard.
+fn routes(app: &Arc<App>, extra: Router) -> Router {
     Router::new()
         .route("/healthz", get(health::live))
         .route("/readyz", get(health::ready))
         .route("/metrics", get(metrics))
-        .nest("/v1", v1::router(&app))
+        .merge(ganglion_explorer::router())
+        .nest("/v1", v1::router(app))
         .fallback(unknown_route)
         .method_not_allowed_fallback(wrong_method)
-        .with_state(app)
+        .with_state(Arc::clone(app))
         .merge(extra)
-        .layer(axum::middleware::from_fn_with_state(guard, guard::check))
 }
 
 /// All metrics of the process.

@@ -78,6 +78,12 @@ impl NodeRecord {
     }
 }
 
+/// A line with the address of the observer's explorer, or else of the first node's.
+pub(crate) fn explorer_url<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> Option<String> {
+    let node = nodes.min_by_key(|node| node.role != Role::Observer)?;
+    Some(format!("Explorer: {}/", node.api()))
+}
+
 /// A file in the directory of a testnet's node. Without it no node misbehaves.
 pub const MARKER: &str = "testnet-node";
 

@@ -1,7 +1,7 @@
 //! The HTTP interface over a real ledger and store.
 
 use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use ganglion::api::types::{
@@ -22,7 +22,11 @@ const MAX: u16 = u16::MAX;
 
 /// Sends bytes as they are; status, head and body of the answer.
 fn raw(world: &World, request: &str) -> (u16, String, String) {
-    let mut stream = TcpStream::connect(world.address).unwrap();
+    raw_at(world.address, request)
+}
+
+pub(crate) fn raw_at(address: SocketAddr, request: &str) -> (u16, String, String) {
+    let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     // The server may refuse, and close, before it has read a large body.
     let _ = stream.write_all(request.as_bytes());
@@ -49,7 +53,11 @@ pub(crate) fn post(world: &World, path: &str, kind: &str, body: &str) -> (u16, S
     )
 }
 
-fn refusal((status, head, body): (u16, String, String), expected: u16, code: &str) -> String {
+pub(crate) fn refusal(
+    (status, head, body): (u16, String, String),
+    expected: u16,
+    code: &str,
+) -> String {
     assert_eq!(status, expected, "{head}\n{body}");
     assert!(head.contains("content-type: application/json"), "{head}");
     let error: ErrorBody = serde_json::from_str(&body).expect("errors have one form");
@@ -200,7 +208,7 @@ fn whoever_changes_the_nodes_state_shows_its_token() {
 #[test]
 fn every_refusal_has_one_form() {
     let world = World::new(&[50], 1);
-    refusal(get(&world, "/"), 404, "not_found");
+    refusal(get(&world, "/nothing"), 404, "not_found");
     refusal(get(&world, "/v1/nothing"), 404, "not_found");
     let message = refusal(get(&world, "/v1/epochs/7"), 404, "not_found");
     assert!(message.contains("its latest epoch is 0"), "{message}");

@@ -257,12 +257,19 @@ const LAYERS: &[Layer] = &[
         build: &[],
     },
     Layer {
+        name: "ganglion-explorer",
+        ours: &[],
+        others: &["axum", "blake3", "flate2"],
+        build: &[],
+    },
+    Layer {
         name: "ganglion-http",
         ours: &[
             "ganglion-api",
             "ganglion-base",
             "ganglion-config",
             "ganglion-consensus",
+            "ganglion-explorer",
             "ganglion-gateway",
             "ganglion-persist",
             "ganglion-services",
@@ -276,6 +283,7 @@ const LAYERS: &[Layer] = &[
             "futures",
             "hex",
             "metrics-exporter-prometheus",
+            "prost",
             "rustix",
             "serde",
             "serde_json",
@@ -433,12 +441,14 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-soak",
-        // Of the others what a start reports of a data directory.
+        // The protocol crates inspect and generate data directories.
         ours: &[
             "ganglion",
+            "ganglion-consensus",
             "ganglion-p2p",
             "ganglion-persist",
             "ganglion-storage",
+            "ganglion-subnet",
             "ganglion-types",
         ],
         // Keys and a runtime of its own are the attacker's of `floods`.
@@ -586,7 +596,8 @@ fn is_ours(name: &str) -> bool {
 fn features(of: &str, arguments: &[&str]) -> String {
     let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
     let output = Command::new(env!("CARGO"))
-        .args(["tree", "--offline", "--edges", "features,normal,build,dev"])
+        // Not offline: optional features need crates that the default build has not downloaded.
+        .args(["tree", "--locked", "--edges", "features,normal,build,dev"])
         .args(["--invert", of, "--manifest-path"])
         .arg(manifest)
         .args(arguments)

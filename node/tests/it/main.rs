@@ -15,6 +15,7 @@ mod doctor;
 mod driver;
 mod errors;
 mod explained;
+mod explorer;
 mod forward;
 mod frames;
 mod hostile;

@@ -16,14 +16,14 @@ impl Document {
         Self(serde_json::from_str(text).unwrap())
     }
 
-    /// Methods and paths.
-    fn operations(&self) -> Vec<(String, String)> {
+    /// Methods and paths, without the event stream, whose response never ends.
+    pub(crate) fn operations(&self) -> Vec<(String, String)> {
         let paths = self.0["paths"].as_object().unwrap();
         let methods = |(path, item): (&String, &Value)| {
             let methods = item.as_object().unwrap().keys();
             methods.map(|method| (method.clone(), path.clone())).collect::<Vec<_>>()
         };
-        paths.iter().flat_map(methods).collect()
+        paths.iter().filter(|(path, _)| *path != "/v1/events").flat_map(methods).collect()
     }
 
     /// The schema of an answer, with all that it refers to.
@@ -57,7 +57,7 @@ impl Document {
     }
 }
 
-fn document(world: &World) -> Document {
+pub(crate) fn document(world: &World) -> Document {
     let (status, head, text) = get(world, "/v1/openapi.json");
     assert_eq!(status, 200);
     assert!(head.contains("content-type: application/json"), "{head}");
@@ -65,11 +65,12 @@ fn document(world: &World) -> Document {
 }
 
 /// A path of the document with what stands for its parameters here.
-fn filled(path: &str, operation: &str) -> String {
+pub(crate) fn filled(path: &str, operation: &str) -> String {
     let values = [
         ("{epoch}", "2".to_owned()),
         ("{hotkey}", hotkey(3).to_string()),
         ("{coldkey}", coldkey(3).to_string()),
+        ("{participant}", "3".to_owned()),
         ("{stage}", "participants".to_owned()),
         ("{id}", operation.to_owned()),
     ];

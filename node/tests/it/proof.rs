@@ -427,6 +427,17 @@ fn good_files(world: &World) -> Files {
     files
 }
 
+/// Writes the files and their verdicts for the explorer's browser tests.
+fn export(dir: &Path, files: &Files, checkpoint: &str) {
+    std::fs::create_dir_all(dir).unwrap();
+    let entries = files.iter().enumerate().map(|(number, (name, (bytes, code)))| {
+        std::fs::write(dir.join(number.to_string()), bytes).unwrap();
+        json!({"file": number.to_string(), "name": name, "code": code})
+    });
+    let index = json!({"checkpoint": checkpoint, "files": entries.collect::<Vec<_>>()});
+    std::fs::write(dir.join("index.json"), index.to_string()).unwrap();
+}
+
 #[test]
 fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason() {
     let world = lived();
@@ -449,6 +460,9 @@ fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason()
     }
     assert_eq!(wrong, [], "name, code given, code expected");
     let believed = format!("{}:{}", checkpoint.epoch, checkpoint.cut.to_hex());
+    if let Some(dir) = std::env::var_os("GANGLION_TEST_PROOFS") {
+        export(Path::new(&dir), &files, &believed);
+    }
     let opinions = second_opinions(dir.path(), ["--checkpoint", &believed]);
     let Some(opinions) = opinions else { return };
     assert_eq!(opinions.len(), files.len());

@@ -10,6 +10,7 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion::api::Client;
 use ganglion::api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use ganglion::config::Explorer;
 use ganglion::http::{
     self, ApiToken, AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError,
     WorkerHealth,
@@ -471,6 +472,17 @@ impl World {
         let address = bound.local_addr().unwrap();
         runtime.spawn(http::serve(bound, self.context.clone(), std::future::pending()));
         address
+    }
+
+    /// A server that publishes the explorer: the addresses of its API and of its second listener.
+    pub(crate) fn publishing(&self, explorer: Explorer) -> (SocketAddr, SocketAddr) {
+        let runtime = self.runtime.as_ref().unwrap();
+        let bind = || runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
+        let (api, public) = (bind(), bind());
+        let addresses = (api.local_addr().unwrap(), public.local_addr().unwrap());
+        let server = http::Server::new(self.context.clone()).with_explorer(explorer, Some(public));
+        runtime.spawn(server.serve(api, std::future::pending()));
+        addresses
     }
 
     /// What was stored.

@@ -4,6 +4,7 @@
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
 mod anchor;
+mod explorer;
 mod reach;
 mod redact;
 mod resolve;
@@ -18,6 +19,7 @@ pub use anchor::{
     AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
 };
 pub use anchor::{contract, genesis};
+pub use explorer::Explorer;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
@@ -228,6 +230,9 @@ impl Diagnose for ConfigError {
 }
 
 fn flag_name(key: &str) -> String {
-    let is_list = matches!(key, "bootnodes" | "api_hosts" | "cors_origins" | "audit_gateways");
+    let is_list = matches!(
+        key,
+        "bootnodes" | "api_hosts" | "explorer_hosts" | "cors_origins" | "audit_gateways"
+    );
     key.strip_suffix('s').filter(|_| is_list).unwrap_or(key).replace('_', "-")
 }

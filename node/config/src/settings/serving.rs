@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::explorer::Explorer;
 use super::resolve::{Resolver, number, time};
 use super::table::{Setting, setting};
 
@@ -160,6 +161,7 @@ pub struct Serving {
     pub cors_origins: Vec<String>,
     pub audit_gateways: Vec<String>,
     pub audit_token_file: Option<PathBuf>,
+    pub explorer: Explorer,
     /// Not a setting.
     pub conduct: Conduct,
 }
@@ -168,7 +170,11 @@ fn url(text: &str) -> Result<String, String> {
     ganglion_openai::check_url(text).map(|_| text.to_owned()).map_err(str::to_owned)
 }
 
-fn host(text: &str) -> Result<String, String> {
+pub(super) fn address(text: &str) -> Result<SocketAddr, String> {
+    text.parse().map_err(|_| "must be an IP address and a port".into())
+}
+
+pub(super) fn host(text: &str) -> Result<String, String> {
     let is_plain =
         !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
     is_plain
@@ -199,15 +205,14 @@ impl Resolver<'_> {
             worker_model: self.one(&WORKER_MODEL, |text| Ok(text.to_owned())),
             worker_concurrency: self.one(&WORKER_CONCURRENCY, concurrency).flatten(),
             call_time_limit: self.one(&CALL_TIME_LIMIT, time).unwrap_or_default(),
-            gateway: self.one(&GATEWAY, |text| {
-                text.parse().map_err(|_| "must be an IP address and a port".into())
-            }),
+            gateway: self.one(&GATEWAY, address),
             gateway_queue_time: self.one(&GATEWAY_QUEUE_TIME, time).unwrap_or_default(),
             gateway_stall_timeout: self.one(&GATEWAY_STALL_TIMEOUT, time).unwrap_or_default(),
             api_hosts: self.list(&API_HOSTS, 0, 32, host),
             cors_origins: self.list(&CORS_ORIGINS, 0, 32, origin),
             audit_gateways: self.list(&AUDIT_GATEWAYS, 0, 8, url),
             audit_token_file: self.file(&AUDIT_TOKEN_FILE),
+            explorer: self.explorer(),
             conduct: Conduct::Honest,
         };
         if let (Some(first), None) = (serving.audit_gateways.first(), &serving.audit_token_file) {

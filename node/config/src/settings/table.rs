@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::serving;
+use super::{explorer, serving};
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -390,7 +390,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 47] = [
+pub const SETTINGS: [Setting; 50] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -417,6 +417,9 @@ pub const SETTINGS: [Setting; 47] = [
     serving::CORS_ORIGINS,
     serving::AUDIT_GATEWAYS,
     serving::AUDIT_TOKEN_FILE,
+    explorer::EXPLORER,
+    explorer::EXPLORER_HOSTS,
+    explorer::EXPLORER_PLAYGROUND,
     MAX_CONNECTIONS,
     METRICS_UIDS,
     CHECKPOINT,
@@ -527,6 +530,15 @@ pub struct ConfigArgs {
     /// File with the secret that a validator shares with its audit gateways
     #[arg(long, value_name = "FILE", help_heading = "Settings")]
     pub audit_token_file: Option<String>,
+    /// Where to serve only the explorer, for a reverse proxy
+    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
+    pub explorer: Option<String>,
+    /// Host name under which the explorer is published; may be repeated
+    #[arg(long = "explorer-host", value_name = "NAME", help_heading = "Settings")]
+    pub explorer_hosts: Vec<String>,
+    /// Whether the published explorer has a playground: true or false [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    pub explorer_playground: Option<String>,
     /// Maximum number of peer connections [default: 128]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub max_connections: Option<String>,
@@ -583,6 +595,9 @@ impl ConfigArgs {
             "cors_origins" => self.cors_origins.clone(),
             "audit_gateways" => self.audit_gateways.clone(),
             "audit_token_file" => one(&self.audit_token_file),
+            "explorer" => one(&self.explorer),
+            "explorer_hosts" => self.explorer_hosts.clone(),
+            "explorer_playground" => one(&self.explorer_playground),
             "max_connections" => one(&self.max_connections),
             "metrics_uids" => one(&self.metrics_uids),
             "checkpoint" => one(&self.checkpoint),

@@ -8,15 +8,16 @@ use axum::extract::{Path, Query, State};
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
 };
-use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow};
+use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_services::view::Snapshot;
+use ganglion_storage::Reader;
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
-use crate::epochs::{CountedRow, Decided, bundle, counted_rows, load};
-use crate::{ApiError, App, Shared};
+use crate::epochs::{CountedRow, Decided, bundle, counted_rows, first_stored, load, load_summary};
+use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;
 const LIMIT_DEFAULT: u64 = 20;
@@ -65,34 +66,13 @@ pub(crate) async fn list(
         };
         let mut summaries = Vec::new();
         for epoch in epochs {
-            let decided = load(&reader, &now.state, Epoch::new(epoch))?;
-            summaries.extend(decided.map(|decided| summary(&now, &decided)));
+            if let Some(decided) = load_summary(&reader, &now.state, Epoch::new(epoch))? {
+                summaries.push(summary(app, &now, &decided)?);
+            }
         }
         Ok(Json(summaries))
     })
     .await
-}
-
-/// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was mended from
-/// one, holds the later epochs only, and genesis.
-fn first_stored(
-    from: u64,
-    last: u64,
-    is_held: impl Fn(u64) -> Result<bool, ApiError>,
-) -> Result<u64, ApiError> {
-    if from >= last || is_held(from)? {
-        return Ok(from);
-    }
-    let (mut missing, mut held) = (from, last);
-    while held - missing > 1 {
-        let middle = missing.midpoint(held);
-        if is_held(middle)? {
-            held = middle;
-        } else {
-            missing = middle;
-        }
-    }
-    Ok(held)
 }
 
 /// One epoch with results, weights, operations, and the offences that its cut proves.
@@ -109,7 +89,7 @@ pub(crate) async fn show(
     app.read(move |app| {
         let now = app.now();
         let whole = whole(app, &now, epoch)?;
-        Ok(Json(detail(&now, &whole)))
+        Ok(Json(detail(&now, summary(app, &now, &whole.decided)?, &whole)))
     })
     .await
 }
@@ -137,15 +117,20 @@ impl CompleteEpoch {
     }
 }
 
+/// A decided epoch, or the error for one that is not stored.
+pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<Decided, ApiError> {
+    load(reader, state, epoch)?.ok_or_else(|| {
+        let last = state.epoch();
+        ApiError::not_found(format!(
+            "epoch {epoch} is not available on this node; its latest epoch is {last}"
+        ))
+    })
+}
+
 /// All that is known of a decided epoch.
 pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteEpoch, ApiError> {
     let reader = &app.reader()?;
-    let Some(decided) = load(reader, &now.state, epoch)? else {
-        let last = now.state.epoch();
-        return Err(ApiError::not_found(format!(
-            "epoch {epoch} is not available on this node; its latest epoch is {last}"
-        )));
-    };
+    let decided = decided(reader, &now.state, epoch)?;
     let Some(bundle) = bundle(reader, epoch)? else {
         let items_kept = epoch == Epoch::GENESIS;
         return Ok(CompleteEpoch {
@@ -159,17 +144,18 @@ pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteE
     Ok(CompleteEpoch { decided, items: bundle.items, weights, items_kept: true })
 }
 
-fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
+fn summary(app: &App, now: &Snapshot, decided: &Decided) -> Result<EpochSummary, ApiError> {
     let Decided { cut, id, certificate, result } = decided;
     let epoch = cut.epoch;
     let signers: Vec<_> =
         certificate.iter().flat_map(|one| one.signatures.iter().map(|signed| signed.0)).collect();
-    let stake_of = |hotkey| {
-        let uid = now.state.uid_of(hotkey)?;
-        now.state.participant(uid).map(|one| one.stake.get())
+    let committee = committees::of_epoch(app, &app.reader()?, epoch)?;
+    let stake_of = |hotkey| match &committee {
+        Some(committee) => committee.stake_of(hotkey),
+        None => now.state.participant(now.state.uid_of(hotkey)?).map(|one| one.stake.get()),
     };
     let signed = signers.iter().filter_map(stake_of).fold(0, u64::saturating_add);
-    EpochSummary {
+    Ok(EpochSummary {
         epoch: epoch.get(),
         cut: id.to_hex(),
         prev: cut.prev.to_hex(),
@@ -185,10 +171,10 @@ fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
         slashed_rao: Amount(result.header.slashed.get()),
         latency_ms: now.latencies.get(&epoch).copied(),
         missed: now.missed.contains(&epoch),
-    }
+    })
 }
 
-fn detail(now: &Snapshot, whole: &CompleteEpoch) -> EpochDetail {
+fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> EpochDetail {
     let decided = &whole.decided;
     let signatures = decided.certificate.iter().flat_map(|one| &one.signatures);
     let mut item_kinds = BTreeMap::new();
@@ -218,7 +204,7 @@ fn detail(now: &Snapshot, whole: &CompleteEpoch) -> EpochDetail {
         })
     });
     EpochDetail {
-        summary: summary(now, decided),
+        summary,
         signed_by: signatures.map(|(signer, _)| signer.to_string()).collect(),
         rows: whole.result().rows.iter().map(result_row).collect(),
         items_kept: whole.items_kept,
@@ -242,22 +228,5 @@ fn result_row(row: &LedgerRow) -> ResultRow {
         stake_weight: row.stake_weight,
         validator_permit: row.validator_permit,
         active: row.active,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_page_begins_with_the_first_epoch_that_is_held() {
-        for begins in [1, 2, 129, 296, 300] {
-            let is_held = |epoch| Ok(epoch == 0 || epoch >= begins);
-            for from in [0, 1, 2, 128, 129, 130, 295, 300] {
-                let expected = if from == 0 { 0 } else { from.max(begins) };
-                assert_eq!(first_stored(from, 300, is_held).unwrap(), expected, "{from}, {begins}");
-            }
-        }
-        assert_eq!(first_stored(301, 300, |_| Ok(false)).unwrap(), 301);
     }
 }

@@ -32,6 +32,8 @@ const NAMED_MAX: usize = 3;
 pub(crate) struct Form {
     /// `json` or `text`; defaults to the `Accept` header.
     format: Option<String>,
+    /// Explain only this uid.
+    uid: Option<u16>,
 }
 
 /// Explains each reward of an epoch in plain text.
@@ -55,13 +57,14 @@ pub(crate) async fn get(
 ) -> Result<Response, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     let accepted = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok());
-    let as_text = match form?.0.format.as_deref() {
+    let Query(Form { format, uid }) = form?;
+    let as_text = match format.as_deref() {
         Some("text") => true,
         Some("json") => false,
         Some(_) => return Err(ApiError::bad_request("`format` must be json or text")),
         None => accepted.is_some_and(|kinds| kinds.starts_with("text/plain")),
     };
-    let explanation = app.read(move |app| explanation(app, epoch)).await?;
+    let explanation = app.read(move |app| explanation(app, epoch, uid.map(Uid::new))).await?;
     Ok(if as_text {
         explanation.to_text().into_response()
     } else {
@@ -69,7 +72,7 @@ pub(crate) async fn get(
     })
 }
 
-fn explanation(app: &App, epoch: Epoch) -> Result<Explanation, ApiError> {
+fn explanation(app: &App, epoch: Epoch, only: Option<Uid>) -> Result<Explanation, ApiError> {
     let now = app.now();
     let whole = whole(app, &now, epoch)?;
     let cut = whole.decided.id.to_hex();
@@ -88,7 +91,7 @@ fn explanation(app: &App, epoch: Epoch) -> Result<Explanation, ApiError> {
     }
     let before = result(&app.reader()?, epoch.previous())?;
     let facts = Facts::new(&now.state, whole.result(), &before, &whole.weights);
-    Ok(Explanation { epoch: epoch.get(), cut, summary: facts.summary(), rows: facts.rows() })
+    Ok(Explanation { epoch: epoch.get(), cut, summary: facts.summary(), rows: facts.rows(only) })
 }
 
 /// What the sentences are made from.
@@ -223,14 +226,15 @@ impl<'a> Facts<'a> {
         text + "."
     }
 
-    fn rows(&self) -> Vec<ExplainedRow> {
+    fn rows(&self, only: Option<Uid>) -> Vec<ExplainedRow> {
         let explained = |row: &ResultRow| ExplainedRow {
             uid: row.uid.get(),
             hotkey: row.hotkey.to_string(),
             paid_rao: Amount(row.paid.get()),
             text: self.explain(row),
         };
-        self.result.rows.iter().map(explained).collect()
+        let rows = self.result.rows.iter().filter(|row| only.is_none_or(|uid| uid == row.uid));
+        rows.map(explained).collect()
     }
 
     fn explain(&self, row: &ResultRow) -> String {

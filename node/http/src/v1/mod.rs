@@ -1,16 +1,20 @@
 //! Version 1 of the HTTP API, one file per resource.
 
+pub(super) mod about;
 pub(super) mod accounts;
 pub(super) mod anchors;
 pub(super) mod epochs;
+pub(super) mod events;
 pub(super) mod explain;
 pub(super) mod forks;
+pub(super) mod history;
 pub(super) mod ledger;
 pub(super) mod metagraph;
 pub(crate) mod openapi;
 pub(super) mod ops;
 pub(super) mod outcomes;
 pub(super) mod parameters;
+pub(super) mod payouts;
 pub(super) mod peers;
 pub(super) mod proof;
 pub(super) mod registration;
@@ -18,6 +22,7 @@ pub(super) mod registry;
 pub(super) mod revisions;
 pub(super) mod rounds;
 pub(super) mod scores;
+pub(super) mod signers;
 pub(super) mod stages;
 pub(crate) mod status;
 pub(super) mod tasks;
@@ -43,11 +48,18 @@ fn changing() -> Routes {
 fn reading() -> Routes {
     OpenApiRouter::new()
         .routes(routes!(status::get))
+        .routes(routes!(events::get))
+        .routes(routes!(about::node))
+        .routes(routes!(about::subnet))
         .routes(routes!(peers::get))
         .routes(routes!(metagraph::get))
         .routes(routes!(epochs::list))
         .routes(routes!(epochs::show))
         .routes(routes!(explain::get))
+        .routes(routes!(payouts::get))
+        .routes(routes!(signers::get))
+        .routes(routes!(history::participant))
+        .routes(routes!(history::recent))
         .routes(routes!(proof::get))
         .routes(routes!(stages::replay))
         .routes(routes!(stages::list))

@@ -1,8 +1,8 @@
 //! `GET /v1/epochs/N/proof/HOTKEY`.
 
-use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use axum::{Extension, Json};
 use ganglion_base::diagnostics::{Diagnose as _, Fault};
 use ganglion_services::proof::{BuildError, ProofFile, build};
 use ganglion_types::{Epoch, Hotkey};
@@ -11,7 +11,11 @@ use serde_json::Value;
 use utoipa::IntoParams;
 
 use super::epochs::epoch_of;
+use crate::access::Access;
 use crate::{ApiError, Shared};
+
+/// Epochs that a proof of the published explorer may span. Its size grows with each.
+const PUBLIC_EPOCHS_MAX: u64 = 1_024;
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -37,12 +41,18 @@ pub(crate) struct From {
 )]
 pub(crate) async fn get(
     State(app): Shared,
+    Extension(access): Extension<Access>,
     path: Result<Path<(String, String)>, PathRejection>,
     from: Result<Query<From>, QueryRejection>,
 ) -> Result<Json<Value>, ApiError> {
     let Path((epoch, hotkey)) = path?;
     let from = Epoch::new(from?.0.from.unwrap_or(0));
     let epoch = epoch_of(&epoch)?;
+    if access.is_public() && epoch.get().saturating_sub(from.get()) > PUBLIC_EPOCHS_MAX {
+        return Err(ApiError::forbidden(format!(
+            "a public proof spans at most {PUBLIC_EPOCHS_MAX} epochs; use a later checkpoint"
+        )));
+    }
     let hotkey: Hotkey = hotkey.parse().map_err(|_| {
         ApiError::bad_request("invalid hotkey: expected an SS58 address or 64 hex characters")
     })?;

@@ -1,7 +1,7 @@
 //! `GET /v1/status`.
 
-use axum::Json;
 use axum::extract::State;
+use axum::{Extension, Json};
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
@@ -9,6 +9,7 @@ use ganglion_subnet::SyncProgress;
 use ganglion_types::{Canonical as _, Epoch, Fork, hex};
 use ganglion_worker::WorkerHandle;
 
+use crate::access::Access;
 use crate::{App, Shared, WorkerHealth, until_ms};
 
 /// This node and its subnet: epoch, phase, stake, peers, worker.
@@ -16,11 +17,11 @@ use crate::{App, Shared, WorkerHealth, until_ms};
     get, path = "/status", operation_id = "status", tag = "node",
     responses((status = 200, description = "The current status.", body = Status))
 )]
-pub(crate) async fn get(State(app): Shared) -> Json<Status> {
-    Json(status(&app))
+pub(crate) async fn get(State(app): Shared, Extension(access): Extension<Access>) -> Json<Status> {
+    Json(status(&app, access))
 }
 
-fn status(app: &App) -> Status {
+pub(super) fn status(app: &App, access: Access) -> Status {
     let now = app.now();
     let network = &app.context.network;
     let manifest = now.state.manifest();
@@ -34,7 +35,8 @@ fn status(app: &App) -> Status {
         (false, "not in the committee")
     };
     let worker = (app.context.worker)();
-    let loading = app.context.view.worker().filter(|_| worker == WorkerHealth::Starting);
+    let shows_log = worker == WorkerHealth::Starting && !access.is_public();
+    let loading = app.context.view.worker().filter(|_| shows_log);
     Status {
         version: env!("CARGO_PKG_VERSION").into(),
         subnet: now.state.subnet().to_hex(),

@@ -1,7 +1,6 @@
 //! Runs a node while it joins from a snapshot. The API reports progress and rejects submissions.
 
 use std::collections::BTreeSet;
-use std::net::TcpListener;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,6 +21,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 
 use super::NodeError;
+use super::listeners::Listeners;
 use crate::snapshots::{Checkpoint, join};
 
 /// What a joining node answers to whoever wants more than to look.
@@ -63,24 +63,20 @@ impl Joining<'_> {
     /// Joins, and stores what it joined with; `None` if `shutdown` is done before.
     pub(super) async fn run(
         self,
-        listener: &TcpListener,
+        listeners: &Listeners,
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
         shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
     ) -> Result<Option<Begun>, NodeError> {
-        let system =
-            |source| NodeError::System { what: "cannot serve the API while joining", source };
         let genesis = State::genesis(Arc::clone(self.manifest));
         let view = View::new(self.me, genesis.map_err(|_| JoinError::Manifest)?);
         view.update(|view| view.phase = "joining");
-        // The socket stays when this server ends: whoever connects in between waits for the next one.
-        let socket = listener.try_clone().and_then(tokio::net::TcpListener::from_std);
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);
         let (stop, stopped) = oneshot::channel::<()>();
-        let serving = tokio::spawn(http::serve(socket.map_err(system)?, context, async {
+        let serving = listeners.serve(context, (http::Router::new(), None), async {
             let _ = stopped.await;
-        }));
+        })?;
         let joiner = join::Joiner {
             network: self.network,
             files: self.store.reader().snapshots().clone(),

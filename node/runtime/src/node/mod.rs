@@ -14,12 +14,12 @@
 mod drive;
 mod error;
 mod joining;
+mod listeners;
 mod parts;
 mod serving;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::net::SocketAddr;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -43,15 +43,15 @@ use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
 use ganglion_types::{Hotkey, Item, Manifest, SubnetId};
 use metrics_exporter_prometheus::PrometheusHandle;
-use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use self::drive::Drive;
 use self::joining::Joining;
+use self::listeners::Listeners;
 use self::parts::Beside;
 use crate::bridge::{self, Server};
-use crate::calls::{Calls, unusable};
+use crate::calls::Calls;
 use crate::driver::Driver;
 use crate::host::NodeHost;
 use crate::jobs;
@@ -205,8 +205,7 @@ struct Assembly {
     jobs: mpsc::Receiver<Job>,
     workers: Workers,
     server: Server,
-    /// Of the API, and of the gateway if it has its own.
-    listeners: (TcpListener, Option<TcpListener>),
+    listeners: Listeners,
     calls: Calls,
     context: http::Context,
     beside: Beside,
@@ -227,16 +226,15 @@ async fn assemble(
     let (network, mut events) =
         p2p::start(parts::network_config(&config, &store, &hotkey, subnet)?).await?;
     let (records, records_out) = mpsc::channel(RECORDS);
-    let (socket, api) = listen(config.api)?;
-    let public = config.serving.gateway.map(listen_for_gateway).transpose()?;
-    announce(&config.data_dir, api);
+    let listeners = Listeners::open(&config)?;
+    let api = listeners.api_address;
     let token = ApiToken::of(&config.data_dir)?;
     let begun = match checkpoint_for(&config, &found) {
         Some(checkpoint) => {
             let (store, network, manifest) = (&mut store, &network, &manifest);
             let metrics = exporter.clone();
             let joining = Joining { store, network, manifest, me, checkpoint, metrics };
-            joining.run(&socket, &mut events, &records, shutdown).await?
+            joining.run(&listeners, &mut events, &records, shutdown).await?
         }
         None => Some((restart::recover(&mut store, &found, &manifest)?, BTreeSet::new())),
     };
@@ -277,7 +275,7 @@ async fn assemble(
         jobs,
         workers,
         server,
-        listeners: (socket_of(socket, api)?, public),
+        listeners,
         calls,
         context,
         beside,
@@ -292,32 +290,6 @@ fn checkpoint_for(config: &Config, found: &Found) -> Option<Checkpoint> {
     }
     tracing::info!(target: LOG, %checkpoint, "ignoring the checkpoint: this node can resume from its stored epochs");
     None
-}
-
-fn announce(dir: &Path, api: SocketAddr) {
-    if let Err(error) = http::announce(dir, api) {
-        tracing::warn!(target: LOG, %error, "commands will not be able to find the API through the data directory");
-    }
-}
-
-fn socket_of(socket: std::net::TcpListener, address: SocketAddr) -> Result<TcpListener, NodeError> {
-    TcpListener::from_std(socket).map_err(|source| NodeError::Api { address, source })
-}
-
-/// The socket of the API, for servers one after the other.
-fn listen(address: SocketAddr) -> Result<(std::net::TcpListener, SocketAddr), NodeError> {
-    let error = |source| NodeError::Api { address, source };
-    let socket = http::bind(address).and_then(TcpListener::into_std).map_err(error)?;
-    let bound = socket.local_addr().map_err(error)?;
-    Ok((socket, bound))
-}
-
-fn listen_for_gateway(address: SocketAddr) -> Result<TcpListener, NodeError> {
-    let failed =
-        |error: io::Error| unusable("gateway")(format!("cannot listen on {address}: {error}"));
-    let socket = http::bind(address).map_err(failed)?;
-    tracing::info!(target: LOG, address = %socket.local_addr().map_err(failed)?, "serving the OpenAI routes");
-    Ok(socket)
 }
 
 fn show_forks(view: &View, forks: Vec<KnownFork>) {
@@ -360,14 +332,10 @@ impl Assembly {
         let gateway = self.calls.gateway.clone();
         let beside = self.beside.start().into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let serving = tokio::spawn(http::serve_with_gateway(
-            self.listeners,
-            self.context,
-            (routes, gateway.clone()),
-            async {
+        let serving =
+            self.listeners.serve(self.context, (routes, Some(gateway.clone())), async {
                 let _ = stopped.await;
-            },
-        ));
+            })?;
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.records, server);
         let jobs =

@@ -6,7 +6,7 @@ use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
-const FOR_ALL: [&str; 8] = [
+const FOR_ALL: [&str; 10] = [
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",
@@ -15,6 +15,8 @@ const FOR_ALL: [&str; 8] = [
     "gateway_stall_timeout",
     "api_hosts",
     "cors_origins",
+    "explorer_hosts",
+    "explorer_playground",
 ];
 
 /// The settings, which are the same in `node.toml`. `{name}` in a value stands for the node's name.
@@ -28,6 +30,9 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
             match (found.as_integer(), found.is_array() && setting.many) {
                 (Some(number), _) if setting.field.key == "worker_concurrency" => {
                     Ok(number.to_string())
+                }
+                _ if found.is_bool() && setting.field.key == "explorer_playground" => {
+                    Ok((found.as_bool() == Some(true)).to_string())
                 }
                 (_, true) => take::texts(found).map(|all| all.join(",")),
                 _ if setting.is_path() => {

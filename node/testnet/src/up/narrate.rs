@@ -6,6 +6,7 @@ use ganglion_base::units;
 
 use crate::observe::{Life, NodeView, Observation};
 use crate::screen::Screen;
+use crate::setup::explorer_url;
 use crate::{problems, screen, table};
 
 /// Remembers what was printed already.
@@ -43,7 +44,11 @@ impl Narrator {
             }
         }
         if screen.is_live() {
-            screen.table(&table::render(seen, now, screen::width()));
+            let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
+            let explorer = explorer_url(running.map(|node| &node.record)).map(|line| line + "\n");
+            screen.table(
+                &(table::render(seen, now, screen::width()) + &explorer.unwrap_or_default()),
+            );
         } else {
             screen.progress(&table::loading(seen));
         }

@@ -21,7 +21,7 @@ use crate::screen::Screen;
 use crate::services::Services;
 use crate::serving::Audit;
 use crate::setup;
-use crate::setup::{Made, NodeRecord};
+use crate::setup::{Made, NodeRecord, explorer_url};
 use crate::spec::{Role, Spec};
 use crate::trial::Launcher;
 
@@ -58,6 +58,7 @@ impl Run {
         let text = manifest::render(&base);
         write(&layout, &made, &text, &spec)?;
         screen.note(&schedule(&base, wait.as_secs()));
+        explorer_url(made.iter().map(|one| &one.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Free for the nodes only now: until here nobody else could take them.
         drop(ports);

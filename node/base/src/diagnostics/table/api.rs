@@ -34,6 +34,8 @@ area! { API "API"
         "Send the header content-type: application/json.";
     WRONG_HOST "wrong-host" "The Host header does not name this node."
         "Use the node's IP address or localhost.";
+    FORBIDDEN "forbidden" "The published explorer does not serve this route."
+        "Use the node's API address; the setting explorer_playground publishes tasks and chat.";
     REFUSED "refused" "The operation violates a ledger rule."
         "Correct the problem named in the message; /v1/ops/check validates an operation without submitting it.";
     INTERNAL "internal" "The node cannot read its own data."

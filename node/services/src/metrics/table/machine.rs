@@ -193,6 +193,7 @@ pub(super) const PROCESS: Section = Section {
                 "too_large",
                 "unsupported_media_type",
                 "wrong_host",
+                "forbidden",
                 "refused",
                 "unavailable",
                 "timeout",

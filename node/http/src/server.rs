@@ -1,0 +1,164 @@
+//! Runs the listeners of the API, the gateway and the published explorer.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use futures::FutureExt as _;
+use ganglion_config::settings::Explorer;
+use ganglion_gateway::Gateway;
+use tokio::net::TcpListener;
+
+use crate::access::Hosts;
+use crate::guard::{self, Guard};
+use crate::{App, Context, listen, routes, v1};
+
+/// Connections at a time, besides those of calls to miners and of event streams.
+const CONNECTIONS_MAX: usize = 256;
+/// Silence after which a connection is closed.
+const SILENCE_MAX: Duration = Duration::from_secs(75);
+/// Time for open requests once the node stops.
+const FAREWELL: Duration = Duration::from_secs(2);
+
+/// The HTTP server with its optional parts.
+#[derive(Debug)]
+pub struct Server {
+    context: Context,
+    extra: Router,
+    gateway: Option<Gateway>,
+    gateway_listener: Option<TcpListener>,
+    explorer: Explorer,
+    explorer_listener: Option<TcpListener>,
+}
+
+impl Server {
+    /// A server of the API and the explorer.
+    #[must_use]
+    pub fn new(context: Context) -> Self {
+        Self {
+            context,
+            extra: Router::new(),
+            gateway: None,
+            gateway_listener: None,
+            explorer: Explorer::default(),
+            explorer_listener: None,
+        }
+    }
+
+    /// Adds routes. They pass the same host check and limits as the built-in ones, and are never
+    /// part of the published explorer.
+    #[must_use]
+    pub fn with_routes(self, extra: Router) -> Self {
+        Self { extra, ..self }
+    }
+
+    /// Adds the OpenAI routes, which have limits of their own. `listener` serves only those.
+    #[must_use]
+    pub fn with_gateway(self, gateway: Gateway, listener: Option<TcpListener>) -> Self {
+        Self { gateway: Some(gateway), gateway_listener: listener, ..self }
+    }
+
+    /// Publishes the explorer. `listener` serves only the explorer and its routes, with limits of
+    /// its own, so that visitors cannot crowd out the operator.
+    #[must_use]
+    pub fn with_explorer(self, explorer: Explorer, listener: Option<TcpListener>) -> Self {
+        Self { explorer, explorer_listener: listener, ..self }
+    }
+
+    /// Serves until `shutdown` is done; requests that are under way then get two seconds.
+    ///
+    /// # Errors
+    /// If a socket cannot be served at all.
+    ///
+    /// # Panics
+    /// If an extra route collides with a built-in one.
+    pub async fn serve(
+        self,
+        listener: TcpListener,
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> io::Result<()> {
+        let hosts = Hosts::new(&self.context.hosts, &self.explorer);
+        let gateway_hosts = Hosts::new(&self.context.hosts, &Explorer::default());
+        let app = App::new(self.context);
+        let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
+        sites.extend(self.explorer_listener.map(|listener| {
+            let hosts = Hosts::public(&self.explorer);
+            (listener, guarded(&app, Router::new(), hosts, self.gateway.clone()))
+        }));
+        if let (Some(listener), Some(gateway)) = (self.gateway_listener, self.gateway) {
+            sites.push((listener, gateway_only(gateway, gateway_hosts)));
+        }
+        let shutdown = shutdown.shared();
+        let served =
+            sites.into_iter().map(|(socket, router)| run(socket, router, shutdown.clone()));
+        let events = async {
+            shutdown.clone().await;
+            app.events.close();
+            Ok(())
+        };
+        tokio::try_join!(futures::future::try_join_all(served), events).map(drop)
+    }
+}
+
+/// Serves until `shutdown` is done; requests that are under way then get two seconds.
+///
+/// # Errors
+/// If the socket cannot be served at all.
+pub async fn serve(
+    listener: TcpListener,
+    context: Context,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    Server::new(context).serve(listener, shutdown).await
+}
+
+/// Like [`serve`], with [`extra` routes](Server::with_routes).
+///
+/// # Errors
+/// If the socket cannot be served at all.
+pub async fn serve_with(
+    listener: TcpListener,
+    context: Context,
+    extra: Router,
+    shutdown: impl Future<Output = ()> + Send + 'static,
+) -> io::Result<()> {
+    Server::new(context).with_routes(extra).serve(listener, shutdown).await
+}
+
+/// The server's routes behind its request guard, without a listener.
+pub fn router(context: Context) -> Router {
+    let hosts = Hosts::new(&context.hosts, &Explorer::default());
+    guarded(&App::new(context), Router::new(), hosts, None)
+}
+
+fn guarded(app: &Arc<App>, extra: Router, hosts: Hosts, gateway: Option<Gateway>) -> Router {
+    let task_body_bytes = v1::tasks::body_bytes(&app.context.view.state());
+    let guard = Arc::new(Guard::new(hosts, task_body_bytes, gateway));
+    routes(app, extra).layer(axum::middleware::from_fn_with_state(guard, guard::check))
+}
+
+fn gateway_only(gateway: Gateway, hosts: Hosts) -> Router {
+    let shared = Arc::new((gateway, hosts));
+    Router::new().fallback(async move |request: Request| {
+        let (gateway, hosts) = &*shared;
+        let host_is_allowed = hosts.check(request.uri(), request.headers()).is_ok();
+        guard::to_gateway(gateway, host_is_allowed, request).await
+    })
+}
+
+async fn run(
+    listener: TcpListener,
+    router: Router,
+    shutdown: impl Future<Output = ()> + Clone + Send + 'static,
+) -> io::Result<()> {
+    let router = router.into_make_service_with_connect_info::<listen::Connection>();
+    let listener =
+        listen::Bounded::new(listener, (CONNECTIONS_MAX, listen::callers_max()), SILENCE_MAX);
+    let serving = axum::serve(listener, router).with_graceful_shutdown(shutdown.clone());
+    tokio::select! {
+        served = serving.into_future() => served,
+        () = shutdown.then(|()| tokio::time::sleep(FAREWELL)) => Ok(()),
+    }
+}

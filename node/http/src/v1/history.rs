@@ -1,0 +1,253 @@
+//! `GET /v1/participants/ID/history` and `GET /v1/history`.
+//!
+//! Both read a bounded number of stored rows, however long the range is.
+
+use axum::Json;
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use ganglion_api::history::{HistoryPoint, ParticipantHistory, RecentHistory, RecentRow};
+use ganglion_api::types::Amount;
+use ganglion_consensus::ledger::{Participant, ResultRow, State as Ledger};
+use ganglion_persist::StoredResult;
+use ganglion_storage::Reader;
+use ganglion_types::{Epoch, Hotkey, Role, Uid};
+use prost::Message;
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use crate::epochs::{cut, first_result, result_row};
+use crate::{ApiError, App, Shared, committees};
+
+const POINTS_MAX: u64 = 500;
+const POINTS_DEFAULT: u64 = 100;
+/// Rows that one request reads for ranks. A rank needs every row of its epoch.
+const RANK_ROWS_MAX: u64 = 16_384;
+const RECENT_UIDS_MAX: usize = 256;
+const RECENT_EPOCHS_MAX: u64 = 64;
+const RECENT_EPOCHS_DEFAULT: u64 = 24;
+/// The most uids times epochs.
+const RECENT_ROWS_MAX: u64 = 8_192;
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Range {
+    /// First epoch; by default the first after the registration.
+    from: Option<u64>,
+    /// Last epoch; by default the latest.
+    to: Option<u64>,
+    /// Maximum number of points, 2 to 500; 100 by default.
+    #[param(minimum = 2, maximum = 500)]
+    points: Option<u64>,
+}
+
+/// A participant's results over a range of epochs. A long range is sampled, not averaged.
+#[utoipa::path(
+    get, path = "/participants/{participant}/history", operation_id = "participant_history",
+    tag = "subnet",
+    params(("participant" = String, Path, description = "A uid or a registered hotkey."), Range),
+    responses((status = 200, description = "The sampled results.", body = ParticipantHistory))
+)]
+pub(crate) async fn participant(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+    range: Result<Query<Range>, QueryRejection>,
+) -> Result<Json<ParticipantHistory>, ApiError> {
+    let (Path(id), Query(range)) = (path?, range?);
+    let points = range.points.unwrap_or(POINTS_DEFAULT);
+    if !(2..=POINTS_MAX).contains(&points) {
+        return Err(ApiError::bad_request("`points` must be 2 to 500"));
+    }
+    if range.from.zip(range.to).is_some_and(|(from, to)| from > to) {
+        return Err(ApiError::bad_request("`from` must not be after `to`"));
+    }
+    app.read(move |app| {
+        let (reader, state) = (app.reader()?, app.context.view.state());
+        let (uid, holder) = find(&state, &id)?;
+        let first = first_result(&reader, state.epoch())?.max(holder.registered_at.next().get());
+        let from = range.from.unwrap_or(0).max(first);
+        let to = range.to.unwrap_or(u64::MAX).min(state.epoch().get());
+        let (step, epochs) = sample(from, to, points);
+        let series = Series { app, reader: &reader, state: &state, uid, holder };
+        let (hotkey, points) = (holder.hotkey.to_string(), series.points(&epochs, step)?);
+        Ok(Json(ParticipantHistory { uid: uid.get(), hotkey, from, to, step, points }))
+    })
+    .await
+}
+
+fn find<'a>(state: &'a Ledger, id: &str) -> Result<(Uid, &'a Participant), ApiError> {
+    let uid = match (id.parse(), id.parse::<Hotkey>()) {
+        (_, Ok(hotkey)) => state.uid_of(&hotkey),
+        (Ok(uid), _) => Some(Uid::new(uid)),
+        _ => return Err(ApiError::bad_request("invalid participant: expected a uid or a hotkey")),
+    };
+    let found = uid.and_then(|uid| Some((uid, state.participant(uid)?)));
+    found.ok_or_else(|| ApiError::not_found("no such participant is registered"))
+}
+
+/// The step, and at most `points` epochs: its multiples in the range, and the last epoch. Multiples
+/// keep a chart steady while its range moves with each new epoch.
+fn sample(from: u64, to: u64, points: u64) -> (u64, Vec<u64>) {
+    let Some(span) = to.checked_sub(from) else { return (1, Vec::new()) };
+    let step = span.div_ceil(points - 1).max(1);
+    let multiples = (from.div_ceil(step)..).map(|count| count.saturating_mul(step));
+    (step, multiples.take_while(|epoch| *epoch < to).chain([to]).collect())
+}
+
+/// The one field of a stored result row that a rank needs.
+#[derive(Message)]
+struct Incentive {
+    #[prost(uint32, tag = "6")]
+    incentive: u32,
+}
+
+struct Series<'a> {
+    app: &'a App,
+    reader: &'a Reader,
+    state: &'a Ledger,
+    uid: Uid,
+    holder: &'a Participant,
+}
+
+impl Series<'_> {
+    fn points(&self, epochs: &[u64], step: u64) -> Result<Vec<HistoryPoint>, ApiError> {
+        let rows = epochs.len() as u64 * u64::from(self.state.uid_count());
+        let rank_step = step.saturating_mul(rows.div_ceil(RANK_ROWS_MAX));
+        let mut points = Vec::with_capacity(epochs.len());
+        for &number in epochs {
+            let epoch = Epoch::new(number);
+            let Some(row) = result_row(self.reader, epoch, self.uid)? else { continue };
+            let has_rank = self.holder.role == Role::Miner
+                && (number.is_multiple_of(rank_step) || epochs.last() == Some(&number));
+            points.push(HistoryPoint {
+                epoch: number,
+                time: cut(self.reader, epoch)?.map_or(0, |cut| cut.time),
+                incentive: row.incentive,
+                dividends: row.dividends,
+                consensus: row.consensus,
+                validator_trust: row.validator_trust,
+                stake_weight: row.stake_weight,
+                paid_rao: Amount(row.paid.get()),
+                rank: has_rank.then(|| self.rank(epoch, &row)).transpose()?,
+                stake_rao: self.stake(epoch, &row)?.map(Amount),
+            });
+        }
+        Ok(points)
+    }
+
+    /// As in the metagraph. Results do not record roles, so today's validators are left out.
+    fn rank(&self, epoch: Epoch, own: &ResultRow) -> Result<u16, ApiError> {
+        let is_validator =
+            |uid| self.state.participant(Uid::new(uid)).is_some_and(|one| one.role != Role::Miner);
+        let is_better = |(uid, bytes): &&(u16, Vec<u8>)| {
+            !is_validator(*uid)
+                && Incentive::decode(&**bytes).is_ok_and(|row| row.incentive > own.incentive.into())
+        };
+        let better = StoredResult::read(self.reader, epoch)?.rows.iter().filter(is_better).count();
+        Ok(u16::try_from(better + 1).unwrap_or(u16::MAX))
+    }
+
+    /// Past stakes are stored only in committees: that of the next epoch has the stake after this one.
+    fn stake(&self, epoch: Epoch, row: &ResultRow) -> Result<Option<u64>, ApiError> {
+        if !row.validator_permit {
+            return Ok(None);
+        }
+        let committee = committees::of_epoch(self.app, self.reader, epoch.next())?;
+        // The hotkey may have been rotated in this epoch.
+        let hotkeys = [row.hotkey, self.holder.hotkey];
+        Ok(committee.and_then(|members| hotkeys.iter().find_map(|hotkey| members.stake_of(hotkey))))
+    }
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Selection {
+    /// 1 to 256 uids, separated by commas; the first 128 uids by default.
+    uids: Option<String>,
+    /// Number of epochs, 1 to 64; 24 by default. Multiplied by the number of uids, at most 8,192.
+    #[param(minimum = 1, maximum = 64)]
+    epochs: Option<u64>,
+}
+
+/// Incentive and dividends of several uids in the latest epochs.
+#[utoipa::path(
+    get, path = "/history", operation_id = "recent_history", tag = "subnet",
+    params(Selection),
+    responses((status = 200, description = "One series per uid.", body = RecentHistory))
+)]
+pub(crate) async fn recent(
+    State(app): Shared,
+    selection: Result<Query<Selection>, QueryRejection>,
+) -> Result<Json<RecentHistory>, ApiError> {
+    let Query(selection) = selection?;
+    let state = app.context.view.state();
+    let uids: Vec<u16> = match &selection.uids {
+        Some(list) => list.split(',').map(str::parse).collect::<Result<_, _>>().map_err(|_| {
+            ApiError::bad_request("invalid `uids`: expected uids separated by commas")
+        })?,
+        None => (0..state.uid_count().min(128)).collect(),
+    };
+    let count = selection.epochs.unwrap_or(RECENT_EPOCHS_DEFAULT);
+    if uids.len() > RECENT_UIDS_MAX
+        || !(1..=RECENT_EPOCHS_MAX).contains(&count)
+        || uids.len() as u64 * count > RECENT_ROWS_MAX
+    {
+        return Err(ApiError::bad_request(
+            "ask for at most 256 uids and 1 to 64 epochs, and at most 8192 uids times epochs",
+        ));
+    }
+    app.read(move |app| {
+        let (reader, last) = (app.reader()?, state.epoch().get());
+        let first = first_result(&reader, state.epoch())?.max(last.saturating_sub(count - 1));
+        let epochs: Vec<u64> = (first..=last).collect();
+        let rows = uids.iter().map(|uid| recent_row(&reader, &state, Uid::new(*uid), &epochs));
+        Ok(Json(RecentHistory { rows: rows.collect::<Result<_, _>>()?, epochs }))
+    })
+    .await
+}
+
+fn recent_row(
+    reader: &Reader,
+    state: &Ledger,
+    uid: Uid,
+    epochs: &[u64],
+) -> Result<RecentRow, ApiError> {
+    let registered = state.participant(uid).map_or(u64::MAX, |holder| holder.registered_at.get());
+    let mut series = RecentRow { uid: uid.get(), incentive: Vec::new(), dividends: Vec::new() };
+    for &epoch in epochs {
+        let row =
+            if epoch > registered { result_row(reader, Epoch::new(epoch), uid)? } else { None };
+        series.incentive.push(row.map(|row| row.incentive));
+        series.dividends.push(row.map(|row| row.dividends));
+    }
+    Ok(series)
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::proto;
+
+    use super::*;
+
+    #[test]
+    fn a_sample_is_bounded_and_ends_with_the_last_epoch() {
+        for (from, to) in [(1, 1), (1, 2), (1, 100), (1, 101), (7, 10_000), (0, u64::MAX)] {
+            for points in [2, 3, 100, 500] {
+                let (_, epochs) = sample(from, to, points);
+                assert!(epochs.len() as u64 <= points, "{from}..={to} in {points}: {epochs:?}");
+                assert!(epochs.is_sorted_by(|a, b| a < b) && epochs[0] >= from, "{epochs:?}");
+                assert_eq!(epochs.last(), Some(&to));
+            }
+        }
+        assert_eq!(sample(1, 100, 100), (1, (1..=100).collect()));
+        assert_eq!(sample(5, 4, 100), (1, Vec::new()));
+    }
+
+    #[test]
+    fn the_partial_row_reads_the_incentive() {
+        let row =
+            proto::ResultRow { consensus: 1, incentive: 2, dividends: 3, ..Default::default() };
+        assert_eq!(Incentive::decode(&*row.encode_to_vec()).unwrap().incentive, 2);
+    }
+}

@@ -1,0 +1,62 @@
+//! `GET /v1/epochs/N/payouts`.
+
+use axum::Json;
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use ganglion_api::history::Payouts;
+use ganglion_api::types::Amount;
+use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_types::Epoch;
+
+use super::epochs::{decided, epoch_of};
+use crate::{ApiError, Shared};
+
+/// How an epoch's emission was divided between the owner, miners, validators and delegators.
+#[utoipa::path(
+    get, path = "/epochs/{epoch}/payouts", operation_id = "epoch_payouts", tag = "epochs",
+    params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
+    responses((status = 200, description = "The totals.", body = Payouts))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<Json<Payouts>, ApiError> {
+    let epoch = epoch_of(&path?.0)?;
+    app.read(move |app| {
+        let decided = decided(&app.reader()?, &app.context.view.state(), epoch)?;
+        Ok(Json(payouts(epoch, &decided.result)))
+    })
+    .await
+}
+
+fn payouts(epoch: Epoch, EpochResult { header, rows }: &EpochResult) -> Payouts {
+    let sum =
+        |part: fn(&ResultRow) -> u64| Amount(rows.iter().map(part).fold(0, u64::saturating_add));
+    Payouts {
+        epoch: epoch.get(),
+        budget_rao: Amount(header.budget.get()),
+        emitted_rao: Amount(header.emitted.get()),
+        owner_rao: Amount(header.owner_part.get()),
+        miners_rao: sum(for_mining),
+        validators_rao: sum(|row| kept(row) - for_mining(row)),
+        delegators_rao: sum(|row| row.delegated.get()),
+        burned_rao: Amount(header.burned.get()),
+        slashed_rao: Amount(header.slashed.get()),
+    }
+}
+
+/// The payment less the delegators' part.
+const fn kept(row: &ResultRow) -> u64 {
+    row.paid.get().saturating_sub(row.delegated.get())
+}
+
+/// A uid can earn in both roles in the epochs after it changes its role. Its one payment is then
+/// divided as Yuma's own amounts are.
+fn for_mining(row: &ResultRow) -> u64 {
+    let mining = u128::from(row.server_emission);
+    let both = mining + u128::from(row.validator_emission);
+    let part = (u128::from(row.paid.get()) * mining).checked_div(both);
+    // Both amounts are truncated, so a tiny payment may have neither.
+    let part = part.unwrap_or(if row.stake_weight == 0 { u128::MAX } else { 0 });
+    u64::try_from(part).unwrap_or(u64::MAX).min(kept(row))
+}

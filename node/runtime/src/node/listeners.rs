@@ -1,0 +1,84 @@
+//! Opens the node's HTTP sockets.
+
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+use std::path::Path;
+
+use ganglion_api::reachable;
+use ganglion_config::settings::{Config, Explorer};
+use ganglion_gateway::Gateway;
+use ganglion_http as http;
+
+use super::{LOG, NodeError};
+use crate::calls::unusable;
+
+/// The sockets stay open while one server ends and the next begins, so no client is refused.
+pub(super) struct Listeners {
+    api: TcpListener,
+    pub(super) api_address: SocketAddr,
+    gateway: Option<TcpListener>,
+    explorer: Option<TcpListener>,
+    api_hosts: Vec<String>,
+    publishing: Explorer,
+}
+
+fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
+    let socket = http::bind(address)?.into_std()?;
+    let bound = socket.local_addr()?;
+    Ok((socket, bound))
+}
+
+fn bind_optional(
+    setting: &'static str,
+    address: Option<SocketAddr>,
+    message: &str,
+) -> Result<Option<TcpListener>, NodeError> {
+    let Some(address) = address else { return Ok(None) };
+    let failed = |error| unusable(setting)(format!("cannot listen on {address}: {error}"));
+    let (socket, address) = bind(address).map_err(failed)?;
+    tracing::info!(target: LOG, %address, "{message}");
+    Ok(Some(socket))
+}
+
+fn announce(dir: &Path, api: SocketAddr) {
+    if let Err(error) = http::announce(dir, api) {
+        tracing::warn!(target: LOG, %error, "commands will not be able to find the API through the data directory");
+    }
+    tracing::info!(target: LOG, url = %format_args!("http://{}/", reachable(api)), "serving the explorer");
+}
+
+impl Listeners {
+    pub(super) fn open(config: &Config) -> Result<Self, NodeError> {
+        let (address, serving) = (config.api, &config.serving);
+        let (api, api_address) =
+            bind(address).map_err(|source| NodeError::Api { address, source })?;
+        let gateway = bind_optional("gateway", serving.gateway, "serving the OpenAI routes")?;
+        let explorer =
+            bind_optional("explorer", serving.explorer.listen, "publishing the explorer")?;
+        announce(&config.data_dir, api_address);
+        let (api_hosts, publishing) = (serving.api_hosts.clone(), serving.explorer.clone());
+        Ok(Self { api, api_address, gateway, explorer, api_hosts, publishing })
+    }
+
+    /// Starts a server on these sockets. Without `gateway`, its socket waits for a later server.
+    pub(super) fn serve(
+        &self,
+        mut context: http::Context,
+        (routes, gateway): (http::Router, Option<Gateway>),
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
+        let share = |socket: &TcpListener| {
+            let shared = socket.try_clone().and_then(tokio::net::TcpListener::from_std);
+            shared.map_err(|source| NodeError::System { what: "cannot serve HTTP", source })
+        };
+        context.hosts.clone_from(&self.api_hosts);
+        let explorer = self.explorer.as_ref().map(share).transpose()?;
+        let mut server = http::Server::new(context)
+            .with_routes(routes)
+            .with_explorer(self.publishing.clone(), explorer);
+        if let Some(gateway) = gateway {
+            server = server.with_gateway(gateway, self.gateway.as_ref().map(share).transpose()?);
+        }
+        Ok(tokio::spawn(server.serve(share(&self.api)?, shutdown)))
+    }
+}
