@@ -1600,7 +1600,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__config__subcmd__show)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1715,6 +1715,18 @@ _ganglion() {
                     return 0
                     ;;
                 --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2052,7 +2064,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__doctor)
-            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2167,6 +2179,18 @@ _ganglion() {
                     return 0
                     ;;
                 --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2544,7 +2568,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__explain)
-            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host refused internal unavailable timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-score worker-slow worker-zero worker-failed model-server calibration api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
+            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden refused internal unavailable timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-score worker-slow worker-zero worker-failed model-server calibration api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4004,7 +4028,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__init)
-            opts="-v -q -h --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4119,6 +4143,18 @@ _ganglion() {
                     return 0
                     ;;
                 --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5216,7 +5252,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__run)
-            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5338,6 +5374,18 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --max-connections)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -5438,7 +5486,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__export)
-            opts="-v -q -h --epoch --out --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --epoch --out --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5564,6 +5612,18 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --max-connections)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -5666,7 +5726,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__import)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5781,6 +5841,18 @@ _ganglion() {
                     return 0
                     ;;
                 --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5816,7 +5888,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__snapshot__subcmd__list)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --snapshot-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5931,6 +6003,18 @@ _ganglion() {
                     return 0
                     ;;
                 --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

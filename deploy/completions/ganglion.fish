@@ -306,6 +306,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l api-host -d '
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -346,6 +349,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l api-host -d 'H
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -991,6 +997,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -1031,6 +1040,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -1070,6 +1082,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -1167,6 +1182,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l api-host -d
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
@@ -1238,6 +1256,9 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l cors-origin -d 'Origin of a web page that may call the OpenAI routes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l audit-gateway -d 'Gateway through which a validator also sends probes; may be repeated' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l audit-token-file -d 'File with the secret that a validator shares with its audit gateways' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l explorer -d 'Where to serve only the explorer, for a reverse proxy' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l explorer-host -d 'Host name under which the explorer is published; may be repeated' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l explorer-playground -d 'Whether the published explorer has a playground: true or false [default: false]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l max-connections -d 'Maximum number of peer connections [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
