@@ -8,6 +8,8 @@ import { Operation } from "../views/operation/operation.tsx";
 import { Overview } from "../views/overview/overview.tsx";
 import { Parameters } from "../views/parameters/parameters.tsx";
 import { Participant } from "../views/participant/participant.tsx";
+import { Playground } from "../views/playground/playground.tsx";
+import { Verify } from "../views/verify/verify.tsx";
 import type { ViewProps } from "./router.ts";
 
 /** The view of each path. A colon stands for the view's `param`. */
@@ -21,4 +23,6 @@ export const routes: Record<string, ComponentType<ViewProps>> = {
   "/operation/:": Operation,
   "/network": Network,
   "/parameters": Parameters,
+  "/playground": Playground,
+  "/verify": Verify,
 };

@@ -1,0 +1,161 @@
+/** Reads a proof file: the checks of docs/spec/proofs.md that need no checkpoint, in their order. */
+
+import { fromHex } from "./bytes.ts";
+import type { Checkpoint } from "./checkpoint.ts";
+import { JsonReader, quote } from "./json-reader.ts";
+import { decodeCertificate, decodeCommittee, decodeCut, decodeMerklePath } from "./messages.ts";
+import type { Certificate, Committee, Cut, MerklePath } from "./messages.ts";
+import type { Pacer } from "./pacer.ts";
+import { ensure, NotCanonical } from "./protobuf.ts";
+import { check, Refusal } from "./refusal.ts";
+import { decodeText, plainSpaces } from "./text.ts";
+
+export const FILE_BYTES_MAX = 64 << 20;
+export const LINKS_MAX = 65_536;
+const PART_BYTES_MAX = 256 << 10;
+const SCHEMA = "ganglion/proof/1";
+
+export interface Link {
+  cut: Cut;
+  certificate: Certificate | null;
+  committee: Committee | null;
+}
+
+export interface Proof {
+  subnet: Uint8Array;
+  /** The checkpoint that the file names. Nothing vouches for it. */
+  stated: Checkpoint;
+  start: Cut;
+  links: Link[];
+  /** The row stays in hex until its length has been checked. */
+  claim: { epoch: bigint; hotkey: Uint8Array; row: string; merkle: MerklePath };
+}
+
+interface LinkText {
+  cut: string;
+  certificate?: string;
+  committee?: string;
+}
+
+interface ProofText {
+  schema: string;
+  subnet: string;
+  checkpoint: { epoch: bigint; cut_id: string; cut: string };
+  links: LinkText[];
+  claim: { epoch: bigint; hotkey: string; row: string; merkle: string };
+}
+
+type Form<T> = { [Key in keyof T]-?: () => T[Key] | Promise<T[Key]> };
+
+/** Reads an object that has the keys of `form` and no others. */
+async function readObject<T>(json: JsonReader, form: Form<T>, optional: string[] = []): Promise<T> {
+  const found: Partial<T> = {};
+  for (const key of json.keys()) {
+    if (!Object.hasOwn(form, key)) json.fail(`unknown key ${quote(key)}`);
+    found[key as keyof T] = await form[key as keyof T]();
+  }
+  const missing = Object.keys(form).find((key) => !(key in found) && !optional.includes(key));
+  if (missing) json.fail(`the key "${missing}" is missing`);
+  return found as T;
+}
+
+async function readJson(text: string, pacer: Pacer): Promise<ProofText> {
+  const json = new JsonReader(text);
+  const string = () => json.string();
+  const epoch = () => json.u64();
+  async function links(): Promise<LinkText[]> {
+    const form = { cut: string, certificate: string, committee: string };
+    const all: LinkText[] = [];
+    for (const index of json.items()) {
+      const link = await readObject<LinkText>(json, form, ["certificate", "committee"]);
+      // One link beyond the limit is enough to refuse the file, once the rest is known to be JSON.
+      if (index <= LINKS_MAX) all.push(link);
+      await pacer.tick("reading", json.position / text.length);
+    }
+    return all;
+  }
+  const file = await readObject<ProofText>(json, {
+    schema: string,
+    subnet: string,
+    checkpoint: () => readObject(json, { epoch, cut_id: string, cut: string }),
+    links,
+    claim: () => readObject(json, { epoch, hotkey: string, row: string, merkle: string }),
+  });
+  json.end();
+  return file;
+}
+
+function checkHex(field: string, text = "", bytes = text.length >> 1): void {
+  const isValid = text.length === 2 * bytes && !/[^0-9a-f]/.test(text);
+  check(isValid, "hex", `invalid ${field}: expected lowercase hex of the correct length`);
+}
+
+async function checkAllHex({ subnet, checkpoint, links, claim }: ProofText, pacer: Pacer): Promise<void> {
+  checkHex("subnet", subnet, 32);
+  checkHex("checkpoint.cut_id", checkpoint.cut_id, 32);
+  checkHex("checkpoint.cut", checkpoint.cut);
+  for (const [at, link] of links.entries()) {
+    for (const part of ["cut", "certificate", "committee"] as const)
+      checkHex(`links[${at}].${part}`, link[part]);
+    await pacer.tick("reading", 1);
+  }
+  checkHex("claim.hotkey", claim.hotkey, 32);
+  checkHex("claim.row", claim.row);
+  checkHex("claim.merkle", claim.merkle);
+}
+
+function decodePart<T>(field: string, hex: string, decode: (bytes: Uint8Array) => T): T {
+  try {
+    ensure(hex.length <= 2 * PART_BYTES_MAX, "it is larger than 256 KiB");
+    return decode(fromHex(hex));
+  } catch (error) {
+    if (!(error instanceof NotCanonical)) throw error;
+    throw new Refusal("encoding", `${field} is not canonical: ${error.message}`);
+  }
+}
+
+function decodeLink(link: LinkText, at: number): Link {
+  function optional<T>(part: keyof LinkText, decode: (bytes: Uint8Array) => T): T | null {
+    const hex = link[part];
+    return hex === undefined ? null : decodePart(`links[${at}].${part}`, hex, decode);
+  }
+  return {
+    cut: decodePart(`links[${at}].cut`, link.cut, decodeCut),
+    certificate: optional("certificate", decodeCertificate),
+    committee: optional("committee", decodeCommittee),
+  };
+}
+
+async function decodeParts(file: ProofText, pacer: Pacer): Promise<Proof> {
+  const { checkpoint, claim } = file;
+  const start = decodePart("checkpoint.cut", checkpoint.cut, decodeCut);
+  const links: Link[] = [];
+  for (const [at, link] of file.links.entries()) {
+    links.push(decodeLink(link, at));
+    await pacer.tick("decoding", at / file.links.length);
+  }
+  const merkle = decodePart("claim.merkle", claim.merkle, decodeMerklePath);
+  return {
+    subnet: fromHex(file.subnet),
+    stated: { epoch: checkpoint.epoch, cut: checkpoint.cut_id },
+    start,
+    links,
+    claim: { ...claim, hotkey: fromHex(claim.hotkey), merkle },
+  };
+}
+
+/** Parses a proof file, or throws a `Refusal`. */
+export async function parseProof(bytes: Uint8Array, pacer: Pacer): Promise<Proof> {
+  check(bytes.length <= FILE_BYTES_MAX, "size", "the file is larger than 64 MiB");
+  const text = decodeText(bytes);
+  check(text !== null, "json", "the file is not UTF-8 text");
+  const file = await readJson(plainSpaces(text), pacer);
+  check(
+    file.schema === SCHEMA,
+    "schema",
+    `unsupported proof schema ${quote(file.schema)}: expected "${SCHEMA}"`,
+  );
+  check(file.links.length <= LINKS_MAX, "bounds", "the file has more than 65,536 epochs");
+  await checkAllHex(file, pacer);
+  return decodeParts(file, pacer);
+}

@@ -1,0 +1,92 @@
+import type { ComponentChildren } from "preact";
+import { useStore } from "../../api/store.ts";
+import {
+  Card,
+  Code,
+  Empty,
+  formatCount,
+  formatDuration,
+  Hash,
+  Loading,
+  Notice,
+  plural,
+  sentence,
+  Text,
+  UidLink,
+} from "../../ui/index.ts";
+import { indentJson } from "./json-text.ts";
+import { ReceiptStatus } from "./receipt-status.tsx";
+import { taskCall, type CheckedAnswer } from "./task-call.ts";
+import { ErrorNotice } from "./task-controls.tsx";
+
+const SHOWN_CHARACTERS = 20_000;
+
+/** A miner's output as text, exactly as it was signed but for its indentation. */
+export function OutputText({ answer }: { answer: CheckedAnswer }) {
+  const json = answer.output_json;
+  const isLong = json.length > SHOWN_CHARACTERS;
+  return (
+    <div class="answer-output">
+      <Code label={`Output of uid ${answer.uid}`}>
+        {isLong ? json.slice(0, SHOWN_CHARACTERS) : indentJson(json)}
+      </Code>
+      {isLong && (
+        <p class="hint">
+          The first {formatCount(SHOWN_CHARACTERS)} of {formatCount(json.length)} characters. Open it in
+          Verify to save all of it.
+        </p>
+      )}
+    </div>
+  );
+}
+
+interface AnswersProps {
+  /** What to do to get answers. */
+  prompt: string;
+  output: (answer: CheckedAnswer) => ComponentChildren;
+}
+
+function Answer({ answer, children }: { answer: CheckedAnswer; children: ComponentChildren }) {
+  return (
+    <li class="answer" data-uid={answer.uid}>
+      <div class="answer-about">
+        <div class="row">
+          <UidLink uid={answer.uid} />
+          <Hash value={answer.hotkey} what={`hotkey of uid ${answer.uid}`} />
+          <span class="muted number">{formatDuration(answer.latency_ms)}</span>
+        </div>
+        <ReceiptStatus {...answer.checked} />
+      </div>
+      {children}
+    </li>
+  );
+}
+
+export function Answers({ prompt, output }: AnswersProps) {
+  const call = useStore(taskCall);
+  const summary =
+    call.state === "answered" && `${plural(call.answers.length, "miner")} answered, in order of incentive.`;
+  return (
+    <Card title="Answers" hint={<span role="status">{summary}</span>}>
+      {call.state === "idle" && <Empty title="Nothing asked yet">{prompt}</Empty>}
+      {call.state === "waiting" && <Loading what="the miners' answers" />}
+      {call.state === "failed" && <ErrorNotice title="No answer." error={call.error} />}
+      {call.state === "answered" && (
+        <div class="stack">
+          <ol class="play-answers">
+            {call.answers.map((answer) => (
+              <Answer key={answer.uid} answer={answer}>
+                {output(answer)}
+              </Answer>
+            ))}
+          </ol>
+          {call.failures.map(({ uid, reason }) => (
+            <Notice key={uid} tone="warn">
+              No answer from <UidLink uid={uid} />. <Text>{sentence(reason)}</Text>
+            </Notice>
+          ))}
+        </div>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,139 @@
+// The conversation. It is kept outside the view, so that it survives a visit to another page.
+import { ApiError, request, toApiError } from "../../api/client.ts";
+import { Store } from "../../api/store.ts";
+import type { Subnet } from "../../api/types.ts";
+import { EventReader } from "../../verify/event-stream.ts";
+import { addChunk, type Choice } from "../../verify/gateway-output.ts";
+import { member, parseJson } from "../../verify/json-value.ts";
+import { checkReceipt, type CheckedReceipt } from "./receipt-status.tsx";
+
+export interface Turn {
+  prompt: string;
+  state: "streaming" | "done" | "stopped" | "failed";
+  reply?: Choice;
+  uid?: number;
+  tokens?: number;
+  firstTokenMs?: number;
+  totalMs?: number;
+  receipt?: CheckedReceipt;
+  error?: ApiError;
+}
+
+export const turns = new Store<Turn[]>([]);
+/** Null until the gateway asks for a key. The key is never stored or put into a URL. */
+export const apiKey = new Store<string | null>(null);
+let running: AbortController | undefined;
+
+export function modelOf({ task_params, task }: Subnet): string {
+  const model = member(task_params, "model");
+  return typeof model === "string" ? model : task;
+}
+
+export function stop(): void {
+  running?.abort();
+}
+
+export function clearConversation(): void {
+  stop();
+  turns.set([]);
+}
+
+function requestBody(prompt: string, subnet: Subnet): string {
+  const messages = turns.value
+    .filter((turn) => turn.state === "done")
+    .flatMap((turn) => [
+      { role: "user", content: turn.prompt },
+      { role: "assistant", content: turn.reply?.content ?? "" },
+    ]);
+  // The gateway refuses half of a surrogate pair, which pasted text can contain.
+  messages.push({ role: "user", content: prompt.replace(/\p{Surrogate}/gu, "\ufffd") });
+  return JSON.stringify({
+    model: modelOf(subnet),
+    messages,
+    stream: true,
+    stream_options: { include_usage: true },
+  });
+}
+
+function open(body: string, signal: AbortSignal): Promise<Response> {
+  const key = apiKey.value?.trim();
+  if (key && !/^[!-~]+$/.test(key))
+    throw new ApiError(401, "invalid_api_key", "The API key has invalid characters.");
+  const headers = { "content-type": "application/json", ...(key && { authorization: `Bearer ${key}` }) };
+  return request("v1/chat/completions", { method: "POST", headers, body, signal });
+}
+
+const interrupted = () =>
+  new ApiError(0, "interrupted", "The connection ended before the answer was complete.");
+
+/** Passes on each chunk of a stream, and returns the stream's whole text. */
+async function readChunks(response: Response, onChunk: (chunk: unknown) => void): Promise<string> {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  const events = new EventReader();
+  for (let text = ""; ;) {
+    const piece = await reader?.read().catch(() => Promise.reject(interrupted()));
+    if (!piece || piece.done) return text;
+    text += piece.value;
+    for (const data of events.feed(piece.value)) onChunk(parseJson(data, "a part of the answer"));
+  }
+}
+
+function numberAt(chunk: unknown, ...path: string[]): number | undefined {
+  const value = member(chunk, ...path);
+  return typeof value === "number" ? value : undefined;
+}
+
+/** The turn after one more chunk, which is also added to `choices`. */
+function withChunk(turn: Turn, choices: Choice[], chunk: unknown, elapsedMs: number): Turn {
+  const failure = member(chunk, "error", "message");
+  if (typeof failure === "string") throw new ApiError(-1, "stream", failure);
+  addChunk(choices, chunk);
+  const [reply] = choices;
+  const hasOutput = reply && (reply.content || reply.reasoning || reply.refusal);
+  return {
+    ...turn,
+    reply,
+    uid: numberAt(chunk, "ganglion", "uid") ?? turn.uid,
+    tokens: numberAt(chunk, "usage", "completion_tokens") ?? turn.tokens,
+    firstTokenMs: turn.firstTokenMs ?? (hasOutput ? elapsedMs : undefined),
+  };
+}
+
+/** Sends a message after the completed turns, and streams the answer into a new turn. */
+export async function send(prompt: string, subnet: Subnet): Promise<void> {
+  const controller = (running = new AbortController());
+  const body = requestBody(prompt, subnet);
+  const began = performance.now();
+  const elapsed = () => performance.now() - began;
+  const choices: Choice[] = [];
+  let turn: Turn = { prompt, state: "streaming" };
+  const update = (next: Turn) => {
+    turns.set(turns.value.map((one) => (one === turn ? next : one)));
+    turn = next;
+  };
+  turns.set([...turns.value, turn]);
+  try {
+    const stream = await open(body, controller.signal);
+    const response = await readChunks(stream, (chunk) => update(withChunk(turn, choices, chunk, elapsed())));
+    if (!choices[0]?.finish) throw interrupted();
+    update({
+      ...turn,
+      state: "done",
+      totalMs: elapsed(),
+      receipt: checkReceipt({ request: body, response }, subnet),
+    });
+  } catch (caught) {
+    const error = controller.signal.aborted ? undefined : toApiError(caught);
+    if (error?.status === 401) apiKey.set(apiKey.value ?? "");
+    update({ ...turn, state: error ? "failed" : "stopped", totalMs: elapsed(), error });
+    controller.abort();
+  }
+}
+
+/** Replaces the last turn with a new attempt. */
+export function retry(subnet: Subnet): void {
+  const last = turns.value.at(-1);
+  if (!last || last.state === "streaming") return;
+  turns.set(turns.value.slice(0, -1));
+  void send(last.prompt, subnet);
+}

@@ -1,0 +1,33 @@
+import { useNode, useSubnet } from "../../api/hooks.ts";
+import { href } from "../../app/router.ts";
+import { Card, Empty, PageHeader, Text } from "../../ui/index.ts";
+import { Chat } from "./chat.tsx";
+import { Digits } from "./digits.tsx";
+import { JsonTask } from "./json-task.tsx";
+import "./playground.css";
+
+function Unpublished() {
+  return (
+    <Card>
+      <Empty title="The operator has not published the playground">
+        It sends work to miners in this node's name, so it is off for visitors from outside. The operator can
+        turn it on with the setting <code>explorer_playground</code>. You can still{" "}
+        <a href={href("/verify", { kind: "receipt" })}>verify a receipt</a>.
+      </Empty>
+    </Card>
+  );
+}
+
+export function Playground() {
+  const { task } = useSubnet();
+  const Form = task === "chat" ? Chat : task === "digits" ? Digits : JsonTask;
+  return (
+    <>
+      <PageHeader title="Playground">
+        Try this subnet's task, <Text>{task}</Text>, on its miners. Each answer comes with a signed receipt,
+        which your browser verifies. The node and the miners see what you send; it changes no score.
+      </PageHeader>
+      {useNode().playground ? <Form /> : <Unpublished />}
+    </>
+  );
+}

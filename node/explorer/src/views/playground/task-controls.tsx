@@ -1,0 +1,96 @@
+// The controls that the drawing pad and the JSON form share.
+import { useState } from "preact/hooks";
+import { toApiError, type ApiError } from "../../api/client.ts";
+import { useSubnet } from "../../api/hooks.ts";
+import { useStore } from "../../api/store.ts";
+import { useChoice } from "../../app/router.ts";
+import { Field, formatDuration, Notice, sentence, Text } from "../../ui/index.ts";
+import { fetchSample, resetTask, sendTask, taskCall } from "./task-call.ts";
+
+const MINERS = ["3", "1", "2", "5", "8", "16"] as const;
+const TIMEOUT_SECONDS = ["10", "1", "5", "30", "60", "300", "600"] as const;
+
+export function ErrorNotice({ title, error }: { title: string; error: ApiError }) {
+  return (
+    <div role="alert">
+      <Notice tone="bad" title={title}>
+        <Text>{[error.message, error.hint ?? ""].filter(Boolean).map(sentence).join(" ")}</Text>
+      </Notice>
+    </div>
+  );
+}
+
+interface ChoiceProps<T extends string> {
+  label: string;
+  choices: readonly T[];
+  value: T;
+  format: (value: number) => string;
+  onChange: (value: T) => void;
+}
+
+function NumberChoice<T extends string>({ label, choices, value, format, onChange }: ChoiceProps<T>) {
+  return (
+    <Field label={label}>
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
+        {[...choices]
+          .sort((a, b) => Number(a) - Number(b))
+          .map((choice) => (
+            <option key={choice} value={choice}>
+              {format(Number(choice))}
+            </option>
+          ))}
+      </select>
+    </Field>
+  );
+}
+
+/** `prepare` returns the input as JSON text, or null after it has told the user what is wrong. */
+export function AskControls({ prepare }: { prepare: () => string | null }) {
+  const subnet = useSubnet();
+  const isWaiting = useStore(taskCall).state === "waiting";
+  const [miners, setMiners] = useChoice("miners", MINERS);
+  const [seconds, setSeconds] = useChoice("timeout", TIMEOUT_SECONDS);
+  const ask = () => {
+    const input = prepare();
+    if (input === null) resetTask();
+    else void sendTask(input, { miners: Number(miners), timeoutMs: Number(seconds) * 1_000 }, subnet);
+  };
+  return (
+    <div class="play-controls">
+      <NumberChoice label="Miners" choices={MINERS} value={miners} format={String} onChange={setMiners} />
+      <NumberChoice
+        label="Timeout"
+        choices={TIMEOUT_SECONDS}
+        value={seconds}
+        format={(value) => formatDuration(value * 1_000)}
+        onChange={setSeconds}
+      />
+      <button type="button" class="button primary" onClick={isWaiting ? resetTask : ask}>
+        {isWaiting ? "Cancel" : "Ask miners"}
+      </button>
+    </div>
+  );
+}
+
+/** A button that loads a sample, and the notice to show if that fails. */
+export function useSample(onSample: (input: string) => void) {
+  const [state, setState] = useState<"idle" | "loading" | ApiError>("idle");
+  const load = async () => {
+    if (state === "loading") return;
+    setState("loading");
+    try {
+      onSample(await fetchSample());
+      setState("idle");
+    } catch (error) {
+      setState(toApiError(error));
+    }
+  };
+  return {
+    button: (
+      <button type="button" class="button" aria-busy={state === "loading"} onClick={() => void load()}>
+        Load a sample
+      </button>
+    ),
+    notice: typeof state === "object" && <ErrorNotice title="No sample." error={state} />,
+  };
+}

@@ -1,0 +1,175 @@
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useStatus } from "../../api/hooks.ts";
+import { parseIndex, setQuery, useParam, useQuery } from "../../app/router.ts";
+import { Bar, Card, Empty, Field, formatPercent, Notice, sentence } from "../../ui/index.ts";
+import { parseCheckpoint } from "../../verify/checkpoint.ts";
+import type { Progress } from "../../verify/pacer.ts";
+import type { PayoutQuery } from "./fetch-proof.ts";
+import { FilePicker } from "./files.tsx";
+import { useProofJob, type Job } from "./proof-job.ts";
+import { ProofResult } from "./proof-result.tsx";
+import { openReceiptFiles } from "./receipt-files.ts";
+import { Results } from "./report.tsx";
+
+const STAGES = { reading: "Reading the file", decoding: "Hashing the cuts", checking: "Checking signatures" };
+
+function PayoutForm({ asked, onAsk }: { asked: PayoutQuery; onAsk: (query: PayoutQuery) => void }) {
+  const latest = useStatus().epoch;
+  const [draft, setDraft] = useState(asked);
+  useLayoutEffect(() => setDraft(asked), [asked]);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    onAsk({ epoch: draft.epoch.trim() || String(latest), owner: draft.owner.trim() });
+  };
+  return (
+    <form class="stack" onSubmit={submit}>
+      <div class="verify-payout">
+        <Field label="Epoch">
+          <input
+            inputMode="numeric"
+            placeholder="latest"
+            value={draft.epoch}
+            onInput={(event) => setDraft({ ...draft, epoch: event.currentTarget.value })}
+          />
+        </Field>
+        <Field label="Uid or hotkey">
+          <input
+            required
+            spellcheck={false}
+            value={draft.owner}
+            onInput={(event) => setDraft({ ...draft, owner: event.currentTarget.value })}
+          />
+        </Field>
+      </div>
+      <button class="button primary">Fetch and verify</button>
+    </form>
+  );
+}
+
+function PasteForm({ onFile }: { onFile: (file: File) => void }) {
+  const [text, setText] = useState("");
+  return (
+    <details>
+      <summary>Paste a proof</summary>
+      <div class="stack">
+        <Field label="Proof text">
+          <textarea
+            class="mono"
+            rows={5}
+            spellcheck={false}
+            value={text}
+            onInput={(event) => setText(event.currentTarget.value)}
+          />
+        </Field>
+        <button type="button" class="button" onClick={() => onFile(new File([text], "pasted-proof.json"))}>
+          Verify text
+        </button>
+      </div>
+    </details>
+  );
+}
+
+function Working({ progress }: { progress: Progress | undefined }) {
+  return (
+    <Card>
+      <div class="state loading verify-progress">
+        <p role="status">{progress ? STAGES[progress.stage] : "Loading the proof"}…</p>
+        <Bar share={progress?.done ?? 0} label={`${formatPercent(progress?.done ?? 0, 0)} done`} />
+      </div>
+    </Card>
+  );
+}
+
+function JobState({ job }: { job: Job | null }) {
+  if (job?.outcome) return <ProofResult outcome={job.outcome} />;
+  if (job && !job.error) return <Working progress={job.progress} />;
+  return (
+    <Card>
+      {job?.error ? (
+        <div role="alert">
+          <Empty title="No proof to verify">
+            {sentence(job.error.message)} {job.error.hint && sentence(job.error.hint)}
+          </Empty>
+        </div>
+      ) : (
+        <Empty title="Check that a payout was certified">
+          A proof leads from a checkpoint, through the cut of every later epoch and the validators'
+          signatures, to one row of an epoch's result. Fetch one from this node, or open a file.
+        </Empty>
+      )}
+    </Card>
+  );
+}
+
+/** The proof to verify: the payout in the URL, or else the file that was opened last. */
+function useSource() {
+  const query = useQuery();
+  const [epoch, owner] = [query.get("epoch") ?? "", query.get("hotkey") ?? query.get("uid") ?? ""];
+  const [attempt, setAttempt] = useState(0);
+  const [file, setFile] = useState<File | null>(null);
+  const asked = useMemo(() => ({ epoch, owner }), [epoch, owner, attempt]);
+  const ask = (next: PayoutQuery) => {
+    const uid = parseIndex(next.owner);
+    setQuery({ epoch: next.epoch, uid, hotkey: uid === null ? next.owner : null });
+    setAttempt(attempt + 1);
+    setFile(null);
+  };
+  const open = (next: File) => {
+    setQuery({ epoch: null, uid: null, hotkey: null });
+    setFile(next);
+  };
+  return { source: owner ? asked : file, asked, ask, open };
+}
+
+export function ProofPanel() {
+  const { source, asked, ask, open } = useSource();
+  const [text, setText] = useParam("checkpoint");
+  const checkpoint = parseCheckpoint(text);
+  const isInvalid = !checkpoint && text.trim() !== "";
+  const job = useProofJob(isInvalid ? null : source, checkpoint);
+  const openFiles = async (files: File[]) => {
+    if (files[0] && !(await openReceiptFiles(files, "if-response"))) open(files[0]);
+  };
+  return (
+    <div class="verify-layout">
+      <div class="stack">
+        <Card title="Choose a proof">
+          <div class="stack">
+            <PayoutForm asked={asked} onAsk={ask} />
+            <FilePicker label="Proof file" onFiles={(files) => void openFiles(files)}>
+              Choose or drop the output of <code>ganglion epoch prove</code>.
+            </FilePicker>
+            <PasteForm onFile={open} />
+          </div>
+        </Card>
+        <Card title="Choose what to trust">
+          <Field
+            label="Checkpoint"
+            hint="An epoch and the id of its cut, from a source other than this node and the proof's sender. If you leave it empty, this node's own cut is used, which only shows consistency with this node."
+          >
+            <textarea
+              class="mono"
+              rows={3}
+              placeholder="EPOCH:CUT"
+              spellcheck={false}
+              aria-invalid={isInvalid}
+              value={text}
+              onInput={(event) => setText(event.currentTarget.value)}
+            />
+          </Field>
+        </Card>
+      </div>
+      <Results revealFor={source}>
+        {isInvalid ? (
+          <div role="alert">
+            <Notice tone="bad" title="Invalid checkpoint.">
+              Give the epoch, a colon and the 64 hex characters of its cut id.
+            </Notice>
+          </div>
+        ) : (
+          <JobState job={job} />
+        )}
+      </Results>
+    </div>
+  );
+}

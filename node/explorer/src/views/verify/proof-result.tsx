@@ -1,0 +1,150 @@
+import { useSubnet } from "../../api/hooks.ts";
+import { links } from "../../app/router.ts";
+import {
+  Amount,
+  Card,
+  clean,
+  EpochLink,
+  Fact,
+  Facts,
+  formatTime,
+  Hash,
+  Percent,
+  sentence,
+  Text,
+  UidLink,
+} from "../../ui/index.ts";
+import { encodeAddress } from "../../verify/address.ts";
+import { toHex } from "../../verify/bytes.ts";
+import { formatCheckpoint } from "../../verify/checkpoint.ts";
+import type { Proven } from "../../verify/proof.ts";
+import { Refusal } from "../../verify/refusal.ts";
+import { download } from "./files.tsx";
+import type { Origin, Outcome } from "./proof-job.ts";
+import { ProofSteps } from "./proof-steps.tsx";
+import { NotChecked, Verdict } from "./report.tsx";
+
+const ACCEPTED = {
+  user: {
+    verdict: "valid",
+    title: "Valid for your checkpoint",
+    text: "If your checkpoint is right, validators with more than two thirds of the stake certified this row.",
+  },
+  node: {
+    verdict: "consistent",
+    title: "Consistent with this node",
+    text: "Every check passed, but the checkpoint came from this node, which could have made it up. Enter a checkpoint from an independent source to rule that out.",
+  },
+  file: {
+    verdict: "unanchored",
+    title: "Consistent only with itself",
+    text: "This node could not confirm the file's checkpoint, so the file was checked against its own. Anyone can make such a file: it proves nothing until you enter a checkpoint that you trust.",
+  },
+} as const;
+
+const CHECKPOINT_LIMITS: Record<Origin, string> = {
+  user: "Everything depends on it. If it came in a link, it is the word of whoever sent the link. It should be younger than half the unbonding period.",
+  node: "It is this node's word. Compare it with a node that you run or trust.",
+  file: "It is the word of whoever made the file.",
+};
+
+function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
+  const { cut, figures, uid } = proven;
+  const subnet = useSubnet();
+  const isLocal = toHex(cut.subnet) === subnet.subnet;
+  const coldkey = figures && encodeAddress(figures.coldkey);
+  const save = (
+    <button type="button" class="button" onClick={() => download(clean(file.name), file)}>
+      Download proof
+    </button>
+  );
+  return (
+    <Card title="The row" hint="Read from the proof itself." actions={save}>
+      <Facts>
+        {figures && (
+          <Fact label="Paid">
+            <Amount rao={figures.paid} decimals={9} unit />
+          </Fact>
+        )}
+        <Fact label="Epoch" hint={formatTime(Number(cut.time))}>
+          {isLocal ? <EpochLink epoch={Number(cut.epoch)} bare /> : String(cut.epoch)}
+        </Fact>
+        <Fact label="Uid">{isLocal ? <UidLink uid={uid} bare /> : uid}</Fact>
+        <Fact label="Hotkey">
+          <Hash value={encodeAddress(proven.hotkey)} what="hotkey" full />
+        </Fact>
+        {coldkey && (
+          <Fact label="Coldkey">
+            <Hash value={coldkey} what="coldkey" href={isLocal ? links.account(coldkey) : undefined} full />
+          </Fact>
+        )}
+        {figures && (
+          <>
+            <Fact label="Incentive">
+              <Percent value={figures.incentive} />
+            </Fact>
+            <Fact label="Dividends">
+              <Percent value={figures.dividends} />
+            </Fact>
+            <Fact label="Consensus">
+              <Percent value={figures.consensus} />
+            </Fact>
+          </>
+        )}
+        <Fact label="Subnet" hint={isLocal ? <Text>{subnet.name}</Text> : "Not the subnet of this node"}>
+          <Hash value={toHex(cut.subnet)} what="subnet id" />
+        </Fact>
+        <Fact label="Cut" hint="If you trust this proof, its cut can be your next checkpoint.">
+          <Hash value={formatCheckpoint({ epoch: cut.epoch, cut: toHex(cut.id) })} what="cut" />
+        </Fact>
+      </Facts>
+    </Card>
+  );
+}
+
+function Limits({ origin }: { origin: Origin }) {
+  return (
+    <NotChecked command="ganglion verify">
+      <li>
+        <strong>The checkpoint.</strong> {CHECKPOINT_LIMITS[origin]}
+      </li>
+      <li>
+        <strong>Execution.</strong> The proof shows what was certified, not that it follows from the weights.{" "}
+        <code>ganglion epoch replay</code> recomputes that.
+      </li>
+      <li>
+        <strong>Data availability.</strong> The items behind the cuts may no longer be retrievable.
+      </li>
+      <li>
+        <strong>Anchors.</strong> The proof does not show that the cut is known outside the subnet.
+      </li>
+    </NotChecked>
+  );
+}
+
+export function ProofResult({ outcome }: { outcome: Outcome }) {
+  const { file, basis, result } = outcome;
+  const steps = <ProofSteps outcome={outcome} />;
+  if (result instanceof Refusal) {
+    return (
+      <>
+        <Verdict verdict="refused" title="Proof refused" code={result.code} source={file.name}>
+          <Text>{sentence(result.message)}</Text>
+        </Verdict>
+        {steps}
+      </>
+    );
+  }
+  const origin = basis?.origin ?? "file";
+  const { verdict, title, text } = ACCEPTED[origin];
+  return (
+    <>
+      <Verdict verdict={verdict} title={title} source={file.name}>
+        {text}
+      </Verdict>
+      <ProvenRow proven={result} file={file} />
+      {steps}
+      <Limits origin={origin} />
+    </>
+  );
+}
