@@ -31,8 +31,9 @@ export const refreshes = new Store(0);
 
 export const isJoining = (status: Status): boolean => status.phase === "joining" || status.joining != null;
 
+/** A peer is often one epoch ahead for a moment, which is not worth reporting. */
 export const isCatchingUp = (status: Status): boolean =>
-  status.phase === "catching_up" || status.behind != null;
+  status.phase === "catching_up" || (status.behind ?? 0) > status.epoch + 1;
 
 let due = false;
 let pause: number | undefined;

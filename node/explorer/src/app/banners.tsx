@@ -35,8 +35,8 @@ function stalledText({ closing, peers }: Status): string {
   const cause =
     peers === 0
       ? "This node has no peers, so it cannot tell whether the subnet continues."
-      : "Certifying it needs validators with more than two thirds of the stake to be online and to reach each other.";
-  return `Epoch ${closing} is overdue. ${cause} Payouts and operations wait until it is certified.`;
+      : "Validators with more than two thirds of the stake must sign it.";
+  return `Epoch ${closing} is overdue. ${cause} Payouts and operations are on hold.`;
 }
 
 type Message = [tone: Tone, title: string, text: ComponentChildren];
@@ -61,7 +61,7 @@ function message(condition: Condition, status: Status | null, at: number): Messa
     case "catching_up":
       return ["warn", "This node is catching up.", catchingUpText(status)];
     case "stalled":
-      return ["warn", "No quorum.", stalledText(status)];
+      return ["warn", "Waiting for a quorum.", stalledText(status)];
     case "waiting":
       return [
         "neutral",

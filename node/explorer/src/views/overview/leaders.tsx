@@ -68,7 +68,7 @@ export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
   const history = useTrends(groups.flatMap(({ rows }) => rows));
   return (
-    <div class="grid-2">
+    <div class="grid-2 overview-leaders">
       {groups.map(({ role, title, reward, hint, rows }) => (
         <Card title={title} hint={hint} actions={<a href={href("/metagraph", { role })}>All {role}s</a>}>
           <Async of={metagraph} what={`the ${role}s`}>

@@ -97,7 +97,7 @@ function AnchorFacts({ anchors }: { anchors: AnchorStatus }) {
       <Messages tone="warn" texts={[anchors.warning ?? held]} />
       <Facts>
         <Fact label="Recorded in">
-          {chain.startsWith("embedded") ? "This node's signed log" : <Text>{chain}</Text>}
+          {chain.startsWith("embedded") ? "This node's witness log" : <Text>{chain}</Text>}
         </Fact>
         <Fact label="Final">
           {done > 0 ? (

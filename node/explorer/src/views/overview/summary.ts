@@ -52,7 +52,7 @@ const TROUBLE: Record<Exclude<Condition, "live">, Verdict> = {
   joining: { tone: "neutral", title: "Unknown", reason: "This node is still joining." },
   catching_up: { tone: "warn", title: "Catching up", reason: "This node has not reached the latest epoch." },
   waiting: { tone: "neutral", title: "Not started", reason: "The first epoch has not opened." },
-  stalled: { tone: "bad", title: "Stalled", reason: "This node sees no quorum, so nobody is being paid." },
+  stalled: { tone: "bad", title: "Stalled", reason: "The open epoch is overdue, so nobody is being paid." },
 };
 
 /** Scores reach the ledger this many epochs after genesis at the latest, with commit-reveal. */
