@@ -57,7 +57,7 @@ export function EpochDial() {
   const phases = phasesOf(subnet);
   const elapsed = left === null ? -1 : Math.max(0, subnet.epoch_ms - left);
   const current = phases.findLastIndex(({ start }) => start <= elapsed);
-  const closed = round ? `voting, round ${round}` : "closing";
+  const closed = round ? `round ${round}` : "closing";
   return (
     <div class="dial-box">
       <div class="dial" role="timer">

@@ -1,4 +1,5 @@
 // The stake that secures the subnet, and the emission that it pays.
+import { useCondition } from "../../api/condition.ts";
 import { useApi, useRecentEpochs, useStatus } from "../../api/hooks.ts";
 import type { Payouts } from "../../api/types.ts";
 import { Amount, Async, Bar, Card, Empty, EpochLink, formatPercent, ratio } from "../../ui/index.ts";
@@ -8,6 +9,7 @@ export function Quorum() {
   const status = useStatus();
   const epochs = useRecentEpochs();
   const { epoch, stake_total_rao: total, stake_to_certify_rao: needed } = status;
+  const stalled = useCondition() === "stalled";
   const online = stakeOnline(status, epochs);
   const [share, quorum] = [ratio(online, total), ratio(needed, total)];
   return (
@@ -22,6 +24,7 @@ export function Quorum() {
             <span class="stat-value">{formatPercent(share, 1)}</span>{" "}
             <span class="muted">
               took part in <EpochLink epoch={epoch} />
+              {stalled && "; no quorum has signed since"}
             </span>
           </p>
           <Bar

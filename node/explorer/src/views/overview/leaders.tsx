@@ -46,7 +46,6 @@ const columns = (reward: string, history: RecentHistory | undefined): Column<Met
   {
     key: "hotkey",
     label: "Hotkey",
-    hide: "tablet",
     render: (row) => <Hash value={row.hotkey} copy={false} />,
   },
   {
