@@ -1,0 +1,180 @@
+// The subnet is halted first, so that the pages and the API are read at the same epoch.
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+
+import { audit } from "./support/audit.mjs";
+import { card, figure, go, notices, openPage, readTable, untilCondition } from "./support/pages.mjs";
+import { startDigits } from "./support/subnets.mjs";
+
+const decimalsOf = (text) => /\.(\d+)/.exec(text)?.[1].length ?? 0;
+
+/** Amounts are rounded down to the decimals shown, of which there are at least two. */
+function assertAmount(text, rao) {
+  const shown = text.replace(/,| units$/g, "");
+  const digits = String(rao).padStart(10, "0");
+  const exact = `${digits.slice(0, -9)}.${digits.slice(-9, -9 + Math.max(2, decimalsOf(shown)))}`;
+  assert.equal(shown, Number(rao) === 0 ? "0" : exact);
+}
+
+function assertShare(text, fraction) {
+  const percent = ((fraction / 65535) * 100).toFixed(Math.max(1, decimalsOf(text)));
+  assert.equal(text, fraction === 0 ? "0%" : `${percent}%`);
+}
+
+/** A validator's weight for a uid, as a fraction of 65535. */
+function shareOf({ weights }, uid) {
+  const sum = weights.reduce((total, [, weight]) => total + weight, 0);
+  const [, weight] = weights.find(([target]) => target === uid);
+  return Math.floor((Math.floor((weight * 2 ** 32) / sum) * 65535) / 2 ** 32);
+}
+
+const text = (scope, label) => figure(scope, label).textContent();
+const uids = (rows) => rows.map(({ uid }) => Number(uid));
+const byUid = (rows, uid) => rows.find((row) => Number(row.uid) === Number(uid));
+
+describe("figures equal the API's", () => {
+  let net, node, epoch, rows, detail, payouts;
+  const withRole = (role) => rows.filter((row) => row.role === role);
+
+  before(async () => {
+    net = await startDigits();
+    node = net.nodes.bootnode;
+    const isValidating = (row) => row.role === "miner" || row.dividends > 0;
+    await node.until("dividends", "v1/metagraph", (graph) => graph.rows.every(isValidating));
+    await net.stopNode(net.nodes.validator);
+    // The deadline passes only after the last certificate that was under way.
+    await node.until(
+      "a missed epoch",
+      "v1/status",
+      (status) => status.missed > 0 && status.deadline_in_ms <= 0,
+    );
+    ({ epoch, rows } = await node.get("v1/metagraph"));
+    detail = await node.get(`v1/epochs/${epoch}`);
+    payouts = await node.get(`v1/epochs/${epoch}/payouts`);
+  });
+  after(() => net?.stop());
+
+  test("overview, which says that there is no quorum", async (t) => {
+    const page = await openPage(t, node, "/");
+    const status = await node.get("v1/status");
+    assertAmount(await text(page, "Emission"), payouts.emitted_rao);
+    assertAmount(await text(page, "Miners"), payouts.miners_rao);
+    assertAmount(await text(page, "Validators"), payouts.validators_rao);
+    assertAmount(await text(page, "Quorum"), status.stake_to_certify_rao);
+    assertAmount(await text(page, "Committee"), status.stake_total_rao);
+    for (const [role, reward] of Object.entries({ miner: "incentive", validator: "dividends" })) {
+      const expected = withRole(role).sort((a, b) => b[reward] - a[reward]);
+      const shown = await readTable(page, `Top ${role}s`);
+      assert.deepEqual(uids(shown), uids(expected));
+      shown.forEach((row, index) => assertShare(row[reward], expected[index][reward]));
+    }
+    await notices(page)
+      .getByText(`Epoch ${epoch + 1} is overdue`)
+      .waitFor();
+    await untilCondition(page, "Stalled");
+    await audit(page);
+  });
+
+  test("metagraph", async (t) => {
+    const page = await openPage(t, node, "/metagraph?sort=uid");
+    const shown = await readTable(page, "Participants");
+    assert.deepEqual(uids(shown), uids(rows));
+    for (const row of rows) assertAmount(byUid(shown, row.uid).paid, row.paid_rao);
+    for (const row of withRole("miner")) {
+      const cells = byUid(shown, row.uid);
+      assert.equal(cells.rank, String(row.rank));
+      for (const key of ["incentive", "consensus"]) assertShare(cells[key], row[key]);
+    }
+    for (const row of withRole("validator")) {
+      const cells = byUid(shown, row.uid);
+      assertAmount(cells.stake, row.stake_rao);
+      for (const key of ["dividends", "validator_trust"]) assertShare(cells[key], row[key]);
+    }
+  });
+
+  test("participants", async (t) => {
+    const [miner, validator] = [withRole("miner")[1], withRole("validator")[1]];
+    const page = await openPage(t, node, `/uid/${miner.uid}`);
+    assertAmount(await text(page, "Paid"), miner.paid_rao);
+    assertShare(await text(page, "Incentive"), miner.incentive);
+    assert.equal(await text(page, "Rank"), String(miner.rank));
+    assert.equal(await text(page, "Coldkey"), miner.coldkey);
+    const received = await readTable(page, "Weights received");
+    assert.equal(received.length, 2);
+    for (const from of detail.weights)
+      assertShare(byUid(received, from.uid).weight, shareOf(from, miner.uid));
+
+    await go(page, `/uid/${validator.hotkey}`);
+    assertAmount(await text(page, "Stake"), validator.stake_rao);
+    assertShare(await text(page, "Dividends"), validator.dividends);
+    assertShare(await text(page, "Validator trust"), validator.validator_trust);
+  });
+
+  test("epoch", async (t) => {
+    const page = await openPage(t, node, "/epoch/latest");
+    await page.getByRole("heading", { name: `Epoch ${epoch}`, exact: true }).waitFor();
+    assertAmount(await text(page, "Paid out"), detail.emitted_rao);
+    assertAmount(await text(page, "Miners"), payouts.miners_rao);
+    assertAmount(await text(page, "Validators"), payouts.validators_rao);
+    assert.equal(await text(page, "Signers"), `${detail.signers} of 2`);
+
+    const paid = await readTable(page, "Payouts");
+    for (const row of detail.rows) assertAmount(byUid(paid, row.uid).paid, row.paid_rao);
+    const signers = await readTable(page, "Signers");
+    const { members } = await node.get(`v1/epochs/${epoch}/signers`);
+    for (const member of members) assertAmount(byUid(signers, member.uid).stake, member.stake_rao);
+
+    await card(page, "Weights").getByText("Show as a table").click();
+    const matrix = await readTable(page, "Weights");
+    assert.equal(detail.weights.length, 2);
+    for (const miner of withRole("miner")) {
+      const cells = byUid(matrix, miner.uid);
+      assertShare(cells.consensus, miner.consensus);
+      for (const from of detail.weights) {
+        const [share, mark] = cells[from.uid].split(" ");
+        assertShare(share, shareOf(from, miner.uid));
+        assert.equal(mark === "(clipped)", shareOf(from, miner.uid) > miner.consensus);
+      }
+    }
+  });
+
+  test("list of epochs", async (t) => {
+    const page = await openPage(t, node, "/epochs");
+    const shown = await readTable(page, "Epochs");
+    const summaries = await node.get("v1/epochs?limit=3");
+    summaries.forEach((summary, index) => {
+      assert.equal(shown[index].epoch, String(summary.epoch));
+      assertAmount(shown[index].emitted, summary.emitted_rao);
+    });
+  });
+
+  test("account", async (t) => {
+    const [{ coldkey, stake_rao }] = withRole("validator");
+    const account = await node.get(`v1/accounts/${coldkey}`);
+    const page = await openPage(t, node, `/account/${coldkey}`);
+    assertAmount(await text(page, "Total"), account.total_rao);
+    assertAmount(await text(page, "Balance"), account.balance_rao);
+    assertAmount(await text(page, "Staked"), stake_rao);
+  });
+
+  test("network", async (t) => {
+    const page = await openPage(t, node, "/network");
+    const status = await node.get("v1/status");
+    assert.equal(await text(page, "Hotkey"), status.hotkey);
+    assert.equal(await text(page, "Peer id"), status.peer_id);
+    const peers = await node.get("v1/peers");
+    assert.deepEqual(uids(await readTable(page, "Peers")), uids(peers).sort());
+  });
+
+  test("parameters", async (t) => {
+    const page = await openPage(t, node, "/parameters");
+    const { parameters } = await node.get("v1/parameters");
+    const shown = await page.getByRole("main").getByRole("row").allInnerTexts();
+    assert.ok(parameters.length > 30);
+    for (const { name, text } of parameters) {
+      const row = shown.find((words) => words.split(/\s+/)[0] === name);
+      assert.ok(row?.replaceAll(",", "").includes(text), `${name} is ${text}, but its row is ${row}`);
+    }
+  });
+});

@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+
+import { audit } from "./support/audit.mjs";
+import { echo } from "./support/fixtures.mjs";
+import { card, go, notices, openPage, readTable, untilCondition, visit } from "./support/pages.mjs";
+import { startBeforeGenesis } from "./support/subnets.mjs";
+import { VIEWS } from "./support/views.mjs";
+
+describe("states", () => {
+  test("before the first epoch, every view opens and says that nothing has happened", async (t) => {
+    const net = await startBeforeGenesis();
+    const opening = openPage(t, net.nodes.miner, "/");
+    const page = await opening.finally(() => t.after(() => net.stop()));
+    await notices(page).getByText("The subnet has not started.").waitFor();
+    await page.getByText("Nothing paid yet").waitFor();
+    await audit(page);
+
+    const [miner, validator] = await Promise.all([net.nodes.miner.row(), net.nodes.validator.row()]);
+    for (const view of VIEWS) {
+      await go(page, view.route({ miner, validator, epoch: 0, operation: "0".repeat(64) }));
+      assert.match(await page.getByRole("heading", { level: 1 }).textContent(), view.heading);
+      assert.doesNotMatch(await page.getByRole("main").innerText(), /NaN|undefined|Infinity/);
+    }
+    await go(page, "/epoch/latest");
+    await page.getByText("This is genesis").waitFor();
+  });
+
+  test("a view says what it is loading", async (t) => {
+    const { context, open } = await visit(t, (await echo()).nodes.bootnode);
+    const page = await open("/network");
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    await context.route(/v1\/metagraph/, (route) => released.then(() => route.continue()));
+    await page.getByRole("navigation").getByRole("link", { name: "Metagraph" }).click();
+    await page.getByRole("status").getByText("Loading the metagraph").waitFor();
+    release();
+    await page.getByRole("table", { name: "Participants" }).waitFor();
+  });
+
+  test("a node that is catching up says how far behind its figures are", async (t) => {
+    const node = (await echo()).nodes.bootnode;
+    const { context, open } = await visit(t, node);
+    // A real node catches up too fast to be seen. Without the worker, the page itself polls the status.
+    await context.addInitScript(() => delete window.SharedWorker);
+    const json = { ...(await node.get("v1/status")), phase: "catching_up", behind: 12_000 };
+    await context.route(/v1\/status$/, (route) => route.fulfill({ json }));
+    const page = await open("/");
+    await notices(page).getByText(`It has verified epoch ${json.epoch} of 12,000`).waitFor();
+    await untilCondition(page, "Catching up");
+    await audit(page);
+
+    await context.unrouteAll();
+    await untilCondition(page, "Live");
+  });
+
+  test("a pruned epoch keeps its payouts and says where the rest is", async (t) => {
+    const node = (await echo()).nodes.bootnode;
+    await node.until("pruning", "v1/node", ({ items_from }) => items_from > 3);
+    const page = await openPage(t, node, "/epoch/3");
+    await card(page, "Weights").getByText("The weights were pruned").waitFor();
+    await card(page, "Operations").getByText("An archive node has the items of this epoch.").waitFor();
+    assert.equal((await readTable(page, "Payouts")).length, 2);
+    await audit(page);
+  });
+});

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+
+import axe from "axe-core";
+
+/** Runs in the page. */
+async function findViolations() {
+  const { violations } = await window.axe.run({ resultTypes: ["violations"] });
+  return violations.flatMap(({ id, nodes }) =>
+    nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),
+  );
+}
+
+/** Asserts that a page passes axe's rules, best practices included, and does not scroll sideways. */
+export async function audit(page) {
+  if (await page.evaluate(() => !window.axe)) await page.evaluate(axe.source);
+  const problems = await page.evaluate(findViolations);
+  const excess = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+  if (excess > 0) problems.push(`the page is ${excess} px wider than the window`);
+  assert.deepEqual(problems, [], `${page.url()}\n${problems.join("\n")}`);
+}

@@ -1,0 +1,124 @@
+// Opens the explorer for a test, and fails the test on anything that no page may ever do.
+
+import assert from "node:assert/strict";
+
+import { browser } from "./fixtures.mjs";
+import { BUNDLE, startProxy } from "./proxy.mjs";
+import { contextOptions, untilLoaded } from "./views.mjs";
+import { TIMEOUT_MS } from "./wait.mjs";
+
+/** Runs in the page. */
+function reportViolations() {
+  addEventListener("securitypolicyviolation", (event) => {
+    console.error(`CSP violation: ${event.violatedDirective} blocked ${event.blockedURI}`);
+  });
+}
+
+/** Collects console errors, exceptions, CSP violations and requests outside of `base`. */
+async function watch(context, base) {
+  const problems = [];
+  await context.addInitScript(reportViolations);
+  context.on("weberror", (event) => problems.push(`exception: ${event.error().stack}`));
+  context.on("console", (message) => {
+    if (message.type() === "error") problems.push(`${message.text()} at ${message.location().url}`);
+  });
+  context.on("request", (request) => {
+    const url = request.url().replace(/^blob:/, "");
+    const isOwn = request.url().startsWith("blob:")
+      ? url.startsWith(new URL(base).origin)
+      : url.startsWith(base);
+    if (!isOwn && !url.startsWith("data:")) problems.push(`request to ${url}`);
+  });
+  return problems;
+}
+
+async function addressOf(t, node) {
+  if (!BUNDLE) return node.url;
+  const proxy = await startProxy(node.url);
+  t.after(proxy.stop);
+  return proxy.url;
+}
+
+/**
+ * Creates a browser context for the explorer of a node, or at a URL, and returns it with a function
+ * that opens a route in a new tab. `expected` matches the console errors that the test provokes.
+ */
+export async function visit(t, target, { theme = "light", width = 1440, expected } = {}) {
+  const context = await (await browser()).newContext(contextOptions({ theme, width }));
+  context.setDefaultTimeout(TIMEOUT_MS);
+  let seen = [];
+  // Registered first, so that the pages close before any proxy does.
+  t.after(() => {
+    seen = problems.filter((problem) => !expected?.test(problem));
+    return context.close();
+  });
+  const base = typeof target === "string" ? target : await addressOf(t, target);
+  const problems = await watch(context, base);
+  t.after(() => assert.deepEqual(seen, []));
+
+  const open = async (route) => {
+    const page = await context.newPage();
+    await page.goto(`${base}#${route}`);
+    await untilLoaded(page);
+    return page;
+  };
+  return { context, open, base };
+}
+
+/** Opens one route in a context of its own. */
+export async function openPage(t, target, route, options) {
+  return (await visit(t, target, options)).open(route);
+}
+
+/** Goes to another view without loading the document again. */
+export async function go(page, route) {
+  await page.evaluate(
+    (hash) =>
+      new Promise((resolve) => {
+        if (location.hash === hash) return resolve();
+        addEventListener("hashchange", () => requestAnimationFrame(resolve), { once: true });
+        location.hash = hash;
+      }),
+    `#${route}`,
+  );
+  await untilLoaded(page);
+}
+
+export const untilRoute = (page, route) => page.waitForURL((url) => url.hash === `#${route}`);
+
+/** Waits until the header shows a state of the connection, such as "Live". */
+export const untilCondition = (page, label) =>
+  page.getByRole("banner").getByText(label, { exact: true }).waitFor();
+
+export const notices = (page) => page.getByRole("complementary", { name: "Node notices" });
+
+/** The card under a heading. */
+export const card = (page, name) =>
+  page.locator("section").filter({ has: page.getByRole("heading", { name, exact: true }) });
+
+/** The value of a labelled figure. */
+export const figure = (scope, label) =>
+  scope.locator(`[data-stat="${label}"] .stat-value, [data-fact="${label}"] > dd`).first();
+
+/** The rows of a table, each as the text of its cells by column. */
+export async function readTable(page, name) {
+  const table = page.getByRole("table", { name, exact: true });
+  await table.waitFor();
+  return table.evaluate(({ tBodies }) =>
+    [...tBodies[0].rows].map(({ cells }) =>
+      Object.fromEntries([...cells].map((cell) => [cell.dataset.column, cell.textContent.trim()])),
+    ),
+  );
+}
+
+/** The epoch that the introduction of the metagraph names. */
+export async function metagraphEpoch(page) {
+  const link = page.getByRole("main").getByRole("link", { name: /^epoch \d+$/ });
+  return Number((await link.textContent()).replace(/\D/g, ""));
+}
+
+/** Waits for the verdict of the Verify view, on the file `source` if given. */
+export async function readVerdict(page, source) {
+  const alert = page.locator(source ? `[data-verdict][data-source="${source}"]` : "[data-verdict]");
+  return alert.evaluate(({ dataset }) => ({ verdict: dataset.verdict, code: dataset.code ?? null }));
+}

@@ -1,0 +1,87 @@
+// The testnets of the browser tests. Each is ready once its miners are paid or serve calls.
+
+import { fileURLToPath } from "node:url";
+
+import { MODEL } from "./model-server.mjs";
+import { Testnet } from "./testnet.mjs";
+import { SLOWDOWN } from "./wait.mjs";
+
+const ECHO = [process.execPath, fileURLToPath(new URL("echo-worker.mjs", import.meta.url))];
+
+/** Epochs that leave most of their time to the miners and the scorer, which share the cores with a browser. */
+const schedule = (seconds) => [
+  ["[testnet]", { epoch_length: `${Math.round(seconds * SLOWDOWN * 1000)}ms` }],
+  ["[manifest.phases]", { commit_deadline: 500, weights: 800, least_window: 850 }],
+];
+const node = (name, role, fields = {}) => ["[[node]]", { name, role, ...fields }];
+// A test starts this node itself, with settings of its own.
+const spare = node("spare", "observer", { behaviour: "offline" });
+
+function untilMinersArePaid(net) {
+  const isPaid = (row) => row.role !== "miner" || row.incentive > 0;
+  const accept = ({ epoch, rows }) => epoch >= 3 && rows.every(isPaid);
+  return Promise.all(
+    ["bootnode", "miner"].map((name) => net.nodes[name].until("paid miners", "v1/metagraph", accept)),
+  );
+}
+
+/** Two validators, of which `validator` has a quorum alone, and two miners of different strength. */
+export function startDigits() {
+  const tables = [
+    ...schedule(4),
+    ["[manifest.task]", { batch_size: 8 }],
+    node("validator", "validator", { stake: "1234.5" }),
+    node("minority", "validator", { stake: "321" }),
+    node("miner", "miner", { worker: "digits-knn" }),
+    node("weak", "miner", { worker: "digits-centroid" }),
+    spare,
+  ];
+  return Testnet.start(tables, untilMinersArePaid);
+}
+
+const echoTables = [
+  ...schedule(2.5),
+  ["[manifest.task]", { type: "echo", scorer: "echo", batch_size: 2 }],
+  // Items are kept for as few epochs as possible, and weights count at once.
+  ["[manifest.hyperparameters]", { unbonding_epochs: 16, commit_reveal_weights_enabled: false }],
+  node("validator", "validator", { command: ECHO }),
+  node("miner", "miner", { command: ECHO }),
+  spare,
+];
+
+/** A custom task, served by echo-worker.mjs. */
+export function startEcho() {
+  return Testnet.start(echoTables, untilMinersArePaid);
+}
+
+/** The same, an hour before its first epoch. */
+export function startBeforeGenesis() {
+  return Testnet.start(echoTables, (net) => net.nodes.bootnode.untilEpoch(0), "1h");
+}
+
+async function answersChat(gateway) {
+  const request = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ model: MODEL, messages: [{ role: "user", content: "Hello" }] }),
+  };
+  const response = await fetch(`${gateway.url}v1/chat/completions`, request).catch(() => null);
+  await response?.text();
+  return response?.ok;
+}
+
+/** A chat subnet whose one miner uses the model server at `url`. */
+export function startChat(url) {
+  const tables = [
+    ...schedule(4),
+    ["[manifest.task]", { type: "chat", scorer: "chat-quiz", batch_size: 2 }],
+    ["[manifest.task.params]", { model: MODEL, context_length: 512, probes: 0 }],
+    node("validator", "validator"),
+    node("miner", "miner", { url }),
+    node("gateway", "observer"),
+  ];
+  return Testnet.start(tables, async (net) => {
+    await net.nodes.gateway.untilEpoch(1);
+    await net.waitFor("a chat completion", () => answersChat(net.nodes.gateway));
+  });
+}
