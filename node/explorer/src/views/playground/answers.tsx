@@ -14,6 +14,7 @@ import {
   Text,
   UidLink,
 } from "../../ui/index.ts";
+import { Results } from "../verify/report.tsx";
 import { indentJson } from "./json-text.ts";
 import { ReceiptStatus } from "./receipt-status.tsx";
 import { taskCall, type CheckedAnswer } from "./task-call.ts";
@@ -67,26 +68,28 @@ export function Answers({ prompt, output }: AnswersProps) {
   const summary =
     call.state === "answered" && `${plural(call.answers.length, "miner")} answered, in order of incentive.`;
   return (
-    <Card title="Answers" hint={<span role="status">{summary}</span>}>
-      {call.state === "idle" && <Empty title="Nothing asked yet">{prompt}</Empty>}
-      {call.state === "waiting" && <Loading what="the miners' answers" />}
-      {call.state === "failed" && <ErrorNotice title="No answer." error={call.error} />}
-      {call.state === "answered" && (
-        <div class="stack">
-          <ol class="play-answers">
-            {call.answers.map((answer) => (
-              <Answer key={answer.uid} answer={answer}>
-                {output(answer)}
-              </Answer>
+    <Results revealFor={call.state === "idle" ? null : call}>
+      <Card title="Answers" hint={<span role="status">{summary}</span>}>
+        {call.state === "idle" && <Empty title="Nothing asked yet">{prompt}</Empty>}
+        {call.state === "waiting" && <Loading what="the miners' answers" />}
+        {call.state === "failed" && <ErrorNotice title="No answer." error={call.error} />}
+        {call.state === "answered" && (
+          <div class="stack">
+            <ol class="play-answers">
+              {call.answers.map((answer) => (
+                <Answer key={answer.uid} answer={answer}>
+                  {output(answer)}
+                </Answer>
+              ))}
+            </ol>
+            {call.failures.map(({ uid, reason }) => (
+              <Notice key={uid} tone="warn">
+                No answer from <UidLink uid={uid} />. <Text>{sentence(reason)}</Text>
+              </Notice>
             ))}
-          </ol>
-          {call.failures.map(({ uid, reason }) => (
-            <Notice key={uid} tone="warn">
-              No answer from <UidLink uid={uid} />. <Text>{sentence(reason)}</Text>
-            </Notice>
-          ))}
-        </div>
-      )}
-    </Card>
+          </div>
+        )}
+      </Card>
+    </Results>
   );
 }

@@ -13,8 +13,8 @@ const BLOCK = 4;
 const DOTS = SIDE * BLOCK;
 
 /** Typical for the training images, in dots: the width of a digit and the amount of its ink. */
-const WIDTH = 21;
-const INK = 300;
+const WIDTH = 19;
+const INK = 310;
 /** A drawing narrower than this part of its height is a 1, which is not widened. */
 const NARROW = 0.3;
 /** Pen radii to try, in dots. */

@@ -16,7 +16,6 @@ import {
 } from "../../ui/index.ts";
 import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
-import { formatCheckpoint } from "../../verify/checkpoint.ts";
 import type { Proven } from "../../verify/proof.ts";
 import { Refusal } from "../../verify/refusal.ts";
 import { download } from "./files.tsx";
@@ -94,8 +93,8 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
         <Fact label="Subnet" hint={isLocal ? <Text>{subnet.name}</Text> : "Not the subnet of this node"}>
           <Hash value={toHex(cut.subnet)} what="subnet id" />
         </Fact>
-        <Fact label="Cut" hint="If you trust this proof, its cut can be your next checkpoint.">
-          <Hash value={formatCheckpoint({ epoch: cut.epoch, cut: toHex(cut.id) })} what="cut" />
+        <Fact label="Cut">
+          <Hash value={toHex(cut.id)} what="cut id" />
         </Fact>
       </Facts>
     </Card>

@@ -173,7 +173,7 @@ function failedCheck({ code }: Refusal, basis: Basis | undefined): Check | undef
 function Failure({ refusal, basis }: { refusal: Refusal; basis: Basis | undefined }) {
   return (
     <p>
-      <code>{refusal.code}</code> <Text>{sentence(refusal.message)}</Text>
+      Code <code>{refusal.code}</code>: <Text>{refusal.message}</Text>.
       {refusal.code === "checkpoint" && basis && (
         <>
           {" "}

@@ -30,6 +30,7 @@ async function readText(file: File): Promise<string | null> {
 /** Puts each file into the field that it belongs to. Returns whether the files were taken. */
 export async function openReceiptFiles(files: File[], when: "always" | "if-response"): Promise<boolean> {
   const texts = await Promise.all(files.slice(0, 2).map(readText));
+  if (when === "if-response" && texts[0]?.includes('"ganglion/proof/')) return false;
   const at = texts.findIndex((text) => text !== null && isResponse(text));
   if (at < 0 && when === "if-response") return false;
   const { request, response } = receiptForm.value;

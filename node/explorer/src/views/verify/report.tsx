@@ -50,12 +50,12 @@ export function Verdict({ verdict, title, code, source, children }: VerdictProps
       </span>
       <div>
         <h2>
-          {title} {code && <code>{code}</code>}
+          {title} {code && <code>({code})</code>}
         </h2>
         <p>{children}</p>
         {source && (
           <p class="verify-source mono">
-            <Text>{source}</Text>
+            File: <Text>{source}</Text>
           </p>
         )}
       </div>
@@ -68,16 +68,14 @@ export type StepState = "passed" | "failed" | "skipped";
 const STEP_LOOKS = {
   passed: { tone: "ok", icon: "check", label: "Passed" },
   failed: { tone: "bad", icon: "cross", label: "Failed" },
-  skipped: { tone: "neutral", icon: "right", label: "Not completed" },
+  skipped: { tone: "neutral", icon: null, label: "Not completed" },
 } as const;
 
 export function Step({ state, title, children }: Parent & { state: StepState; title: string }) {
   const { tone, icon, label } = STEP_LOOKS[state];
   return (
     <li class={`verify-step tone-${tone}`} data-step={title} data-state={state}>
-      <span class="verify-mark">
-        <Icon name={icon} />
-      </span>
+      <span class="verify-mark">{icon && <Icon name={icon} />}</span>
       <div>
         <h3>
           {title} <span class={state === "passed" ? "sr-only" : "hint"}>{label}</span>

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { load } from "./support/load.mjs";
+import { join, makeProof } from "./support/wire.mjs";
+
+const { parseProof, verifyProof, Pacer } = await load(
+  "verify/proof-file.ts",
+  "verify/proof.ts",
+  "verify/pacer.ts",
+);
+const short = makeProof(3);
+
+async function verify(file, checkpoint = short.checkpoint, pacer = new Pacer()) {
+  return verifyProof(await parseProof(Buffer.from(file), pacer), checkpoint, pacer);
+}
+
+test("epochs and amounts above 2^53 stay exact", async () => {
+  const { text, checkpoint } = makeProof(2, 2n ** 64n - 3n);
+  const { cut, figures, uid } = await verify(text, checkpoint);
+  assert.deepEqual([cut.epoch, figures.paid, uid], [2n ** 64n - 1n, 2n ** 60n + 1n, 7]);
+  await assert.rejects(verify(text.replace("551615", "551614"), checkpoint), { code: "claim" });
+});
+
+const utf16 = Buffer.from(`\ufeff${short.text}`, "utf16le");
+for (const [name, file] of Object.entries({
+  "byte-order marks": `\ufeff\ufeff${short.text}`,
+  "UTF-16, little-endian": utf16,
+  "UTF-16, big-endian": Buffer.from(utf16).swap16(),
+  "no-break and zero-width spaces": short.text.replaceAll(" ", "\u00a0\u200b"),
+  "an escaped key": short.text.replace('"schema"', '"\\u0073chema"'),
+})) {
+  test(`a file with ${name} is accepted, as by the command line`, async () => {
+    assert.equal((await verify(file)).cut.epoch, 3n);
+  });
+}
+
+const withEpoch = (epoch) => short.text.replace('"epoch": 3', `"epoch": ${epoch}`);
+for (const [name, file, code = "json"] of [
+  ...["03", "3e0", "3.0", "+3", "1".repeat(21)].map((epoch) => [`the number ${epoch}`, withEpoch(epoch)]),
+  ["a key repeated through an escape", withEpoch('3, "\\u0065poch": 3')],
+  ["a key that every object inherits", withEpoch('3, "constructor": 3')],
+  ["a trailing comma", short.text.replace("}]", "},]")],
+  ["deep nesting", short.text.replace('"links": ', `"links": ${"[".repeat(1_000_000)}`)],
+  ["a lone surrogate", short.text.replace("proof/1", "proof/\\ud800")],
+  ["a line break in a string", short.text.replace("proof/1", "proof/\n")],
+  ["a form feed", `\f${short.text}`],
+  ["invalid UTF-8", join('{"schema": "', [0xc0, 0x80], short.text.slice(12))],
+  ["UTF-16 without a mark", utf16.subarray(2)],
+  ["a no-break space in a string", short.text.replace("proof/1", "proof/1\u00a0"), "schema"],
+  [
+    "bad hex after a bad encoding",
+    short.text.replace('"cut": "', '"cut": "00').replace('"row": "', '"row": "G'),
+    "hex",
+  ],
+]) {
+  test(`a file with ${name} is refused with ${code}`, () => assert.rejects(verify(file), { code }));
+}
+
+test("a long proof lets other tasks run, reports progress and can be aborted", async () => {
+  const { text, checkpoint } = makeProof(10_000);
+  let [ticks, reports] = [0, 0];
+  const timer = setInterval(() => ticks++, 1).unref();
+  const { cut } = await verify(text, checkpoint, new Pacer(() => reports++));
+  clearInterval(timer);
+  assert.equal(cut.epoch, 10_000n);
+  assert.ok(ticks > 0 && reports > 0, `${ticks} timer ticks, ${reports} reports`);
+  await assert.rejects(verify(text, checkpoint, new Pacer(undefined, AbortSignal.abort())), {
+    name: "AbortError",
+  });
+});
