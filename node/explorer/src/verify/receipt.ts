@@ -7,7 +7,7 @@ import { canonical, isObject, member, parseJson } from "./json-value.ts";
 import { decode, ensure } from "./protobuf.ts";
 import { check, Refusal } from "./refusal.ts";
 import { PROTOCOL_VERSION, signedMessage, verifyStrict } from "./signature.ts";
-import { compactJson } from "./text.ts";
+import { compactJson, indentJson } from "./text.ts";
 
 const RECEIPT_KIND = 23;
 /** Request members that only choose how the answer is delivered. */
@@ -97,12 +97,12 @@ function verifyEnvelope(envelope: unknown, expected: Expected): Omit<Receipt, "o
 
 /**
  * Verifies one of the `answers` of `POST /v1/tasks`, or throws a `Refusal`. `input` is the JSON text that
- * was sent. Its compact form is accepted too, because the command line indents it when it prints it.
+ * was sent. Two other spacings are accepted: the node compacts a large input, and the command line indents it.
  */
 export function verifyTaskReceipt(answer: unknown, input: string, task: string): Receipt {
   const output = member(answer, "output_json");
   check(typeof output === "string", "malformed", "the answer has no output_json");
-  const requests = [input, compactJson(input)].map(utf8);
+  const requests = [input, compactJson(input), indentJson(input, 1)].map(utf8);
   const receipt = verifyEnvelope(answer, {
     subnet: undefined,
     service: task,

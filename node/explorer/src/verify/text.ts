@@ -1,5 +1,7 @@
-/** Undoes what editors and shells do to a saved file, exactly as the command line does. */
+/** The encoding and white space of JSON files, which are read exactly as the command line reads them. */
 
+/** Keeps the indentation of deeply nested JSON from growing quadratically. */
+const INDENT_LEVELS_MAX = 32;
 const STRING = String.raw`"[^"\\]*(?:\\[^][^"\\]*)*"?`;
 const UNUSUAL_SPACE = /[\u0085\u00a0\u1680\u2000-\u200b\u2028\u2029\u202f\u205f\u2060\u3000\ufeff]/;
 
@@ -27,4 +29,17 @@ export function plainSpaces(json: string): string {
 /** JSON without the white space between its tokens. Numbers and key order are unchanged. */
 export function compactJson(json: string): string {
   return replaceOutsideStrings(json, /[ \t\r\n]/, "");
+}
+
+/** Valid JSON with one item per line, as if it stood `depth` levels deep. Only white space changes. */
+export function indentJson(json: string, depth = 0): string {
+  const line = () => `\n${"  ".repeat(Math.max(0, Math.min(depth, INDENT_LEVELS_MAX)))}`;
+  const tokens = new RegExp(String.raw`${STRING}|\[\]|\{\}|[[\]{},:]`, "g");
+  return compactJson(json).replace(tokens, (token) => {
+    if (token === ":") return ": ";
+    if (token === "[" || token === "{") depth++;
+    if (token === "]" || token === "}") depth--;
+    if (token.length > 1) return token;
+    return "]}".includes(token) ? line() + token : token + line();
+  });
 }

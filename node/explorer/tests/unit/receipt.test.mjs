@@ -47,6 +47,15 @@ test("a task receipt covers the input's exact bytes, the task type and the outpu
   }
 });
 
+test("the saved output of `ganglion task submit --sample --json` needs no request", () => {
+  const input = { pixels: [0, 1], empty: [], text: "a: [b, c]" };
+  const sent = JSON.stringify({ input }, null, 2).slice('{\n  "input": '.length, -"\n}".length);
+  const answers = [{ ...parties, receipt: makeReceipt("echo", sent, "1"), output_json: "1" }];
+  const saved = JSON.stringify({ answers, sample: { input } }, null, 2);
+  assert.equal(codes("", saved), "valid");
+  assert.equal(codes("", saved.replace("b, c", "b,c")), "request");
+});
+
 const REQUEST = '{"model": "m", "stream": true}';
 const call = { id: "c", function: { name: "f", arguments: "{}" } };
 const ROUTES = {

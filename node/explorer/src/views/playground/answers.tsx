@@ -15,7 +15,7 @@ import {
   UidLink,
 } from "../../ui/index.ts";
 import { Results } from "../verify/report.tsx";
-import { indentJson } from "./json-text.ts";
+import { indentJson } from "../../verify/text.ts";
 import { ReceiptStatus } from "./receipt-status.tsx";
 import { taskCall, type CheckedAnswer } from "./task-call.ts";
 import { ErrorNotice } from "./task-controls.tsx";

@@ -2,8 +2,9 @@ import { useState } from "preact/hooks";
 import { useSubnet } from "../../api/hooks.ts";
 import { Store, useStore } from "../../api/store.ts";
 import { Card, Field, Notice, Text } from "../../ui/index.ts";
+import { indentJson } from "../../verify/text.ts";
 import { Answers, OutputText } from "./answers.tsx";
-import { indentJson, prepareInput } from "./json-text.ts";
+import { prepareInput } from "./json-text.ts";
 import { AskControls, useSample } from "./task-controls.tsx";
 
 const draft = new Store("");

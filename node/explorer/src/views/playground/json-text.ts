@@ -1,20 +1,10 @@
-// JSON as the user types and reads it.
+// JSON as the user types it.
 import { formatCount } from "../../ui/format.ts";
 import { utf8 } from "../../verify/bytes.ts";
 import { compactJson, plainSpaces } from "../../verify/text.ts";
 
 /** The node's limit for the input of an external task, whatever the manifest allows. */
 const INPUT_BYTES_MAX = 2 << 20;
-
-/** Indents JSON, unless parsing it would change a number, a key's place or an escape. */
-export function indentJson(json: string): string {
-  try {
-    const value: unknown = JSON.parse(json);
-    return JSON.stringify(value) === compactJson(json) ? JSON.stringify(value, null, 2) : json;
-  } catch {
-    return json;
-  }
-}
 
 /**
  * The text to send for a typed input, or what is wrong with it. An input that is too large is compacted

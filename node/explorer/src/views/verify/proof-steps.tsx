@@ -10,7 +10,6 @@ import {
   Hash,
   plural,
   ratio,
-  sentence,
   Text,
 } from "../../ui/index.ts";
 import { equal, toHex } from "../../verify/bytes.ts";
