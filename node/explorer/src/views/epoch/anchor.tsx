@@ -57,7 +57,13 @@ function AnchorFacts({ status, epoch }: { status: AnchorStatus; epoch: number })
       </Fact>
       {anchor && (
         <Fact label="Covers">
-          From <EpochLink epoch={anchor.first} /> to <EpochLink epoch={anchor.last} />
+          {anchor.first === anchor.last ? (
+            "Only this epoch"
+          ) : (
+            <>
+              From <EpochLink epoch={anchor.first} /> to <EpochLink epoch={anchor.last} />
+            </>
+          )}
         </Fact>
       )}
       {anchor?.height != null && (

@@ -14,7 +14,6 @@ import {
   formatCount,
   formatDuration,
   formatPercent,
-  formatTime,
   Icon,
   PageHeader,
   plural,
@@ -35,7 +34,7 @@ function Headline({ detail, signers }: { detail: EpochDetail; signers?: Signers 
   const miners = detail.rows.filter((row) => !validates(row));
   return (
     <Stats>
-      <Stat label="Paid out" hint="New units from emission">
+      <Stat label="Paid out" hint="From emission">
         <Amount rao={detail.emitted_rao} decimals={2} unit />
       </Stat>
       <Stat label="Miners paid" hint={`Of ${plural(miners.length, "miner")}`}>
@@ -48,8 +47,8 @@ function Headline({ detail, signers }: { detail: EpochDetail; signers?: Signers 
         {detail.signers}
         {signers && ` of ${signers.members.length}`}
       </Stat>
-      <Stat label="Certified" hint={formatTime(detail.time)}>
-        <Ago time={detail.time} />
+      <Stat label="Certified" hint={<Ago time={detail.time} />}>
+        {new Date(detail.time).toLocaleTimeString("en-GB")}
       </Stat>
     </Stats>
   );
@@ -62,7 +61,7 @@ function Complete({ detail, payouts, signers }: Extract<EpochRecord, { kind: "co
       <WeightsCard detail={detail} />
       {payouts && <FlowCard payouts={payouts} rows={detail.rows} />}
       <PayoutsCard detail={detail} />
-      <div class="grid-2">
+      <div class={detail.operations.length > 0 ? "stack" : "grid-2"}>
         <OperationsCard detail={detail} />
         <EvidenceCard detail={detail} />
       </div>

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import type { ResultRow } from "../../api/types.ts";
 import { classes, formatFraction, formatPercent } from "../../ui/index.ts";
-import { cellPaths, clipPath, SHADES, shadeOf, type Grid } from "./heat-layout.ts";
+import { cellPaths, markPaths, SHADES, shadeOf, type Grid } from "./heat-layout.ts";
 import { shareOf, type Matrix, type Validator } from "./matrix.ts";
 
 /** Room for the labels of the rows. */
@@ -77,7 +77,7 @@ function ColumnLabels({ targets, grid }: Pick<GridProps, "targets" | "grid">) {
         ({ uid }, x) =>
           x % every === 0 && (
             <text class="heat-name heat-column" x={(x + 0.5) * grid.cellWidth} y={-HEAD / 2}>
-              {uid}
+              {grid.cellWidth >= 64 ? `uid ${uid}` : uid}
             </text>
           ),
       )}
@@ -88,6 +88,7 @@ function ColumnLabels({ targets, grid }: Pick<GridProps, "targets" | "grid">) {
 /** Stays as it is while the cursor moves. */
 export function HeatCells({ matrix, targets, grid, top }: GridProps) {
   const { validators } = matrix;
+  const marks = markPaths(matrix, targets, grid);
   const shares = validators.map((validator) => targets.map((target) => shareOf(validator, target)));
   return (
     <>
@@ -102,7 +103,8 @@ export function HeatCells({ matrix, targets, grid, top }: GridProps) {
         <RowLabel validator={validator} y={(y + 0.5) * grid.cellHeight} />
       ))}
       <Cells shares={shares} top={top} grid={grid} />
-      <path class="heat-clip" d={clipPath(matrix, targets, grid)} />
+      <path class="heat-clip" d={marks.clipped} />
+      <path class="heat-median" d={marks.medians} />
       <g transform={`translate(0 ${validators.length * grid.cellHeight + CONSENSUS_GAP})`}>
         <text class="heat-name" x={-GUTTER} y={grid.cellHeight / 2}>
           Consensus
@@ -143,26 +145,27 @@ export function HeatFrame({ matrix, targets, first, grid, cursor, onHover, onSel
   };
   const visible = cursor && cursor.column >= first && cursor.column < first + targets.length;
   return (
-    <svg
-      aria-hidden="true"
-      width={GUTTER + targets.length * cellWidth + 2}
-      height={HEAD + (rows + 1) * cellHeight + CONSENSUS_GAP + 2}
-      onMouseMove={(event) => onHover(cellAt(event))}
-      onMouseLeave={() => onHover(null)}
-      onClick={select}
-    >
-      <g transform={`translate(${GUTTER} ${HEAD})`}>
-        {children}
-        {visible && (
-          <rect
-            class="heat-cursor"
-            x={(cursor.column - first) * cellWidth - 0.5}
-            y={cursor.row * cellHeight - 0.5}
-            width={cellWidth}
-            height={cellHeight}
-          />
-        )}
-      </g>
-    </svg>
+    <>
+      <svg
+        aria-hidden="true"
+        width={GUTTER + targets.length * cellWidth + 2}
+        height={HEAD + (rows + 1) * cellHeight + CONSENSUS_GAP + 2}
+        onMouseMove={(event) => onHover(cellAt(event))}
+        onMouseLeave={() => onHover(null)}
+        onClick={select}
+      >
+        <g transform={`translate(${GUTTER} ${HEAD})`}>{children}</g>
+      </svg>
+      {visible && (
+        <span
+          class="heat-cursor"
+          style={{
+            translate: `${GUTTER + (cursor.column - first) * cellWidth}px ${HEAD + cursor.row * cellHeight}px`,
+            width: cellWidth - 1,
+            height: cellHeight - 1,
+          }}
+        />
+      )}
+    </>
   );
 }

@@ -1,7 +1,7 @@
 /** Geometry and colour scale of the heat map. Cells of one shade share one SVG path. */
 
 import type { ResultRow } from "../../api/types.ts";
-import { clippedPart, type Matrix, shareOf } from "./matrix.ts";
+import { clippedPart, setsConsensus, shareOf, type Matrix } from "./matrix.ts";
 
 export const SHADES = 6;
 const NARROWEST_CELL = 22;
@@ -51,17 +51,22 @@ export function cellPaths(shares: readonly (readonly number[])[], top: number, g
   return paths.map((parts) => parts.join(""));
 }
 
-/** A triangle in the upper right corner of each clipped cell. */
-export function clipPath({ validators }: Matrix, targets: readonly ResultRow[], grid: Grid): string {
-  const side = Math.min(13, Math.round(grid.cellHeight * 0.45));
-  const corners = validators.flatMap((validator, y) =>
-    targets.map((target, x) =>
-      clippedPart(validator, target) > 0
-        ? `M${(x + 1) * grid.cellWidth - 1.5} ${y * grid.cellHeight + 0.5}v${side}l${-side} ${-side}z`
-        : "",
-    ),
-  );
-  return corners.join("");
+/** A triangle in the corner of each clipped cell, and a dot in each cell that sets the consensus. */
+export function markPaths({ validators }: Matrix, targets: readonly ResultRow[], grid: Grid) {
+  const { cellWidth, cellHeight } = grid;
+  const side = Math.min(13, Math.round(cellHeight * 0.5));
+  const inset = cellWidth >= 64 ? 7 : 2;
+  let [clipped, medians] = ["", ""];
+  validators.forEach((validator, row) => {
+    targets.forEach((target, column) => {
+      const [x, y] = [column * cellWidth, row * cellHeight];
+      if (clippedPart(validator, target) > 0)
+        clipped += `M${x + cellWidth - 1.5} ${y + 0.5}v${side}l${-side} ${-side}z`;
+      if (setsConsensus(validator, target))
+        medians += `M${x + inset} ${y + inset + 3}a3 3 0 106 0a3 3 0 10-6 0`;
+    });
+  });
+  return { clipped, medians };
 }
 
 /** The whole matrix in at most `most` columns, each the mean of its targets; cells are 1 by 1. */

@@ -2,12 +2,15 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { EpochDetail } from "../../api/types.ts";
 import { parseIndex, setQuery, useChoice, useQuery } from "../../app/router.ts";
-import { Card, Empty, plural, Segmented } from "../../ui/index.ts";
+import { Card, classes, Empty, plural, Segmented } from "../../ui/index.ts";
 import { GUTTER, HeatCells, HeatFrame, type Cell } from "./heat-grid.tsx";
 import { fitGrid, scaleTop } from "./heat-layout.ts";
 import { Legend, MatrixTable, Overview, Readout } from "./heat-parts.tsx";
 import { buildMatrix, type Matrix } from "./matrix.ts";
 import { useWidth } from "./use-width.ts";
+
+/** With more rows than this, the readout stays in view. */
+const TALL = 16;
 
 const clamp = (value: number, most: number) => Math.max(0, Math.min(most, value));
 
@@ -85,6 +88,8 @@ function HeatMap({ matrix, width }: { matrix: Matrix; width: number }) {
     if (!next || event.altKey || event.metaKey) return;
     event.preventDefault();
     select(selected || !event.key.startsWith("Arrow") ? next : start);
+    const frame = event.currentTarget as Element;
+    requestAnimationFrame(() => frame.querySelector(".heat-cursor")?.scrollIntoView({ block: "nearest" }));
   };
 
   const cursor = hovered ?? selected;
@@ -111,7 +116,10 @@ function HeatMap({ matrix, width }: { matrix: Matrix; width: number }) {
           {cells}
         </HeatFrame>
       </div>
-      <p class="heat-readout" role="status">
+      <p
+        class={classes("heat-readout", cursor && validators.length > TALL && "heat-readout-sticky")}
+        role="status"
+      >
         {validator && target ? (
           <Readout validator={validator} target={target} />
         ) : (
@@ -150,7 +158,7 @@ export function WeightsCard({ detail }: { detail: EpochDetail }) {
     return built;
   }, [detail, order]);
   const weighted = matrix.targets.length > 0 && matrix.validators.some(({ shares }) => shares.size > 0);
-  const hint = `How ${plural(matrix.validators.length, "validator")} (rows) divided their weight among ${plural(matrix.targets.length, "miner")} (columns). Weight above a miner’s consensus does not count.`;
+  const hint = `How ${plural(matrix.validators.length, "validator")} (rows) divided their weight among ${plural(matrix.targets.length, "miner")} (columns).`;
   return (
     <Card
       title="Weights"

@@ -1,7 +1,7 @@
 // What accompanies the heat map: readout, legend, overview and table.
 import { useMemo, useState } from "preact/hooks";
 import type { ResultRow } from "../../api/types.ts";
-import { Badge, formatPercent, Table, UidLink, type Column } from "../../ui/index.ts";
+import { Badge, formatCount, formatPercent, Table, UidLink, type Column } from "../../ui/index.ts";
 import { Shades } from "./heat-grid.tsx";
 import { overviewPaths, SHADES } from "./heat-layout.ts";
 import { clippedPart, formatShare, shareOf, verdict, type Matrix, type Validator } from "./matrix.ts";
@@ -11,8 +11,9 @@ export function Readout({ validator, target }: { validator: Validator; target: R
   return (
     <span>
       Validator <UidLink uid={validator.result.uid} /> ({formatPercent(validator.influence, 1)} of active
-      stake) gave <UidLink uid={target.uid} /> <strong>{formatShare(shareOf(validator, target))}</strong>;
-      consensus is <strong>{formatShare(target.consensus)}</strong>.{" "}
+      stake) gave <UidLink uid={target.uid} /> a weight of{" "}
+      <strong>{formatShare(shareOf(validator, target))}</strong>; consensus is{" "}
+      <strong>{formatShare(target.consensus)}</strong>.{" "}
       <Badge tone={clipped > 0 ? "warn" : "neutral"}>
         {clipped > 0 && validator.influence > 0
           ? `Clipped by ${formatShare(clipped)}`
@@ -26,7 +27,7 @@ export function Legend({ top, capped }: { top: number; capped: boolean }) {
   return (
     <div class="heat-legend">
       <span>
-        Share of a validator’s weight: 0%
+        Weight: 0%
         <svg width={(SHADES + 1) * 16} height="12" aria-hidden="true">
           {Array.from({ length: SHADES + 1 }, (_, shade) => (
             <rect class={`heat-${shade}`} x={shade * 16} width="15" height="12" />
@@ -41,6 +42,13 @@ export function Legend({ top, capped }: { top: number; capped: boolean }) {
           <path class="heat-clip" d="M15.5 .5v10l-10-10z" />
         </svg>
         Above consensus, so clipped
+      </span>
+      <span>
+        <svg width="16" height="16" aria-hidden="true">
+          <rect class="heat-2" width="16" height="16" />
+          <circle class="heat-median" cx="8" cy="8" r="3" />
+        </svg>
+        Sets the consensus
       </span>
       <span>
         <svg width="16" height="16" aria-hidden="true">
@@ -64,7 +72,7 @@ interface OverviewProps {
 export function Overview({ matrix, top, first, shown, onMove }: OverviewProps) {
   const { columns, paths } = useMemo(() => overviewPaths(matrix, top, 256), [matrix, top]);
   const all = matrix.targets.length;
-  const range = `Columns ${first + 1} to ${first + shown} of ${all}`;
+  const range = `Columns ${formatCount(first + 1)} to ${formatCount(first + shown)} of ${formatCount(all)}`;
   return (
     <div class="heat-overview">
       <div>

@@ -1,6 +1,7 @@
 // Loads as much of an epoch as this node stores, without asking for what it lacks.
 import { get, toApiError } from "../../api/client.ts";
-import type { EpochDetail, EpochSummary, NodeInfo, Payouts, Signers } from "../../api/types.ts";
+import type { EpochDetail, EpochSummary, Metagraph, NodeInfo, Payouts, Signers } from "../../api/types.ts";
+import { validates, withRoles } from "./matrix.ts";
 
 export type EpochRecord =
   | { kind: "complete"; epoch: number; detail: EpochDetail; payouts?: Payouts; signers?: Signers }
@@ -32,5 +33,7 @@ export async function loadEpoch(epoch: number, node: NodeInfo, signal: AbortSign
     optional<Signers>(`${path}/signers`, signal),
   ]);
   if (detail.rows.length === 0) return { kind: "cut", epoch, summary: detail };
-  return { kind: "complete", epoch, detail, payouts, signers };
+  const unclear = detail.rows.some((row) => !validates(row) && row.incentive === 0);
+  const metagraph = unclear ? await optional<Metagraph>("v1/metagraph", signal) : undefined;
+  return { kind: "complete", epoch, detail: withRoles(detail, metagraph?.rows ?? []), payouts, signers };
 }

@@ -1,6 +1,6 @@
 /** The weight matrix of an epoch, as Yuma Consensus reads it (docs/spec/yuma.md). */
 
-import type { EpochDetail, ResultRow, WeightsRow } from "../../api/types.ts";
+import type { EpochDetail, MetagraphRow, ResultRow, WeightsRow } from "../../api/types.ts";
 import { FULL, formatFraction } from "../../ui/format.ts";
 
 /** One row of the matrix. */
@@ -32,9 +32,19 @@ export function normalise(weights: WeightsRow["weights"]): Map<number, number> {
   return shares;
 }
 
-/** A result row has no role, but only validators have stake, a permit or dividends. */
-export function validates(row: ResultRow): boolean {
+/** Only validators have stake, a permit or dividends. */
+function staked(row: ResultRow): boolean {
   return row.stake_weight > 0 || row.validator_permit || row.dividends > 0;
+}
+
+/** A result row has no role. `withRoles` adds it for validators without stake, which look like idle miners. */
+export function validates(row: ResultRow & { role?: string }): boolean {
+  return staked(row) || row.role === "validator";
+}
+
+export function withRoles(detail: EpochDetail, participants: readonly MetagraphRow[]): EpochDetail {
+  const roles = new Map(participants.map(({ hotkey, role }) => [hotkey, role]));
+  return { ...detail, rows: detail.rows.map((row) => ({ ...row, role: roles.get(row.hotkey) })) };
 }
 
 /** The row holds the permit for the next epoch; trust above 0 proves a permit in this one. */
@@ -44,7 +54,7 @@ function countedStake(row: ResultRow): number {
 
 export function buildMatrix(epoch: Pick<EpochDetail, "rows" | "weights">): Matrix {
   const vectors = new Map(epoch.weights.map((row) => [row.uid, row.weights]));
-  const results = epoch.rows.filter(validates);
+  const results = epoch.rows.filter(staked);
   const stake = results.reduce((total, row) => total + countedStake(row), 0);
   const validators = results
     .map((result) => ({

@@ -1,6 +1,6 @@
 // An epoch's payouts, operations and evidence.
 import type { EpochDetail, Offence, OperationOutcome, ResultRow } from "../../api/types.ts";
-import { href, links } from "../../app/router.ts";
+import { href, links, setQuery, useParam } from "../../app/router.ts";
 import {
   Amount,
   Card,
@@ -75,12 +75,28 @@ function payoutColumns(epoch: number): Column<ResultRow>[] {
   ];
 }
 
+const PAYOUTS_PAGE = 16;
+
+const matches = ({ uid, hotkey, coldkey }: ResultRow, text: string) =>
+  /^\d+$/.test(text) ? uid === Number(text) : hotkey.includes(text) || coldkey.includes(text);
+
 export function PayoutsCard({ detail }: { detail: EpochDetail }) {
   const columns = payoutColumns(detail.epoch);
   const [sort, setSort] = useSort(columns, { key: "paid", descending: true });
-  const [shown, paging] = usePage(sortRows(detail.rows, columns, sort), 16);
+  const [filter] = useParam("q");
+  const matching = detail.rows.filter((row) => matches(row, filter.trim()));
+  const [shown, paging] = usePage(sortRows(matching, columns, sort), PAYOUTS_PAGE);
+  const search = (detail.rows.length > PAYOUTS_PAGE || filter !== "") && (
+    <input
+      type="search"
+      aria-label="Filter payouts"
+      placeholder="Uid or address"
+      value={filter}
+      onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
+    />
+  );
   return (
-    <Card title="Payouts" hint="A validator’s amount includes its delegators’ part.">
+    <Card title="Payouts" hint="A validator’s amount includes its delegators’ part." actions={search}>
       <Table
         label="Payouts"
         columns={columns}
@@ -89,6 +105,9 @@ export function PayoutsCard({ detail }: { detail: EpochDetail }) {
         sort={sort}
         onSort={setSort}
       />
+      {shown.length === 0 && (
+        <Empty title="No payout matches">Enter a uid, or a part of a hotkey or coldkey.</Empty>
+      )}
       <Pager {...paging} />
     </Card>
   );

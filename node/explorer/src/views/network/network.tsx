@@ -58,7 +58,7 @@ function Headline({ peers }: { peers: Peer[] }) {
       <Stat label="Relayed" hint="Without a direct connection">
         {formatCount(connected.filter(({ relayed }) => relayed).length)}
       </Stat>
-      <Stat label="Round trip" hint="Median of connected peers">
+      <Stat label="Latency" hint="Median round trip">
         {median === undefined ? <None /> : `${median.toFixed(1)} ms`}
       </Stat>
     </Stats>

@@ -65,7 +65,8 @@ const COLUMNS: Column<Peer>[] = [
   },
   {
     key: "rtt",
-    label: "Round trip",
+    label: "Latency",
+    help: "Round-trip time",
     numeric: true,
     ascending: true,
     sortBy: ({ rtt_ms }) => rtt_ms,

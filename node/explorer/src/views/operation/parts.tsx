@@ -23,7 +23,7 @@ export function Outcome({ outcome }: { outcome: string }) {
   return (
     <div class="wrap">
       {SKIPPED.test(outcome) ? <Badge tone="warn">Skipped</Badge> : <Badge tone="bad">Failed</Badge>}{" "}
-      <Text>{outcome}</Text>
+      <Text>{outcome.replace(/^not done: /, "")}</Text>
     </div>
   );
 }

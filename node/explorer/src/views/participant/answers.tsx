@@ -41,12 +41,15 @@ function NodeExplanation({ explanation: { rows, summary }, uid }: { explanation:
   );
 }
 
-/** The fault that this node reports about its own latest round. */
+/** The latest fault that this node reports about its own work. */
 function roundProblem(rounds?: Rounds): Finding[] {
-  const problem = rounds?.problem ?? rounds?.rounds.find(({ finished }) => finished)?.problems[0];
-  return problem
-    ? [{ title: "Fix the problem that this node reports", text: sentence(problem.message), urgent: true }]
-    : [];
+  const troubled = rounds?.rounds.find(({ problems }) => problems.length > 0);
+  const problem = rounds?.problem ?? troubled?.problems[0];
+  if (!problem) return [];
+  const title = rounds?.problem
+    ? "Fix the problem that stops this node"
+    : `Avoid the problem it had in epoch ${troubled?.epoch}`;
+  return [{ title, text: sentence(problem.message), urgent: true }];
 }
 
 function NotPaidYet({ epoch, row }: Profile) {

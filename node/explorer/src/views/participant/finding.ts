@@ -1,5 +1,5 @@
 // What the rules for miners and validators have in common.
-import { formatAmount, formatCount } from "../../ui/format.ts";
+import { formatAmount, plural } from "../../ui/format.ts";
 
 /** One statement about a participant: a conclusion, and the figures behind it. */
 export interface Finding {
@@ -19,10 +19,13 @@ export interface Assessment {
 const NAMED = 3;
 const list = new Intl.ListFormat("en-GB");
 
-/** "uid 1", "uids 1 and 2", "uids 1, 2, 3 and 5 more". */
+/** "uid 1", "uids 1 and 2", "uids 1, 2, 3 and 5 others". */
 export function nameUids(uids: readonly number[]): string {
-  const names = uids.slice(0, NAMED).map(String);
-  if (uids.length > NAMED) names.push(`${formatCount(uids.length - NAMED)} more`);
+  const names = uids
+    .slice(0, NAMED)
+    .sort((a, b) => a - b)
+    .map(String);
+  if (uids.length > NAMED) names.push(plural(uids.length - NAMED, "other"));
   return `${uids.length === 1 ? "uid" : "uids"} ${list.format(names)}`;
 }
 

@@ -6,6 +6,7 @@ import {
   Async,
   Card,
   Empty,
+  formatAmount,
   formatCount,
   formatPercent,
   FULL,
@@ -31,7 +32,7 @@ interface Measure {
   stepped?: boolean;
 }
 
-const amount = (value: number) => `${value.toLocaleString("en-US", { maximumFractionDigits: 4 })} units`;
+const amount = (value: number) => `${formatAmount(BigInt(Math.round(value * 1e9)))} units`;
 
 function fraction(
   label: string,

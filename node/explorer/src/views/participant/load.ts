@@ -11,7 +11,7 @@ import type {
   ResultRow,
 } from "../../api/types.ts";
 import { hasResult, optional } from "../epoch/load.ts";
-import { buildMatrix, type Matrix } from "../epoch/matrix.ts";
+import { buildMatrix, withRoles, type Matrix } from "../epoch/matrix.ts";
 
 /** The participant's part in the latest epoch. */
 export interface Standing {
@@ -44,12 +44,13 @@ export async function loadProfile(
   if (!row) return null;
   const paid = hasResult(epoch, node) && row.registered_at < epoch;
   const explained = paid && epoch >= node.items_from;
-  const [detail, explanation, registration, { parameters }] = await Promise.all([
+  const [stored, explanation, registration, { parameters }] = await Promise.all([
     paid ? optional<EpochDetail>(`v1/epochs/${epoch}`, signal) : undefined,
     explained ? optional<Explanation>(`v1/epochs/${epoch}/explain?uid=${row.uid}`, signal) : undefined,
     node.registry ? undefined : optional<Registration>("v1/registration", signal),
     get<InForce>("v1/parameters", signal),
   ]);
+  const detail = stored && withRoles(stored, rows);
   const result = detail?.rows.find(({ hotkey }) => hotkey === row.hotkey);
   const standing = detail && result && { result, detail, matrix: buildMatrix(detail) };
   const rules = new Map(parameters.map(({ name, value }) => [name, Number(value)]));

@@ -59,6 +59,13 @@ function clipped(standing: Standing): Finding | undefined {
 }
 
 function paid({ result, detail }: Standing): Finding {
+  if (BigInt(result.paid_rao) === 0n) {
+    const text =
+      result.incentive === 0
+        ? "Without a consensus weight, a miner has no incentive."
+        : "This epoch paid nothing out.";
+    return { title: "It earned nothing", text };
+  }
   const pool = sumRao(detail.rows.filter((row) => !validates(row)).map((row) => row.paid_rao));
   return {
     title: `It earned ${units(result.paid_rao)}`,
@@ -120,8 +127,8 @@ function majority(standing: Standing, { kappa }: Rules): Finding | undefined {
     .sort((a, b) => shareOf(b, result) - shareOf(a, result));
   if (above.length === 0 || nearest.length === 0) return undefined;
   return {
-    title: "Improve where its weight is lowest",
-    text: `More weight from ${named(above)} would be clipped. The consensus rises only when ${formatFraction(kappa, 0)} of the active stake gives more; ${formatPercent(influenceOf(above), 1)} does now. The others are ${named(nearest)}.`,
+    title: `Raise its score with ${named(nearest)}`,
+    text: `Those are the validators at or below the consensus; more weight from ${named(above)} would be clipped. The consensus rises only when ${formatFraction(kappa, 0)} of the active stake gives more; ${formatPercent(influenceOf(above), 1)} does now. `,
   };
 }
 
@@ -153,8 +160,14 @@ export function assessMiner(standing: Standing, rules: Rules): Assessment {
       ],
     };
   }
+  const weighted = counted(standing).some((one) => shareOf(one, standing.result) > 0);
   return {
-    reasons: present([weighed(standing), agreed(standing, rules), clipped(standing), paid(standing)]),
+    reasons: present([
+      weighed(standing),
+      weighted && agreed(standing, rules),
+      clipped(standing),
+      paid(standing),
+    ]),
     advice: present([
       missingValidators(standing),
       nextRank(standing, rules),

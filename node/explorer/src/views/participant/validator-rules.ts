@@ -32,7 +32,7 @@ function trust({ result, matrix, detail }: Standing, own?: Validator): Finding |
   const clipped = matrix.targets.filter((target) => clippedPart(own, target) > 0).length;
   return {
     title: `Consensus kept ${formatFraction(result.validator_trust)} of its weights`,
-    text: `This is its validator trust. It gave ${plural(clipped, "miner")} more than the consensus. Its weights build bonds, which earn a part of each miner’s incentive.`,
+    text: `This is its validator trust. It exceeded the consensus for ${plural(clipped, "miner")}. Its weights build bonds, which earn a part of each miner’s incentive.`,
   };
 }
 

@@ -45,7 +45,10 @@ function WeightBar({ pair, scale }: { pair: Pair; scale: number }) {
         class={pair.validator.influence > 0 ? "weight-kept" : "weight-ignored"}
         style={{ width: part(given(pair) - excess(pair)) }}
       />
-      <span class="weight-clipped" style={{ width: part(excess(pair)) }} />
+      <span
+        class="weight-clipped"
+        style={{ width: part(Math.min(excess(pair), scale - pair.target.consensus)) }}
+      />
       <span class="weight-consensus" style={{ left: part(pair.target.consensus) }} />
     </span>
   );
@@ -61,7 +64,10 @@ function Effect({ validator, target }: Pair) {
 }
 
 function weightColumns(pairs: Pair[]): Column<Pair>[] {
-  const scale = pairs.reduce((top, pair) => Math.max(top, given(pair), pair.target.consensus), 1);
+  const consensus = Math.max(...pairs.map(({ target }) => target.consensus));
+  const largest = Math.max(1, consensus, ...pairs.map(given));
+  // One outlier must not shrink all other bars, so its bar ends at the edge.
+  const scale = consensus > 0 ? Math.min(largest, 2 * consensus) : largest;
   return [
     {
       key: "weight",
@@ -71,7 +77,7 @@ function weightColumns(pairs: Pair[]): Column<Pair>[] {
       sortBy: given,
       render: (pair) => share(given(pair)),
     },
-    { key: "bar", label: "Against consensus", render: (pair) => <WeightBar pair={pair} scale={scale} /> },
+    { key: "bar", label: "Comparison", render: (pair) => <WeightBar pair={pair} scale={scale} /> },
     {
       key: "clipped",
       label: "Clipped",
