@@ -5,7 +5,6 @@ import { clippedPart, setsConsensus, shareOf, type Matrix } from "./matrix.ts";
 
 export const SHADES = 6;
 const NARROWEST_CELL = 22;
-const WIDEST_CELL = 260;
 
 export interface Grid {
   /** Columns shown at a time. */
@@ -16,7 +15,7 @@ export interface Grid {
 
 export function fitGrid(width: number, rows: number, columns: number): Grid {
   const shown = Math.max(1, Math.min(columns, Math.floor(width / NARROWEST_CELL)));
-  const cellWidth = Math.max(NARROWEST_CELL, Math.min(WIDEST_CELL, Math.floor(width / shown)));
+  const cellWidth = Math.max(NARROWEST_CELL, Math.floor(width / shown));
   const tallest = rows <= 8 ? 40 : rows <= 24 ? 24 : 14;
   return { columns: shown, cellWidth, cellHeight: Math.min(tallest, cellWidth + 4) };
 }
