@@ -43,12 +43,9 @@ describe("figures equal the API's", () => {
     const isValidating = (row) => row.role === "miner" || row.dividends > 0;
     await node.until("dividends", "v1/metagraph", (graph) => graph.rows.every(isValidating));
     await net.stopNode(net.nodes.validator);
-    // The deadline passes only after the last certificate that was under way.
-    await node.until(
-      "a missed epoch",
-      "v1/status",
-      (status) => status.missed > 0 && status.deadline_in_ms <= 0,
-    );
+    // A certificate that was under way arrives before the next epoch counts as missed.
+    const { missed } = await node.get("v1/status");
+    await node.until("a missed epoch", "v1/status", (status) => status.missed > missed);
     ({ epoch, rows } = await node.get("v1/metagraph"));
     detail = await node.get(`v1/epochs/${epoch}`);
     payouts = await node.get(`v1/epochs/${epoch}/payouts`);
@@ -99,7 +96,7 @@ describe("figures equal the API's", () => {
     assertAmount(await text(page, "Paid"), miner.paid_rao);
     assertShare(await text(page, "Incentive"), miner.incentive);
     assert.equal(await text(page, "Rank"), String(miner.rank));
-    assert.equal(await text(page, "Coldkey"), miner.coldkey);
+    assert.equal(await figure(page, "Coldkey").getByRole("link").textContent(), miner.coldkey);
     const received = await readTable(page, "Weights received");
     assert.equal(received.length, 2);
     for (const from of detail.weights)
@@ -109,6 +106,19 @@ describe("figures equal the API's", () => {
     assertAmount(await text(page, "Stake"), validator.stake_rao);
     assertShare(await text(page, "Dividends"), validator.dividends);
     assertShare(await text(page, "Validator trust"), validator.validator_trust);
+  });
+
+  test("a participant's history", async (t) => {
+    const [{ uid }] = withRole("miner");
+    const { points } = await node.get(`v1/participants/${uid}/history`);
+    const page = await openPage(t, node, `/uid/${uid}`);
+    await card(page, "Over time").getByText("Show as a table").first().click();
+    const shown = (await readTable(page, "Incentive")).reverse();
+    assert.deepEqual(
+      shown.map((row) => Number(row.epoch)),
+      points.map((point) => point.epoch),
+    );
+    points.forEach((point, index) => assertShare(shown[index].Incentive, point.incentive));
   });
 
   test("epoch", async (t) => {
@@ -163,8 +173,10 @@ describe("figures equal the API's", () => {
     const status = await node.get("v1/status");
     assert.equal(await text(page, "Hotkey"), status.hotkey);
     assert.equal(await text(page, "Peer id"), status.peer_id);
-    const peers = await node.get("v1/peers");
-    assert.deepEqual(uids(await readTable(page, "Peers")), uids(peers).sort());
+    const registered = (peers) => peers.map(({ uid }) => String(uid)).filter((uid) => /^\d+$/.test(uid));
+    const expected = registered(await node.get("v1/peers")).sort();
+    assert.ok(expected.length >= 3);
+    assert.deepEqual(registered(await readTable(page, "Peers")), expected);
   });
 
   test("parameters", async (t) => {

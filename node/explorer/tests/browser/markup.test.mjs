@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { before, describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
+import { defer } from "./support/cleanup.mjs";
 import { echo } from "./support/fixtures.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
 import { card, go, openPage } from "./support/pages.mjs";
@@ -44,7 +45,7 @@ describe("a miner that sends HTML", () => {
     const page = await openPage(t, miner, `/uid/${miner.hotkey}`);
     const flag = join(miner.directory, "worker", "fail");
     writeFileSync(flag, "");
-    t.after(() => rmSync(flag));
+    defer(t, () => rmSync(flag));
     await assertShownAsText(card(page, "Round report"), MARKUP.error);
   });
 

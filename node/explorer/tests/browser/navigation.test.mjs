@@ -3,7 +3,7 @@ import { before, describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
 import { digits } from "./support/fixtures.mjs";
-import { go, openPage, readTable, untilRoute } from "./support/pages.mjs";
+import { card, go, openPage, readTable, untilRoute } from "./support/pages.mjs";
 import { untilLoaded } from "./support/views.mjs";
 
 const searchBox = (page) => page.getByRole("combobox", { name: "Search" });
@@ -100,6 +100,20 @@ describe("navigation", () => {
     await untilRoute(page, `/uid/${miner.uid}`);
     await page.goBack();
     await untilRoute(page, "/metagraph?sort=uid");
+  });
+
+  test("the keyboard inspects the weight matrix, and the URL carries the selected cell", async (t) => {
+    const { epoch } = await node.get("v1/status");
+    const page = await openPage(t, node, `/epoch/${epoch}?order=uid`);
+    const readout = (where) => card(where, "Weights").getByRole("status");
+    await tabTo(page, page.getByRole("application", { name: /^Weight matrix/ }));
+    await page.keyboard.press("ArrowRight");
+    await readout(page).getByText("gave uid 2").waitFor();
+    await page.keyboard.press("ArrowRight");
+    await page.waitForURL(/miner=3/);
+
+    const shared = await openPage(t, node, new URL(page.url()).hash.slice(1));
+    await readout(shared).getByText("gave uid 3").waitFor();
   });
 
   test("the URL carries the metagraph's order and filter", async (t) => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
+import { defer } from "./support/cleanup.mjs";
 import { digits, echo } from "./support/fixtures.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
 import { startModelServer } from "./support/model-server.mjs";
@@ -173,7 +174,7 @@ describe("playground for chat", () => {
   test("an answer that is stopped has no receipt", async (t) => {
     const page = await openPage(t, net.nodes.gateway, "/playground");
     const rest = held(" on");
-    t.after(rest.release);
+    defer(t, rest.release);
     model.script("Keep going", ["On and", rest.piece]);
     const turn = await send(page, "Keep going");
     await turn.getByText("On and", { exact: true }).waitFor();

@@ -1,17 +1,43 @@
 import assert from "node:assert/strict";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
 import { describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
+import { defer } from "./support/cleanup.mjs";
 import { echo } from "./support/fixtures.mjs";
-import { card, go, notices, openPage, readTable, untilCondition, visit } from "./support/pages.mjs";
+import {
+  card,
+  go,
+  notices,
+  openPage,
+  readTable,
+  readVerdict,
+  untilCondition,
+  visit,
+} from "./support/pages.mjs";
 import { startBeforeGenesis } from "./support/subnets.mjs";
 import { VIEWS } from "./support/views.mjs";
+
+/** Gives `node` a snapshot in place of the subnet's history, and returns its epoch. */
+async function importSnapshot(net, node) {
+  const { spare } = net.nodes;
+  const stop = await spare.run({ snapshot_every: "2" });
+  const directory = join(spare.directory, "snapshots");
+  const hasSnapshot = () =>
+    existsSync(directory) && readdirSync(directory).some((name) => name.endsWith(".snapshot"));
+  await net.waitFor("a snapshot", hasSnapshot).finally(stop);
+  const file = join(net.directory, "state.snapshot");
+  const { epoch, checkpoint } = await net.cli("snapshot", "export", "--node", spare.name, "--out", file);
+  await net.cli("snapshot", "import", "--node", node.name, file, "--checkpoint", checkpoint);
+  return epoch;
+}
 
 describe("states", () => {
   test("before the first epoch, every view opens and says that nothing has happened", async (t) => {
     const net = await startBeforeGenesis();
-    const opening = openPage(t, net.nodes.miner, "/");
-    const page = await opening.finally(() => t.after(() => net.stop()));
+    defer(t, () => net.stop());
+    const page = await openPage(t, net.nodes.miner, "/");
     await notices(page).getByText("The subnet has not started.").waitFor();
     await page.getByText("Nothing paid yet").waitFor();
     await audit(page);
@@ -54,10 +80,32 @@ describe("states", () => {
     await untilCondition(page, "Live");
   });
 
+  test("a node that started from a snapshot says that it lacks the earlier epochs", async (t) => {
+    const net = await echo();
+    const { newcomer, miner } = net.nodes;
+    const epoch = await importSnapshot(net, newcomer);
+    defer(t, await newcomer.run({}));
+    await newcomer.untilEpoch(epoch + 1);
+
+    const page = await openPage(t, newcomer, "/epoch/1");
+    await page.getByText("This epoch is not stored on this node").waitFor();
+    await audit(page);
+    await page.getByRole("link", { name: `epoch ${epoch + 1}`, exact: true }).click();
+    await page.getByRole("table", { name: "Payouts" }).waitFor();
+    // These would log errors if they asked for what the node lacks.
+    for (const route of ["/", "/epochs", "/metagraph", `/uid/${miner.hotkey}`]) await go(page, route);
+    await go(page, `/verify?epoch=${epoch + 1}&hotkey=${miner.hotkey}`);
+    assert.deepEqual(await readVerdict(page), { verdict: "consistent", code: null });
+  });
+
   test("a pruned epoch keeps its payouts and says where the rest is", async (t) => {
     const node = (await echo()).nodes.bootnode;
-    await node.until("pruning", "v1/node", ({ items_from }) => items_from > 3);
-    const page = await openPage(t, node, "/epoch/3");
+    const { context, open } = await visit(t, node);
+    // A node prunes whole segments of its log, and the first one takes too long to fill.
+    const pruned = { items_kept: false, item_kinds: {}, weights: [], operations: [], evidence: [] };
+    const json = { ...(await node.get("v1/epochs/3")), ...pruned };
+    await context.route(/v1\/epochs\/3$/, (route) => route.fulfill({ json }));
+    const page = await open("/epoch/3");
     await card(page, "Weights").getByText("The weights were pruned").waitFor();
     await card(page, "Operations").getByText("An archive node has the items of this epoch.").waitFor();
     assert.equal((await readTable(page, "Payouts")).length, 2);

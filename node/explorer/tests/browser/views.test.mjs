@@ -3,7 +3,7 @@ import { before, describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
 import { digits } from "./support/fixtures.mjs";
-import { go, openPage } from "./support/pages.mjs";
+import { figure, go, openPage, readTable } from "./support/pages.mjs";
 import { APPEARANCES, pickSubjects, VIEWS } from "./support/views.mjs";
 
 describe("views", () => {
@@ -30,6 +30,15 @@ describe("views", () => {
       }
     });
   }
+
+  test("a pending revision is listed, and its operation is decided", async (t) => {
+    const page = await openPage(t, node, "/parameters");
+    const [change] = (await node.get("v1/revisions")).revisions[0].changes;
+    const [shown] = await readTable(page, "Changes of revision 1");
+    assert.deepEqual([shown.from, shown.to], [change.from, change.to]);
+    await go(page, `/operation/${subjects.operation}`);
+    assert.equal(await figure(page, "Decided in").getByRole("link").textContent(), `epoch ${subjects.epoch}`);
+  });
 
   test("a route that names nothing says so", async (t) => {
     const page = await openPage(t, node, "/", { width: 390 });

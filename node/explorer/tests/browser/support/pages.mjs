@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 
+import { defer } from "./cleanup.mjs";
 import { browser } from "./fixtures.mjs";
 import { BUNDLE, startProxy } from "./proxy.mjs";
 import { contextOptions, untilLoaded } from "./views.mjs";
@@ -35,7 +36,7 @@ async function watch(context, base) {
 async function addressOf(t, node) {
   if (!BUNDLE) return node.url;
   const proxy = await startProxy(node.url);
-  t.after(proxy.stop);
+  defer(t, proxy.stop);
   return proxy.url;
 }
 
@@ -44,17 +45,15 @@ async function addressOf(t, node) {
  * that opens a route in a new tab. `expected` matches the console errors that the test provokes.
  */
 export async function visit(t, target, { theme = "light", width = 1440, expected } = {}) {
-  const context = await (await browser()).newContext(contextOptions({ theme, width }));
-  context.setDefaultTimeout(TIMEOUT_MS);
-  let seen = [];
-  // Registered first, so that the pages close before any proxy does.
-  t.after(() => {
-    seen = problems.filter((problem) => !expected?.test(problem));
-    return context.close();
-  });
   const base = typeof target === "string" ? target : await addressOf(t, target);
+  const context = await (await browser()).newContext(contextOptions({ theme, width }));
+  defer(t, () => context.close());
+  context.setDefaultTimeout(TIMEOUT_MS);
   const problems = await watch(context, base);
-  t.after(() => assert.deepEqual(seen, []));
+  defer(t, () => {
+    const unexpected = problems.filter((problem) => !expected?.test(problem));
+    assert.deepEqual(unexpected, []);
+  });
 
   const open = async (route) => {
     const page = await context.newPage();

@@ -14,8 +14,8 @@ const schedule = (seconds) => [
   ["[manifest.phases]", { commit_deadline: 500, weights: 800, least_window: 850 }],
 ];
 const node = (name, role, fields = {}) => ["[[node]]", { name, role, ...fields }];
-// A test starts this node itself, with settings of its own.
-const spare = node("spare", "observer", { behaviour: "offline" });
+/** A node that a test starts itself. */
+const offline = (name) => node(name, "observer", { behaviour: "offline" });
 
 function untilMinersArePaid(net) {
   const isPaid = (row) => row.role !== "miner" || row.incentive > 0;
@@ -34,7 +34,6 @@ export function startDigits() {
     node("minority", "validator", { stake: "321" }),
     node("miner", "miner", { worker: "digits-knn" }),
     node("weak", "miner", { worker: "digits-centroid" }),
-    spare,
   ];
   return Testnet.start(tables, untilMinersArePaid);
 }
@@ -42,11 +41,11 @@ export function startDigits() {
 const echoTables = [
   ...schedule(2.5),
   ["[manifest.task]", { type: "echo", scorer: "echo", batch_size: 2 }],
-  // Items are kept for as few epochs as possible, and weights count at once.
-  ["[manifest.hyperparameters]", { unbonding_epochs: 16, commit_reveal_weights_enabled: false }],
+  ["[manifest.hyperparameters]", { commit_reveal_weights_enabled: false }],
   node("validator", "validator", { command: ECHO }),
   node("miner", "miner", { command: ECHO }),
-  spare,
+  offline("spare"),
+  offline("newcomer"),
 ];
 
 /** A custom task, served by echo-worker.mjs. */
@@ -56,7 +55,7 @@ export function startEcho() {
 
 /** The same, an hour before its first epoch. */
 export function startBeforeGenesis() {
-  return Testnet.start(echoTables, (net) => net.nodes.bootnode.untilEpoch(0), "1h");
+  return Testnet.start(echoTables, (net) => net.nodes.miner.untilEpoch(0), "1h");
 }
 
 async function answersChat(gateway) {
