@@ -62,7 +62,8 @@ pub(crate) type Behaviour = gossipsub::Behaviour<
 /// # Errors
 /// gossipsub's own words; with these constants it has none.
 pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
-    let allowed: HashSet<_> = Topic::ALL.into_iter().map(|topic| topics.hash(topic)).collect();
+    let allowed = Topic::ALL.into_iter().map(|topic| topics.hash(topic));
+    let allowed: HashSet<_> = allowed.chain([topics.direct().hash()]).collect();
     let filter = MaxCountSubscriptionFilter {
         max_subscribed_topics: allowed.len(),
         // Subscribe and unsubscribe of each, and as many again.
@@ -96,6 +97,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
     for topic in Topic::ALL {
         config.max_transmit_size_for_topic(topic.limit() + ENVELOPE, topics.hash(topic));
     }
+    config.max_transmit_size_for_topic(ENVELOPE, topics.direct().hash());
     let config = config.build().map_err(|error| error.to_string())?;
     let mut behaviour =
         Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, config, filter)?;
@@ -177,6 +179,8 @@ pub(crate) struct Waiting {
     pub(crate) id: MessageId,
     pub(crate) from: PeerId,
     pub(crate) topic: Topic,
+    /// Whether to forward it if it is accepted.
+    pub(crate) forward: bool,
 }
 
 /// Messages that wait for their verdicts.
@@ -264,7 +268,12 @@ mod tests {
     use ganglion_types::SubnetId;
 
     fn waiting() -> Waiting {
-        Waiting { id: MessageId::from(vec![1]), from: PeerId::random(), topic: Topic::Tasks }
+        Waiting {
+            id: MessageId::from(vec![1]),
+            from: PeerId::random(),
+            topic: Topic::Tasks,
+            forward: true,
+        }
     }
 
     #[test]

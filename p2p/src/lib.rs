@@ -62,6 +62,7 @@ mod config;
 mod connections;
 mod counts;
 mod discovery;
+mod forwarding;
 mod frame;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

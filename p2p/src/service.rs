@@ -108,6 +108,8 @@ pub(crate) struct Service {
     pub(crate) nat: nat::State,
     pub(crate) peers: Table,
     pub(crate) preferred: HashSet<PeerId>,
+    /// Whether this node announces that it is connected to all of them.
+    pub(crate) is_direct: bool,
     pub(crate) discovery: Discovery,
     pub(crate) pending: Pending,
     pub(crate) unsent: Unsent,
@@ -218,6 +220,7 @@ impl Service {
             nat: nat::State::new(config.nat, config.relay),
             peers: Table::new(),
             preferred: HashSet::new(),
+            is_direct: false,
             discovery: Discovery::new(now),
             pending: Pending::new(now),
             unsent: Unsent::default(),
@@ -330,6 +333,7 @@ impl Service {
         self.publish_unsent();
         self.discover(now);
         self.dial_partners(now);
+        self.announce_connectivity();
         if count.is_multiple_of(SNAPSHOT_TICKS) {
             self.tidy(now);
             self.stale = true;

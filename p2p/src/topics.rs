@@ -105,6 +105,7 @@ pub(crate) fn stream_protocol(name: String) -> StreamProtocol {
 pub(crate) struct Topics {
     subnet: SubnetId,
     topics: HashMap<TopicHash, Topic>,
+    direct: IdentTopic,
 }
 
 impl Topics {
@@ -113,7 +114,12 @@ impl Topics {
             .into_iter()
             .map(|topic| (IdentTopic::new(topic.path(&subnet)).hash(), topic))
             .collect();
-        Self { subnet, topics }
+        Self { subnet, topics, direct: IdentTopic::new(name(&subnet, "direct")) }
+    }
+
+    /// The topic without messages whose subscribers are connected to the whole committee.
+    pub(crate) const fn direct(&self) -> &IdentTopic {
+        &self.direct
     }
 
     pub(crate) fn ident(&self, topic: Topic) -> IdentTopic {

@@ -120,10 +120,12 @@ impl Service {
     }
 
     fn on_subscription(&mut self, peer: PeerId, topic: &TopicHash, listens: bool) {
-        let Some(topic) = self.topics.of(topic) else { return };
         let held = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
-        if held.is_some_and(|connected| connected.subscribe(topic, listens)) {
-            self.stale = true;
+        let Some(connected) = held else { return };
+        match self.topics.of(topic) {
+            Some(topic) => self.stale |= connected.subscribe(topic, listens),
+            // The subscription filter lets only one other topic in.
+            None => connected.is_direct = listens,
         }
     }
 
@@ -147,10 +149,14 @@ impl Service {
         message: gossipsub::Message,
         now: Instant,
     ) {
-        // The subscription filter lets no other topic in.
-        let Some(topic) = self.topics.of(&message.topic) else { return };
+        let Some(topic) = self.topics.of(&message.topic) else {
+            // Nothing is published on the one other topic.
+            let gossip = &mut self.swarm.behaviour_mut().gossip;
+            gossip.report_message_validation_result(&id, &from, MessageAcceptance::Reject);
+            return self.charge(from, Fault::Invalid);
+        };
         let size = message.data.len();
-        let waiting = Waiting { id, from, topic };
+        let mut waiting = Waiting { id, from, topic, forward: true };
         let Some(peer) = self.peers.get_mut(&from) else {
             return self.judge(&waiting, Verdict::Ignore, "unknown_peer");
         };
@@ -170,6 +176,7 @@ impl Service {
             let verdict = self.judge_record(from, &message.data);
             return self.judge(&waiting, verdict, name(verdict));
         }
+        waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
         let room = self.outbox.has_capacity();
         let token = room.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
         let Some(token) = token else {
@@ -193,8 +200,8 @@ impl Service {
 
     fn judge(&mut self, message: &Waiting, verdict: Verdict, label: &'static str) {
         let acceptance = match verdict {
-            Verdict::Accept => MessageAcceptance::Accept,
-            Verdict::Ignore => MessageAcceptance::Ignore,
+            Verdict::Accept if message.forward => MessageAcceptance::Accept,
+            Verdict::Accept | Verdict::Ignore => MessageAcceptance::Ignore,
             Verdict::Reject => MessageAcceptance::Reject,
         };
         metrics::gossip(message.topic, label);

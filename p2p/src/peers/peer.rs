@@ -84,6 +84,8 @@ pub(crate) struct Connected {
     pub(crate) last_transfer: Option<Instant>,
     /// A bit for each topic it listens to.
     pub(super) topics: u8,
+    /// Whether it announces that it is connected to the whole committee.
+    pub(crate) is_direct: bool,
 }
 
 impl Connected {
@@ -99,6 +101,7 @@ impl Connected {
             slow: 0,
             last_transfer: None,
             topics: 0,
+            is_direct: false,
         }
     }
 

@@ -1,8 +1,11 @@
 //! What is passed on, what is not, and what it costs the sender.
 
-use ganglion_p2p::{Config, Event, PeerInfo, PublishError, Topic, Verdict, limits};
+use std::time::Duration;
 
-use crate::support::{Node, config, hotkey};
+use ganglion_p2p::{Config, Event, PeerInfo, PublishError, Topic, Verdict, limits};
+use ganglion_types::{AgreementMessage, Canonical as _, Epoch, Round, Vote, VoteType};
+
+use crate::support::{Node, SUBNET, config, hotkey, key};
 
 /// A, B and C, where A and C are connected to B only.
 async fn line() -> (Node, Node, Node) {
@@ -112,4 +115,32 @@ async fn what_is_said_before_a_peer_is_there_still_arrives() {
     first.handle.publish(Topic::Agreement, b"early".to_vec()).unwrap();
     let mut second = Node::start(config(2, &[first.address()])).await;
     assert_eq!(second.judge(Verdict::Accept).await.1, b"early");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_that_cannot_reach_the_committee_gets_every_message() {
+    let fixed = |seed, bootnodes: &[String]| Config { discover: false, ..config(seed, bootnodes) };
+    let mut hub = Node::start(fixed(1, &[])).await;
+    let member = Node::start(fixed(2, &[hub.address()])).await;
+    let mut leaves = Vec::new();
+    for seed in 3..=5 {
+        leaves.push(Node::start(fixed(seed, &[hub.address()])).await);
+    }
+    for node in leaves.iter().chain([&hub, &member]) {
+        node.handle.prefer(vec![member.hotkey()]);
+    }
+    hub.subscribed_until(4).await;
+    member.subscribed_until(1).await;
+    for epoch in 1..=40 {
+        let (epoch, round) = (Epoch::new(epoch), Round::new(0));
+        let vote = Vote::sign(&SUBNET, VoteType::Prevote, epoch, round, None, &key(2));
+        let bytes = AgreementMessage::Vote(vote).to_bytes();
+        member.handle.publish(Topic::Agreement, bytes.clone()).unwrap();
+        assert_eq!(hub.judge(Verdict::Accept).await.1, bytes);
+        for leaf in &mut leaves {
+            assert_eq!(leaf.judge(Verdict::Accept).await.1, bytes);
+        }
+        // Spreads the messages over the ticks at which nodes announce their connectivity.
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
 }
