@@ -57,14 +57,17 @@ impl<M: Medium> Copy<M> {
         let most = limits::COPY_ENTRIES.saturating_mul(2).saturating_mul(ENTRY_BYTES);
         let length = usize::try_from(size).unwrap_or(usize::MAX).min(most);
         let bytes = medium.read(0, length)?;
+        // The hash chain and the last signature cover all entries. Every signature was checked before
+        // it was stored, and is checked again when it is read.
         let mut sound: Vec<Entry> = Vec::new();
-        for entry in bytes.chunks_exact(ENTRY_BYTES).map_while(Entry::from_bytes) {
+        for entry in bytes.chunks_exact(ENTRY_BYTES).map_while(Entry::unverified) {
             let fits = entry.hotkey == witness && entry.payload.subnet() == subnet;
             if !fits || sound.last().is_some_and(|last| !entry.follows(last)) {
                 break;
             }
             sound.push(entry);
         }
+        while sound.pop_if(|last| !last.is_signed()).is_some() {}
         let whole = bytes_of(sound.len());
         if whole < size {
             medium.truncate(whole)?;

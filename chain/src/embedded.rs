@@ -84,21 +84,28 @@ impl Entry {
     /// Reads one entry and checks its signature.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        Self::unverified(bytes).filter(Self::is_signed)
+    }
+
+    pub(crate) fn is_signed(&self) -> bool {
+        sign::verify(self.hotkey.as_bytes(), self.id().as_bytes(), &self.signature)
+    }
+
+    /// Reads one entry without checking its signature.
+    pub(crate) fn unverified(bytes: &[u8]) -> Option<Self> {
         let (signed, signature) = bytes.split_at_checked(SIGNED_BYTES)?;
         let (number, rest) = signed.split_first_chunk::<8>()?;
         let (time, rest) = rest.split_first_chunk::<8>()?;
         let (prev, rest) = rest.split_first_chunk::<32>()?;
         let (hotkey, payload) = rest.split_first_chunk::<32>()?;
-        let entry = Self {
+        Some(Self {
             number: u64::from_be_bytes(*number),
             time: u64::from_be_bytes(*time),
             prev: Digest::new(*prev),
             hotkey: Hotkey::new(*hotkey),
             payload: AnchorPayload::from_bytes(payload).ok()?,
             signature: Signature::from_slice(signature)?,
-        };
-        let signed = sign::verify(hotkey, entry.id().as_bytes(), &entry.signature);
-        signed.then_some(entry)
+        })
     }
 
     /// The entry as an anchor that was found: final, as nothing follows another one in its place unseen.
@@ -165,20 +172,42 @@ impl<M> fmt::Debug for Embedded<M> {
 #[derive(Debug)]
 struct Log<M> {
     medium: M,
+    /// Number of the first entry in the file; earlier ones were pruned.
+    first: u64,
+    /// Number of the next entry.
     entries: u64,
     last: Option<Entry>,
+    /// Entries to keep at least; `None` for all.
+    kept: Option<u64>,
 }
 
 impl<M: Medium> Log<M> {
     fn read(&self, number: u64) -> io::Result<Option<Entry>> {
         let length = u64::try_from(ENTRY_BYTES).unwrap_or(u64::MAX);
-        let bytes = self.medium.read(number.saturating_mul(length), ENTRY_BYTES)?;
+        let Some(position) = number.checked_sub(self.first) else { return Ok(None) };
+        let bytes = self.medium.read(position.saturating_mul(length), ENTRY_BYTES)?;
         Ok(Entry::from_bytes(&bytes))
+    }
+
+    /// Drops the oldest entries once there are a quarter more than are kept.
+    fn prune(&mut self) -> io::Result<()> {
+        let stored = self.entries.saturating_sub(self.first);
+        let Some(kept) = self.kept.filter(|kept| stored > kept.saturating_add(kept / 4)) else {
+            return Ok(());
+        };
+        let dropped = stored.saturating_sub(kept);
+        let length = u64::try_from(ENTRY_BYTES).unwrap_or(u64::MAX);
+        let size = usize::try_from(kept.saturating_mul(length)).map_err(io::Error::other)?;
+        let bytes = self.medium.read(dropped.saturating_mul(length), size)?;
+        let replaced = self.medium.replace(&bytes);
+        // After a failure the file has either content.
+        self.first = self.entries.saturating_sub(self.medium.size()? / length);
+        replaced
     }
 
     /// The first entry whose payload ends at `epoch` or later: entries rise.
     fn lower_bound(&self, epoch: Epoch) -> io::Result<u64> {
-        let (mut low, mut high) = (0, self.entries);
+        let (mut low, mut high) = (self.first, self.entries);
         while low < high {
             let middle = low.midpoint(high);
             match self.read(middle)? {
@@ -212,8 +241,12 @@ impl<M: Medium> Embedded<M> {
         if whole < size {
             medium.truncate(whole)?;
         }
-        let mut log = Log { medium, entries, last: None };
-        if let Some(number) = entries.checked_sub(1) {
+        let mut log = Log { medium, first: 0, entries, last: None, kept: None };
+        // A pruned log begins with a later number. If its first entry is damaged, the last must show
+        // that nothing was pruned.
+        log.first = log.read(0)?.map_or(0, |first| first.number);
+        log.entries = log.first.saturating_add(entries);
+        if let Some(number) = log.entries.checked_sub(1) {
             let last =
                 log.read(number)?.ok_or_else(|| damaged("the log's last entry is damaged"))?;
             if last.hotkey != hotkey || last.payload.subnet() != subnet || last.number != number {
@@ -274,6 +307,7 @@ impl<M: Medium> Embedded<M> {
         if !fits || entry.hotkey != self.hotkey || entry.payload.subnet() != self.subnet {
             return Err(AnchorError::Stale(Reason::new("the log has advanced without this entry")));
         }
+        log.prune().map_err(lost)?;
         let end = log.medium.size().map_err(lost)?;
         if let Err(error) = log.medium.append(&prepared.bytes) {
             // What is there of it must not stand before the next one.
@@ -314,14 +348,20 @@ impl<M> Clone for Reader<M> {
 }
 
 impl<M: Medium> Reader<M> {
-    /// At most `max` entries from number `from` on, in order, at most [`limits::ENTRIES`].
+    /// Limits the log to about its latest `entries`; `None`, the default, keeps all.
+    pub fn keep(&self, entries: Option<u64>) {
+        self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner).kept =
+            entries.map(|entries| entries.max(1));
+    }
+
+    /// At most `max` entries from number `from` on, or from the oldest one kept, in order, at most [`limits::ENTRIES`].
     ///
     /// # Errors
     /// What the medium says; [`io::ErrorKind::InvalidData`] at a damaged entry.
     pub fn entries(&self, from: u64, max: usize) -> io::Result<Vec<Entry>> {
         let log = self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
         let mut entries = Vec::new();
-        let mut number = from;
+        let mut number = from.max(log.first);
         while number < log.entries && entries.len() < max.min(limits::ENTRIES) {
             let damaged = || io::Error::new(io::ErrorKind::InvalidData, "an entry is damaged");
             entries.push(log.read(number)?.ok_or_else(damaged)?);
@@ -330,7 +370,7 @@ impl<M: Medium> Reader<M> {
         Ok(entries)
     }
 
-    /// How many entries there are.
+    /// How many entries were written, pruned ones included.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.0.lock().unwrap_or_else(std::sync::PoisonError::into_inner).entries

@@ -222,6 +222,30 @@ pub fn verify_certificate(
     verify_quorum(committee, &hash, &certificate.signatures)
 }
 
+/// The part of [`verify_certificate`] that needs the committee: the signers are distinct members
+/// with more than 2/3 of its stake.
+///
+/// # Errors
+/// The first rule that is broken.
+pub fn verify_signers(
+    certificate: &Certificate,
+    committee: &Committee,
+) -> Result<(), CertificateError> {
+    check_quorum(committee, &certificate.signatures)
+}
+
+/// The other part of [`verify_certificate`]: every signature is valid.
+///
+/// # Errors
+/// The first signature that is not.
+pub fn verify_signatures(
+    certificate: &Certificate,
+    subnet: &SubnetId,
+) -> Result<(), CertificateError> {
+    let Certificate { epoch, round, cut, signatures } = certificate;
+    check_signatures(&vote_hash(subnet, VoteType::Precommit, *epoch, *round, Some(cut)), signatures)
+}
+
 /// Whether prevotes of more than 2/3 of `committee` stand behind a polka.
 ///
 /// # Errors
@@ -263,10 +287,25 @@ pub(crate) fn verify_quorum(
     hash: &[u8; 32],
     signatures: &[(Hotkey, Signature)],
 ) -> Result<(), CertificateError> {
+    check_quorum(committee, signatures)?;
+    check_signatures(hash, signatures)
+}
+
+fn check_quorum(
+    committee: &Committee,
+    signatures: &[(Hotkey, Signature)],
+) -> Result<(), CertificateError> {
     let held = tally(committee, signatures.iter().map(|(signer, _)| signer))?;
     if !committee.is_quorum(held) {
         return Err(CertificateError::TooLittleStake { held, total: committee.total_stake() });
     }
+    Ok(())
+}
+
+fn check_signatures(
+    hash: &[u8; 32],
+    signatures: &[(Hotkey, Signature)],
+) -> Result<(), CertificateError> {
     let bad = signatures.iter().find(|(signer, mark)| !sign::verify(signer.as_bytes(), hash, mark));
     bad.map_or(Ok(()), |(signer, _)| Err(CertificateError::BadSignature { signer: *signer }))
 }

@@ -20,6 +20,7 @@
 
 pub mod answer;
 pub mod archive;
+pub mod history;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;

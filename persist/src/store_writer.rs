@@ -1,5 +1,6 @@
 //! Writes a participant's durable effects to the store.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::Watermark;
@@ -7,12 +8,14 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::certificate_log::BUNDLE_BYTES_MAX;
-use ganglion_storage::{EpochCommit, Position, Reader, RoundCut, StateChange, Store, StoreError};
+use ganglion_storage::{
+    EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
+};
 use ganglion_subnet::Commit;
 use ganglion_types::{Body, Canonical as _, CutId, Epoch, Fork, Item, Round, limits};
 
 use crate::retention::{self, Compaction};
-use crate::{snapshots, stored};
+use crate::{history, snapshots, stored};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_persist::keeper";
@@ -36,6 +39,8 @@ pub struct StoreWriter {
     retained: u64,
     /// Root of the committee that was kept last.
     committee_kept: Option<[u8; 32]>,
+    /// The epochs of the last group commit.
+    group: Range<u64>,
 }
 
 /// Former name of [`StoreWriter`].
@@ -46,13 +51,18 @@ impl StoreWriter {
     /// Takes a store; an archive keeps the items of every epoch.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {
-        Self { store, archive, retained: RETAINED_EPOCHS, committee_kept: None }
+        Self { store, archive, retained: RETAINED_EPOCHS, committee_kept: None, group: 0..0 }
     }
 
     /// The same with the items of fewer epochs, for subnets that last few.
     #[must_use]
     pub fn retaining(self, epochs: u64) -> Self {
         Self { retained: epochs, ..self }
+    }
+
+    /// See [`Store::keep_history`]. An archive keeps everything in any case.
+    pub const fn keep_history(&mut self, epochs: Option<u64>) {
+        self.store.keep_history(epochs);
     }
 
     /// The store's reading half, for other threads.
@@ -107,21 +117,50 @@ impl StoreWriter {
     /// # Errors
     /// What the store says.
     pub fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
+        if self.group.contains(&commit.bundle.cut.epoch.get()) {
+            return Ok(());
+        }
         self.store.commit_epoch(epoch_commit(commit))
     }
 
-    /// Removes items that are older than the time for which stake can be slashed.
+    /// See [`ganglion_subnet::runner::Host::commit_group`].
+    ///
+    /// # Errors
+    /// What the store says.
+    pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        for group in commits.chunks(GROUP_EPOCHS_MAX) {
+            self.store.commit_epochs(group.iter().map(|commit| epoch_commit(commit)).collect())?;
+        }
+        let mut epochs = commits.iter().map(|commit| commit.bundle.cut.epoch.get());
+        let first = epochs.next().unwrap_or(0);
+        self.group = first..epochs.next_back().unwrap_or(first).saturating_add(1);
+        Ok(())
+    }
+
+    /// Whether a later epoch than `state`'s was stored with it, so that maintenance can wait for that one.
+    #[must_use]
+    pub fn is_amid_group(&self, state: &State) -> bool {
+        self.group.contains(&state.next_epoch().get())
+    }
+
+    /// Removes items that are older than the time for which stake can be slashed, and what the
+    /// store's [history setting](Store::keep_history) does not keep.
     ///
     /// # Errors
     /// What the store says.
     pub fn prune(&mut self, state: &State) -> Result<(), StoreError> {
-        let Some(before) = self.retained_from(state) else { return Ok(()) };
-        for _ in 0..PRUNE_CALLS {
+        let Some(before) = self.retained_from(state).filter(|_| !self.is_amid_group(state)) else {
+            return Ok(());
+        };
+        let epoch = state.epoch().get();
+        let stored =
+            if self.group.contains(&epoch) { self.group.clone() } else { epoch..epoch + 1 };
+        for _ in 0..PRUNE_CALLS * stored.clone().count() {
             if self.store.prune(before)? == 0 {
                 break;
             }
         }
-        Ok(())
+        history::prune(&mut self.store, stored, before)
     }
 
     /// The first epoch whose items have to stay; `None` if all have to.
@@ -133,7 +172,7 @@ impl StoreWriter {
     /// The removal of items from the certificate log, if it may be due: run it on any thread, and not on this one.
     #[must_use]
     pub fn compaction(&self, state: &State) -> Option<Compaction> {
-        let before = self.retained_from(state)?;
+        let before = self.retained_from(state).filter(|_| !self.is_amid_group(state))?;
         let reader = self.store.reader();
         retention::is_due(reader, before).then(|| Compaction {
             compactor: self.store.compactor(),

@@ -316,9 +316,9 @@ fn state(
     progress: Progress<'_>,
 ) -> Result<(), StoreError> {
     let certified = reader.certified().map_or(0, |(_, last)| last);
+    let unapplied_max = told(reader.unapplied_max())?.unwrap_or(1);
     let applied = match told(reader.applied())? {
-        // A crash costs one epoch at most.
-        Ok(applied) if applied.unwrap_or(0).saturating_add(1) < certified => {
+        Ok(applied) if applied.unwrap_or(0).saturating_add(unapplied_max) < certified => {
             wrong(verified, "state", certified, lagging(applied, certified));
             return Ok(());
         }

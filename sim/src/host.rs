@@ -176,6 +176,17 @@ pub(crate) fn home() -> PathBuf {
     Path::new(HOME).to_owned()
 }
 
+fn committed(commit: &Commit) -> Box<Committed> {
+    Box::new(Committed {
+        epoch: commit.bundle.cut.epoch.get(),
+        cut: commit.bundle.cut.to_bytes(),
+        certificate: commit.bundle.certificate.to_bytes(),
+        items: commit.bundle.items.iter().map(ganglion_types::Canonical::to_bytes).collect(),
+        rows: commit.rows.clone(),
+        header: commit.result.header.to_bytes(),
+    })
+}
+
 impl Host for SimHost {
     type Error = StoreError;
 
@@ -198,14 +209,7 @@ impl Host for SimHost {
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
-        let committed = Box::new(Committed {
-            epoch: commit.bundle.cut.epoch.get(),
-            cut: commit.bundle.cut.to_bytes(),
-            certificate: commit.bundle.certificate.to_bytes(),
-            items: commit.bundle.items.iter().map(ganglion_types::Canonical::to_bytes).collect(),
-            rows: commit.rows.clone(),
-            header: commit.result.header.to_bytes(),
-        });
+        let committed = committed(commit);
         if let Err(error) = self.keeper.commit(commit) {
             self.notes.push(Note::Attempted(committed));
             return Err(error);
@@ -214,6 +218,12 @@ impl Host for SimHost {
         self.keeper.prune(&commit.state)?;
         self.compact(commit);
         Ok(())
+    }
+
+    fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        self.keeper.commit_group(commits).inspect_err(|_| {
+            self.notes.extend(commits.iter().map(|commit| Note::Attempted(committed(commit))));
+        })
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {

@@ -215,6 +215,7 @@ impl Node {
         };
         let participant = begin(&mut store, found)?;
         let mut keeper = StoreWriter::new(store, self.archive).retaining(keeping.retained);
+        keeper.keep_history(Some(keeping.retained));
         keeper.keep_committee(participant.state());
         let every = keeping.snapshot_every;
         let host =

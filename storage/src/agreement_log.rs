@@ -206,6 +206,10 @@ impl AgreementLog {
         self.frames.sync().map_err(StoreError::io(&self.path))
     }
 
+    pub(crate) fn remove(self, disk: &dyn Disk) -> Result<(), StoreError> {
+        remove_if_there(disk, &self.path).map_err(StoreError::io(&self.path))
+    }
+
     /// Removes the logs of earlier epochs: those heights are decided.
     ///
     /// # Errors

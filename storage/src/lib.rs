@@ -61,6 +61,8 @@ mod error;
 pub mod faulty;
 mod fork_file;
 mod frame;
+mod group;
+mod history;
 pub mod inspect;
 mod kept;
 mod local_file;
@@ -94,6 +96,7 @@ pub use crate::{
     certificate_log::{Compacted, Compactor, Logged, SEGMENT_EPOCHS},
     error::{Damage, OpenError, Part, StoreError},
     fork_file::{FORK_BYTES_MAX, KeptFork},
+    group::GROUP_EPOCHS_MAX,
     inspect::{Contents, PARTS, Sizes, inspect, sizes},
     lock::{DirectoryLock, Holder},
     look::look,

@@ -5,7 +5,7 @@ use std::{io, path::Path, sync::Arc};
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
     backend::Backend,
-    certificate_log::{CertificateLog, SEGMENT_EPOCHS},
+    certificate_log::{CertificateLog, Opening, SEGMENT_EPOCHS},
     disk::{Disk, EIO, RealDisk},
     error::{Damage, OpenError, Part, StoreError},
     lock::DirectoryLock,
@@ -55,6 +55,7 @@ impl Store {
     }
 
     /// The same for a node that signs with this hotkey: it goes on from what that key signed here, and no other.
+    /// Old segments of the certificate log are checked only when they are read.
     ///
     /// # Errors
     /// As [`Store::open`].
@@ -64,7 +65,7 @@ impl Store {
         hotkey: &[u8; 32],
     ) -> Result<(Self, Recovered), OpenError> {
         let lock = lock(dir)?;
-        let paths = Paths::new(Arc::new(RealDisk), dir, subnet);
+        let paths = Paths { quick: true, ..Paths::new(Arc::new(RealDisk), dir, subnet) };
         signer::serve(&paths, hotkey)?;
         open_locked(paths, lock)
     }
@@ -102,7 +103,8 @@ impl Store {
         hotkey: Option<&[u8; 32]>,
         segment_epochs: u64,
     ) -> Result<(Self, Recovered), OpenError> {
-        let paths = Paths { segment_epochs, ..Paths::new(Arc::clone(&disk), dir, subnet) };
+        let quick = hotkey.is_some();
+        let paths = Paths { segment_epochs, quick, ..Paths::new(Arc::clone(&disk), dir, subnet) };
         if let Some(hotkey) = hotkey {
             signer::serve(&paths, hotkey)?;
         }
@@ -158,7 +160,7 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
     let dir = &paths.dir;
     let disk = paths.disk.as_ref();
     let traces = Traces::find(paths).map_err(OpenError::io(dir))?;
-    let holds_epochs = || match open_log(paths, None) {
+    let holds_epochs = || match open_log(paths, Opening::default()) {
         Ok(log) => Ok(log.last().is_some()),
         Err(error @ OpenError::Io { .. }) => Err(error),
         // Of another subnet, of a newer release, or damaged: not ours to replace.
@@ -211,7 +213,7 @@ pub(crate) fn find(
     // Before anything is written: a directory of another subnet must stay as it is.
     CertificateLog::check_header(disk.as_ref(), &dir, &paths.subnet)?;
     if !traces.lived() {
-        let log = open_log(&paths, None)?;
+        let log = open_log(&paths, Opening::default())?;
         if log.last().is_none() {
             return Err(OpenError::NotInitialised { dir });
         }
@@ -226,7 +228,8 @@ pub(crate) fn find(
     let here = watermark.as_ref().filter(|(_, watermark)| !watermark.ahead);
     let decided = here.and_then(|(_, watermark)| watermark.epoch.checked_sub(1));
     let durable = applied.max(decided);
-    let log = open_log(&paths, durable)?;
+    let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(in_state)?;
+    let log = open_log(&paths, Opening { durable, grouped, quick: paths.quick })?;
     if let (Some(applied), Some(from)) = (applied, log.reader().whole_from())
         && applied.saturating_add(1) < from
     {
@@ -239,7 +242,7 @@ pub(crate) fn find(
     let certificates = log.reader();
     let reader = Reader { paths: paths.clone(), tables, certificates, snapshots, _lock: lock };
     let peers = reader.peers().map_err(in_state)?;
-    log_lost_epochs(log.last(), applied);
+    log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(in_state)?);
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
     let in_tables = reader.item_seq().map_err(in_state)?.unwrap_or(0);
     let recovered = Recovered {
@@ -264,14 +267,17 @@ pub(crate) fn find(
         blobs,
         peers: peers.into_iter().map(|peer| (peer.hotkey, peer.expires)).collect(),
         poisoned: None,
+        grouping: grouped,
+        logs_listed: false,
+        history_epochs: None,
     };
     Ok((store, recovered))
 }
 
-/// A crash costs one epoch at most; more means that the database opened at an earlier state than it once had.
-fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>) {
+/// A crash leaves at most `expected` epochs unapplied; more means that the database opened at an earlier state than it once had.
+fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>, expected: u64) {
     if let (Some(certified), Some(applied)) = (certified, applied)
-        && certified > applied.saturating_add(1)
+        && certified > applied.saturating_add(expected)
     {
         tracing::warn!(
             applied,
@@ -281,9 +287,9 @@ fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>) {
     }
 }
 
-fn open_log(paths: &Paths, durable: Option<u64>) -> Result<CertificateLog, OpenError> {
-    let Paths { disk, dir, subnet, segment_epochs } = paths;
-    CertificateLog::open(disk, dir, subnet, *segment_epochs, durable)
+fn open_log(paths: &Paths, opening: Opening) -> Result<CertificateLog, OpenError> {
+    let Paths { disk, dir, subnet, segment_epochs, .. } = paths;
+    CertificateLog::open_with(disk, dir, subnet, *segment_epochs, opening)
 }
 
 /// Checks schema and subnet, finishes an interrupted step, verifies the ledger rows; the applied epoch.

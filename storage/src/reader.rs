@@ -2,11 +2,15 @@
 
 use std::sync::Arc;
 
+use ganglion_types::proto;
+use prost::Message as _;
+
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS},
     certificate_log::{CertificateReader, Logged},
     codec::Fields,
     error::{Damage, Part, StoreError},
+    group::GROUP_EPOCHS_MAX,
     local_file,
     lock::DirectoryLock,
     schema::{
@@ -62,7 +66,13 @@ impl Reader {
         self.number(&META, &MetaKey::Applied)
     }
 
-    /// First and last epoch in the certificate log. The last may be one ahead of the applied epoch.
+    /// The most epochs that a crash can have left in the log but not in the tables.
+    pub fn unapplied_max(&self) -> Result<u64, StoreError> {
+        let is_grouping = self.tables.contains(&META, &MetaKey::Grouping)?;
+        Ok(if is_grouping { GROUP_EPOCHS_MAX as u64 } else { 1 })
+    }
+
+    /// First and last epoch in the certificate log. The last may be ahead of the applied epoch.
     #[must_use]
     pub fn certified(&self) -> Option<(u64, u64)> {
         self.certificates.range()
@@ -70,17 +80,25 @@ impl Reader {
 
     /// The encoded cut of an applied epoch; `None` for a later one.
     pub fn cut(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        self.of_epoch(&CUTS, epoch)
+        self.of_epoch_or_log(&CUTS, epoch, |record| Some(record.cut?.encode_to_vec()))
     }
 
     /// The encoded certificate of an applied epoch; `None` for a later one and for genesis.
     pub fn certificate(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        if epoch == 0 { Ok(None) } else { self.of_epoch(&CERTIFICATES, epoch) }
+        if epoch == 0 {
+            return Ok(None);
+        }
+        self.of_epoch_or_log(&CERTIFICATES, epoch, |record| {
+            Some(record.certificate?.encode_to_vec())
+        })
     }
 
     /// The encoded committee that certifies an epoch, if it was noted.
     pub fn committee_of_epoch(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)
+        if let Some(members) = self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)? {
+            return Ok(Some(members));
+        }
+        Ok(self.certified_cut(epoch)?.and_then(|record| Some(record.committee?.encode_to_vec())))
     }
 
     /// The snapshots of this node.
@@ -128,6 +146,20 @@ impl Reader {
 
     /// All result rows of an applied epoch by uid; `None` for a later one, empty if they were pruned.
     pub fn results(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
+        let rows = self.counted_results(epoch);
+        // Checked last, because retention may remove the epoch while it is being read.
+        if (1..self.results_from()?).contains(&epoch) {
+            return Ok(Some(Vec::new()));
+        }
+        rows
+    }
+
+    /// Retention has removed the results of the epochs before this one.
+    pub(crate) fn results_from(&self) -> Result<u64, StoreError> {
+        Ok(self.number(&META, &MetaKey::ResultsFrom)?.unwrap_or(0))
+    }
+
+    fn counted_results(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
         let Some(expected) = self.of_epoch(&EPOCHS, epoch)? else { return Ok(None) };
         let rows =
             self.tables.scan(&RESULTS, &epoch.to_be_bytes(), None, usize::from(u16::MAX) + 1)?;
@@ -225,6 +257,30 @@ impl Reader {
         let number = fields.u64().and_then(|number| fields.end(number));
         let damage = Damage::Row { table: table.name };
         number.ok_or(StoreError::Damaged { part: Part::State, damage }).map(Some)
+    }
+
+    /// The log's record of an epoch whose items were pruned.
+    fn certified_cut(&self, epoch: u64) -> Result<Option<proto::CertifiedCut>, StoreError> {
+        if self.complete_from().is_none_or(|from| epoch >= from) {
+            return Ok(None);
+        }
+        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return Ok(None) };
+        Ok(proto::CertifiedCut::decode(bytes.as_slice()).ok())
+    }
+
+    /// Like [`Self::of_epoch`], for a row that retention leaves to the log.
+    fn of_epoch_or_log(
+        &self,
+        table: &Table<u64>,
+        epoch: u64,
+        part: impl FnOnce(proto::CertifiedCut) -> Option<Vec<u8>>,
+    ) -> Result<Option<Vec<u8>>, StoreError> {
+        match self.of_epoch(table, epoch) {
+            Err(error @ StoreError::Damaged { damage: Damage::Gone { .. }, .. }) => {
+                self.certified_cut(epoch)?.and_then(part).map(Some).ok_or(error)
+            }
+            found => found,
+        }
     }
 
     /// A row that every applied epoch has, if this node did not join by a snapshot of a later one.

@@ -73,6 +73,10 @@ pub(crate) enum MetaKey {
     ItemSeq,
     /// Number of rows in [`STATE`] and the exclusive or of their checks.
     StateSum,
+    /// Empty: present while epochs are committed in groups.
+    Grouping,
+    /// u64: the results of earlier epochs were pruned, with their rows in [`EPOCHS`].
+    ResultsFrom,
 }
 
 /// Key of a ledger row: a table of the caller's and a key within it.
@@ -150,6 +154,8 @@ impl Key for MetaKey {
             Self::Applied => b"applied",
             Self::ItemSeq => b"item-seq",
             Self::StateSum => b"state-sum",
+            Self::Grouping => b"grouping",
+            Self::ResultsFrom => b"results-from",
         };
         out.extend_from_slice(name);
     }
@@ -160,6 +166,8 @@ impl Key for MetaKey {
             b"applied" => Some(Self::Applied),
             b"item-seq" => Some(Self::ItemSeq),
             b"state-sum" => Some(Self::StateSum),
+            b"grouping" => Some(Self::Grouping),
+            b"results-from" => Some(Self::ResultsFrom),
             _ => None,
         }
     }
@@ -193,8 +201,8 @@ mod tests {
 
     #[test]
     fn meta_names_read_back_and_other_lengths_do_not() {
-        use MetaKey::{Applied, ItemSeq, Schema, StateSum, Subnet};
-        for key in [Schema, Subnet, Applied, ItemSeq, StateSum] {
+        use MetaKey::{Applied, Grouping, ItemSeq, ResultsFrom, Schema, StateSum, Subnet};
+        for key in [Schema, Subnet, Applied, ItemSeq, StateSum, Grouping, ResultsFrom] {
             assert_eq!(MetaKey::read(&written(&key)), Some(key));
         }
         assert!(<(u64, u16)>::read(&[0; 9]).is_none() && <(u64, u16)>::read(&[0; 11]).is_none());

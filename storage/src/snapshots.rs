@@ -189,6 +189,19 @@ impl SnapshotFiles {
         self.create(&path, &encode(parts)).map_err(StoreError::io(&path))
     }
 
+    /// Removes the snapshots of epochs before `before`.
+    ///
+    /// # Errors
+    /// What the disk says.
+    pub fn remove_before(&self, before: u64) -> Result<(), StoreError> {
+        for path in
+            self.epochs()?.into_iter().filter(|epoch| *epoch < before).map(|epoch| self.path(epoch))
+        {
+            remove_if_there(self.disk.as_ref(), &path).map_err(StoreError::io(&path))?;
+        }
+        Ok(())
+    }
+
     fn create(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
         self.disk.create_dir(&self.dir)?;
         self.disk.sync_dir(parent(&self.dir))?;

@@ -12,6 +12,7 @@
 //!
 //!  at a height:  record ► sync ► watermark ► sync ► send                        Store::record, Store::persist
 //!  at decide:    certificate log ► sync ► tables, one step ► flush ► sync       Store::commit_epoch
+//!  when syncing: the same, with one sync of each for up to 64 epochs              Store::commit_epochs
 //!  then:         empty agreement log ► watermark, both slots ► old log removed  Store::begin_epoch
 //! ```
 
@@ -173,6 +174,12 @@ pub struct Store {
     pub(crate) peers: BTreeMap<[u8; 32], u64>,
     /// The first failure, and whether it was for want of room.
     pub(crate) poisoned: Option<(String, bool)>,
+    /// Whether the tables have [`MetaKey::Grouping`].
+    pub(crate) grouping: bool,
+    /// Whether this process has looked for agreement logs that earlier processes left.
+    pub(crate) logs_listed: bool,
+    /// See [`Store::keep_history`].
+    pub(crate) history_epochs: Option<u64>,
 }
 
 /// Where a store lives.
@@ -183,11 +190,13 @@ pub(crate) struct Paths {
     pub(crate) subnet: [u8; 32],
     /// See [`CertificateLog::open`].
     pub(crate) segment_epochs: u64,
+    /// Whether to check only the recent segments of the certificate log.
+    pub(crate) quick: bool,
 }
 
 impl Paths {
     pub(crate) fn new(disk: Arc<dyn crate::disk::Disk>, dir: &Path, subnet: [u8; 32]) -> Self {
-        Self { disk, dir: dir.to_owned(), subnet, segment_epochs: SEGMENT_EPOCHS }
+        Self { disk, dir: dir.to_owned(), subnet, segment_epochs: SEGMENT_EPOCHS, quick: false }
     }
 
     pub(crate) fn watermark(&self) -> PathBuf {
@@ -318,7 +327,11 @@ impl Store {
         record: Option<Logged>,
     ) -> Result<(), StoreError> {
         let epoch = commit.epoch;
-        let step = self.step_of(commit)?;
+        let mut step = Step::default();
+        self.add_to_step(&mut step, commit)?;
+        if record.is_some() && std::mem::take(&mut self.grouping) {
+            step.remove(&META, &MetaKey::Grouping);
+        }
         if injected::is(Bug::TablesBeforeLog) {
             self.reader.tables.commit(step)?;
             self.reader.tables.flush()?;
@@ -343,9 +356,12 @@ impl Store {
         Ok(())
     }
 
-    fn step_of(&mut self, commit: EpochCommit) -> Result<Step, StoreError> {
+    pub(crate) fn add_to_step(
+        &mut self,
+        step: &mut Step,
+        commit: EpochCommit,
+    ) -> Result<(), StoreError> {
         let epoch = commit.epoch;
-        let mut step = Step::default();
         for StateChange { table, key, value } in commit.state {
             match value {
                 Some(value) => step.put(&STATE, &StateKey { table, key }, value),
@@ -368,14 +384,14 @@ impl Store {
         // Before items count against their bound, see that nothing else is refused.
         step.validate()?;
         for (id, item) in commit.items {
-            match self.items.put(&self.reader.tables, &mut step, epoch, id, &item) {
+            match self.items.put(&self.reader.tables, step, epoch, id, &item) {
                 Err(error @ (StoreError::Full { .. } | StoreError::TooLarge { .. })) => {
                     tracing::warn!(epoch, %error, "an item is stored only in the epoch's bundle");
                 }
                 other => drop(other?),
             }
         }
-        Ok(step)
+        Ok(())
     }
 
     /// Starts the height after the last applied epoch: an empty agreement log, then the watermark in both slots, then the
@@ -433,7 +449,12 @@ impl Store {
                 *none = Some((file.map_err(StoreError::io(&path))?, next));
             }
         }
-        log.remove_earlier(disk.as_ref())?;
+        // The directory has a file for every 64 epochs, so it is listed only once.
+        match self.agreement.take().filter(|before| self.logs_listed && before.epoch() < epoch) {
+            Some(before) => before.remove(disk.as_ref())?,
+            None => log.remove_earlier(disk.as_ref())?,
+        }
+        self.logs_listed = true;
         self.agreement = Some(log);
         self.mute_through = None;
         Ok(())

@@ -38,6 +38,7 @@ pub use commit_reveal as hidden;
 pub use reconciliation as differences;
 
 pub use behaviour::{Behaviour, Twice};
+pub use catch_up::signatures::{SignatureCache, check_signatures};
 #[allow(deprecated, reason = "released name")]
 pub use effect::Following;
 pub use effect::{

@@ -445,8 +445,11 @@ impl Participant {
         for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
             self.send(Effect::CancelTimer(timer));
         }
+        // A node that was mute needs the new height to regain its watermark, whatever its role.
+        let was_signing = self.may_sign();
         self.epoch_passed(closing);
-        if !self.is_unsure() {
+        let needs_log = !was_signing || !self.may_sign() || self.keeps_log();
+        if needs_log && !self.is_unsure() {
             self.send(Effect::ResetLog(closing));
         }
         self.close = Close::new(closing, &mut Recovered::default());

@@ -54,6 +54,14 @@ pub trait Host {
     /// # Errors
     /// The disk failed.
     fn commit(&mut self, commit: &Commit) -> Result<(), Self::Error>;
+    /// Announces consecutive epochs, which the host may store together to save disk syncs.
+    /// [`Host::commit`] is still called for each.
+    ///
+    /// # Errors
+    /// The disk failed.
+    fn commit_group(&mut self, _commits: &[&Commit]) -> Result<(), Self::Error> {
+        Ok(())
+    }
     /// Keeps a value of this node's own.
     ///
     /// # Errors
@@ -123,13 +131,39 @@ impl<H: Host> Runner<H> {
             return Ok(());
         }
         self.host.step_begins();
-        for effect in self.participant.step(now, input) {
-            if let Err(stopped) = self.carry_out(now, effect) {
-                self.stopped = true;
-                return Err(stopped);
+        let was_signing = self.participant.may_sign();
+        let effects = self.participant.step(now, input);
+        let outcome = self.carry_out_all(now, effects, was_signing);
+        self.stopped = outcome.is_err();
+        outcome
+    }
+
+    fn carry_out_all(
+        &mut self,
+        now: Now,
+        effects: Vec<Effect>,
+        was_signing: bool,
+    ) -> Result<(), Stopped<H::Error>> {
+        let mut effects = effects.into_iter();
+        // Commits of the current group that are still to come.
+        let mut grouped = 0_usize;
+        loop {
+            if grouped == 0 && matches!(effects.as_slice().first(), Some(Effect::Commit(_))) {
+                let group = group(effects.as_slice(), was_signing);
+                if group.len() > 1 {
+                    self.host.commit_group(&group).map_err(Stopped::Store)?;
+                }
+                grouped = group.len();
             }
+            let Some(effect) = effects.next() else { return Ok(()) };
+            match effect {
+                Effect::Commit(_) => grouped = grouped.saturating_sub(1),
+                // That height is already decided, and nothing was signed at it.
+                Effect::ResetLog(_) if grouped > 0 => continue,
+                _ => {}
+            }
+            self.carry_out(now, effect)?;
         }
-        Ok(())
     }
 
     /// Fires the timers that are due.
@@ -211,4 +245,26 @@ impl<H: Host> Runner<H> {
         }
         Ok(())
     }
+}
+
+/// The commits up to the first effect that signs something or must be durable before a later commit.
+///
+/// While a node may not sign, the store counts the heights that begin, so none may be skipped.
+fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
+    let is_harmless = |effect: &&Effect| match effect {
+        Effect::Commit(_)
+        | Effect::Report(_)
+        | Effect::SetTimer(..)
+        | Effect::CancelTimer(_)
+        | Effect::CancelEngineTimers
+        | Effect::Ask(..)
+        | Effect::Work(_) => true,
+        Effect::ResetLog(_) => was_signing,
+        _ => false,
+    };
+    let commits = effects.iter().take_while(is_harmless).filter_map(|effect| match effect {
+        Effect::Commit(commit) => Some(&**commit),
+        _ => None,
+    });
+    commits.collect()
 }

@@ -221,3 +221,21 @@ fn with_the_outbox_every_epoch_is_in_the_log_once_even_if_the_outbox_is_lost() {
         .collect();
     assert_eq!(spans, [(1, 10), (11, 20), (21, 30), (31, 40), (41, 50), (51, 60)]);
 }
+
+#[test]
+fn a_pruned_log_keeps_its_numbers_and_its_chain() {
+    let paper = Paper::default();
+    let log = open(&paper, 1).unwrap();
+    log.reader().keep(Some(8));
+    for epoch in 1..=50 {
+        put(&log, tests_payload(epoch, epoch)).unwrap();
+        assert!(paper.size().unwrap() <= 11 * ENTRY_BYTES as u64);
+    }
+    let log = open(&paper, 1).unwrap();
+    put(&log, tests_payload(51, 51)).unwrap();
+    let entries = log.reader().entries(0, 100).unwrap();
+    assert!(entries.len() > 8 && entries.windows(2).all(|pair| pair[1].follows(&pair[0])));
+    assert_eq!((entries.last().unwrap().number, log.reader().count()), (50, 51));
+    let find = |epoch| now(log.find(SUBNET, Epoch::new(epoch)..=Epoch::new(epoch))).unwrap().len();
+    assert_eq!((find(3), find(45)), (0, 1));
+}

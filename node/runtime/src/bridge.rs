@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use crate::driver::{Driver, DriverMessage};
+use crate::signatures::epochs_of;
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
 
@@ -113,6 +114,18 @@ pub async fn run(
             }
             p2p::Event::Request { from, request, token } => {
                 answer(&network, &driver, &server, &calls, from, request, token);
+            }
+            p2p::Event::Response { id, peer, result: Ok(response) }
+                if let Some(permit) =
+                    epochs_of(&response).and_then(|_| driver.checked.permit()) =>
+            {
+                let (driver, state) = (driver.clone(), server.view.state());
+                tokio::task::spawn_blocking(move || {
+                    driver.checked.check(epochs_of(&response).unwrap_or_default(), &state);
+                    let response = Some(response);
+                    driver.send_blocking(DriverMessage::Response { id, from: peer, response });
+                    drop(permit);
+                });
             }
             p2p::Event::Response { id, peer, result } => {
                 let blamed = !matches!(result, Ok(_) | Err(p2p::RequestError::Busy));

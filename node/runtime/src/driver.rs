@@ -8,6 +8,7 @@
 //! Disk writes happen on this thread, so state is durable before any message that depends on it is
 //! sent. All other host operations hand work off and never block.
 
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::time::Duration;
 
@@ -18,6 +19,7 @@ use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
 use crate::host::NodeHost;
+use crate::signatures::CheckedEpochs;
 
 pub use ganglion_services::clock::Clock;
 
@@ -30,6 +32,7 @@ const IDLE: Duration = Duration::from_millis(500);
 #[derive(Clone, Debug)]
 pub struct Driver {
     mailbox: SyncSender<DriverMessage>,
+    pub(crate) checked: Arc<CheckedEpochs>,
 }
 
 /// What the driver is told.
@@ -97,7 +100,7 @@ impl Driver {
     #[must_use]
     pub fn channel() -> (Self, Receiver<DriverMessage>) {
         let (mailbox, mail) = sync_channel(MAILBOX);
-        (Self { mailbox }, mail)
+        (Self { mailbox, checked: Arc::default() }, mail)
     }
 
     /// Tells the driver of an event. Lost, and counted, if the mailbox is full.
@@ -126,6 +129,12 @@ impl Driver {
     /// The same with what is offered again if there is no room: then nothing is lost.
     pub fn offer(&self, mail: DriverMessage) -> bool {
         self.mailbox.try_send(mail).is_ok()
+    }
+
+    /// The same for a thread that may wait until there is room.
+    pub(crate) fn send_blocking(&self, mail: DriverMessage) {
+        // An error means that the driver has ended.
+        let _ = self.mailbox.send(mail);
     }
 
     /// Submits an operation and waits for what the arrival checks say.

@@ -160,6 +160,10 @@ impl NodeHost {
         &self.view
     }
 
+    pub(crate) const fn keep_history(&mut self, epochs: Option<u64>) {
+        self.keeper.keep_history(epochs);
+    }
+
     /// Adds an input that is taken first.
     pub fn push(&mut self, input: Input) {
         self.pending.push_back(input);
@@ -335,6 +339,10 @@ impl Host for NodeHost {
         let now = self.clock.now();
         self.certified(now, commit);
         Ok(())
+    }
+
+    fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        self.keeper.commit_group(commits)
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {

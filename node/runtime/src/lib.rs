@@ -12,6 +12,7 @@ pub mod driver;
 pub mod host;
 pub mod jobs;
 pub mod node;
+mod signatures;
 pub mod snapshots;
 mod task_server;
 pub mod workers;

@@ -37,9 +37,9 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-storage",
-        // It keeps bytes, and asks `ganglion-types` for nothing but whether a bug is planted.
+        // It keeps bytes. It decodes only the log's records without items, which stand in for pruned rows.
         ours: &["ganglion-types"],
-        others: &["blake3", "sled", "thiserror", "tracing"],
+        others: &["blake3", "prost", "sled", "thiserror", "tracing"],
         build: &[],
     },
     Layer {

@@ -37,6 +37,7 @@ mod proof;
 mod reference;
 mod release;
 mod resuming;
+mod retention;
 mod run;
 mod saved_files;
 mod served;

@@ -100,7 +100,7 @@ pub struct Checkers {
     /// True time of what is told.
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
-    attempted: BTreeMap<usize, Committed>,
+    attempted: BTreeMap<usize, Vec<Committed>>,
     /// Who first judged a message of a dishonest node, and whether it took it.
     verdicts: HashMap<Vec<u8>, (usize, bool)>,
     /// Votes, lists and items of cuts that were looked at. They come by again and again, and show nothing new then.
@@ -320,7 +320,7 @@ impl Checkers {
             Note::Logged(record) => self.inclusion.record(record),
             Note::Committed(committed) => self.committed(node, committed),
             Note::Attempted(attempted) => {
-                self.attempted.insert(node, attempted.as_ref().clone());
+                self.attempted.entry(node).or_default().push(attempted.as_ref().clone());
             }
             Note::Early(facts) => self.report("medium", format!("node {node}: {facts}")),
             // Once the subnet is forked, each half rightly refuses what the other one certified.
@@ -405,9 +405,10 @@ impl Checkers {
     /// A process begins with this epoch as its last: an epoch was stored once its record was durable,
     /// even if the process before failed on what follows that. Returns whether it was.
     pub(crate) fn restarted(&mut self, node: usize, epoch: u64, head: Key) -> bool {
-        let attempted = self.attempted.remove(&node);
-        let stored = attempted.filter(|one| one.epoch == epoch && wire::cut_id(&one.cut) == head);
-        if let Some(committed) = &stored {
+        let attempted = self.attempted.remove(&node).unwrap_or_default();
+        let stored =
+            attempted.iter().position(|one| one.epoch == epoch && wire::cut_id(&one.cut) == head);
+        for committed in attempted.iter().take(stored.map_or(0, |last| last + 1)) {
             self.committed(node, committed);
         }
         if let Some(facts) = self.chain.restarted(node, epoch, head) {

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use ganglion::{files, manifest};
+use ganglion_persist::history::default_history;
 use ganglion_persist::{StoreWriter, restart, snapshots};
 use ganglion_storage::Store;
 
@@ -37,10 +38,13 @@ pub(crate) struct Generate {
     /// Keep the items of every epoch, so that other nodes can sync from genesis
     #[arg(long)]
     archive: bool,
+    /// Keep the results of every epoch, as a data directory of release 0.1.0 does
+    #[arg(long)]
+    all_history: bool,
 }
 
 pub(crate) fn run(options: &Generate) -> anyhow::Result<()> {
-    let Generate { data_dir: dir, validators, miners, epochs, archive } = options;
+    let Generate { data_dir: dir, validators, miners, epochs, archive, all_history } = options;
     ensure!(!dir.exists(), "{} already exists", dir.display());
     let mut subnet = Subnet::new(*validators, *miners);
     let manifest = Arc::new(subnet.manifest());
@@ -51,6 +55,8 @@ pub(crate) fn run(options: &Generate) -> anyhow::Result<()> {
     let id = *manifest.subnet_id().as_bytes();
     Store::init(dir, id)?;
     let (mut store, found) = Store::open(dir, id)?;
+    let history = if *all_history { None } else { default_history(&mut store, &found)? };
+    store.keep_history(history);
     let mut state = Arc::new(restart::recover(&mut store, &found, &manifest)?);
     let mut writer = StoreWriter::new(store, *archive);
     for epoch in 1..=*epochs {

@@ -11,14 +11,15 @@
 //!                                                └ hash of the record before; of the file's header for the first
 //! ```
 //!
-//! Epochs have no gaps. Opening verifies the chain of headers and the payloads near the end; every
-//! payload is also verified when read. The caller passes the last epoch known to be durable, so
+//! Epochs have no gaps. Opening verifies the chain of headers, on a node's start only in the recent
+//! segments, and the payloads near the end. Every record is also verified when read. The caller passes the last epoch known to be durable, so
 //! that a lost final record is reported as damage instead of being treated as a torn tail.
 //!
 //! Items are pruned, while cuts and certificates are kept: see [`Compactor`].
 
 mod compact;
 mod salvage;
+mod scan;
 mod segment;
 #[cfg(test)]
 mod tests;
@@ -31,11 +32,13 @@ use std::{
 
 pub use compact::{Compacted, Compactor};
 pub(crate) use salvage::{behind_damage, latest, rewrite, salvage};
+pub(crate) use scan::Opening;
 
 use ganglion_types::injected::{self, Bug};
 
+use self::scan::{Found, last_of, scan, settle_tail};
 use self::segment::{
-    HEADER_BYTES, SegmentFile, SegmentHeader, Walked, encode_record, ordinals, path_of,
+    HEADER_BYTES, RecordHeader, SegmentFile, SegmentHeader, encode_record, ordinals, path_of,
 };
 use crate::{
     disk::Disk,
@@ -95,6 +98,8 @@ struct Shared {
     segments: RwLock<Vec<Segment>>,
     /// Held by whoever removes items.
     compacting: Mutex<()>,
+    /// Epoch and offset of the record read last, so that reading in order walks each segment once.
+    bookmark: Mutex<(u64, u64)>,
 }
 
 /// Which epochs a file of the log holds, durably.
@@ -169,13 +174,21 @@ impl Shared {
         // Opened for each read: the file may have been replaced by one without items, and there may be more files than handles.
         let file = self.open(ordinal)?;
         let path = path_of(&self.dir, ordinal);
-        let mut offset = HEADER_BYTES as u64;
-        let mut at = first;
+        let bookmark = || self.bookmark.lock().unwrap_or_else(PoisonError::into_inner);
+        let (mut at, mut offset) = *bookmark();
+        // A record's hash covers its file and offset, so a bookmark into a replaced file finds nothing.
+        let is_there = |header: RecordHeader| header.epoch == at;
+        if !(first..=epoch).contains(&at)
+            || !file.record_at(offset).is_ok_and(|found| found.is_some_and(is_there))
+        {
+            (at, offset) = (first, HEADER_BYTES as u64);
+        }
         loop {
             let header = file.record_at(offset).map_err(StoreError::io(&path))?;
             let header = header.filter(|header| header.epoch == at);
             let header = header.ok_or_else(|| lost(at, offset))?;
             if at == epoch {
+                *bookmark() = (at, offset);
                 let payload = file.payload(offset, &header).map_err(StoreError::io(&path))?;
                 return payload.ok_or_else(|| lost(at, offset)).map(Some);
             }
@@ -188,13 +201,6 @@ impl Shared {
 fn lost(epoch: u64, offset: u64) -> StoreError {
     let damage = Damage::Record { epoch, offset };
     StoreError::Damaged { part: Part::CertificateLog, damage }
-}
-
-/// A log as it was found, before its tail is judged.
-struct Found {
-    segments: Vec<Segment>,
-    last: SegmentFile,
-    walked: Walked,
 }
 
 impl CertificateLog {
@@ -224,6 +230,7 @@ impl CertificateLog {
             segment_epochs,
             segments: RwLock::new(segments),
             compacting: Mutex::new(()),
+            bookmark: Mutex::default(),
         };
         Self {
             shared: Arc::new(shared),
@@ -250,9 +257,25 @@ impl CertificateLog {
         segment_epochs: u64,
         durable: Option<u64>,
     ) -> Result<Self, OpenError> {
-        let Found { segments, last, walked } = scan(disk.as_ref(), dir, subnet)?;
-        let end = last_of(&segments);
-        settle_tail(dir, &last, &walked, end, durable)?;
+        Self::open_with(
+            disk,
+            dir,
+            subnet,
+            segment_epochs,
+            Opening { durable, ..Opening::default() },
+        )
+    }
+
+    pub(crate) fn open_with(
+        disk: &Arc<dyn Disk>,
+        dir: &Path,
+        subnet: &[u8; 32],
+        segment_epochs: u64,
+        opening: Opening,
+    ) -> Result<Self, OpenError> {
+        let skimmed = opening.quick.then_some(segment_epochs);
+        let Found { segments, last, walked } = scan(disk.as_ref(), dir, subnet, skimmed)?;
+        settle_tail(dir, &last, &walked, last_of(&segments), opening)?;
         let mut log = Self::with(disk, dir, subnet, segment_epochs.max(1), segments, last);
         log.last_hash = walked.last_hash;
         log.end = walked.end;
@@ -305,7 +328,9 @@ impl CertificateLog {
 
     fn begin_segment(&mut self) -> Result<(), StoreError> {
         // The file before must be whole as soon as there is one behind it.
-        self.sync()?;
+        if !self.pending.is_empty() {
+            self.sync()?;
+        }
         let ordinal = self.active.header.ordinal + 1;
         let Shared { disk, dir, subnet, .. } = self.shared.as_ref();
         let header = SegmentHeader { ordinal, link: self.last_hash, end: [0; 32] };
@@ -360,86 +385,6 @@ impl CertificateLog {
     pub fn reader(&self) -> CertificateReader {
         CertificateReader(Arc::clone(&self.shared))
     }
-}
-
-fn last_of(segments: &[Segment]) -> Option<u64> {
-    segments.iter().rev().find_map(|segment| segment.range).map(|(_, last)| last)
-}
-
-/// Walks through all segments. Only the last may end with something that does not hold.
-fn scan(disk: &dyn Disk, dir: &Path, subnet: &[u8; 32]) -> Result<Found, OpenError> {
-    let damaged = |damage| OpenError::damaged(dir, Part::CertificateLog, damage);
-    let numbers = ordinals(disk, dir).map_err(OpenError::io(dir))?;
-    let mut files = Vec::with_capacity(numbers.len().min(1 << 16));
-    for (expected, ordinal) in (0..).zip(&numbers) {
-        // A file between two others is gone.
-        if *ordinal != expected {
-            return Err(damaged(Damage::Missing));
-        }
-        let file = SegmentFile::open(disk, dir, subnet, expected)?;
-        let size = file.file.size().map_err(OpenError::io(&path_of(dir, expected)))?;
-        // One handle at a time: there may be more segments than a process may have files.
-        files.push(size);
-    }
-    let total: u64 = files.iter().sum();
-    let (mut segments, mut found) = (Vec::with_capacity(files.len()), None);
-    let (mut before, mut link) = (0, [0; 32]);
-    for (ordinal, size) in (0..).zip(&files) {
-        let file = SegmentFile::open(disk, dir, subnet, ordinal)?;
-        if file.header.link != link {
-            return Err(damaged(Damage::Header));
-        }
-        // How much of this file is within the last bytes of the whole log.
-        let behind = total.saturating_sub(before).saturating_sub(*size);
-        let walked = file
-            .walk(VERIFIED_BYTES.saturating_sub(behind), |_, _| Ok(()))
-            .map_err(OpenError::io(&path_of(dir, ordinal)))?;
-        let last = last_of(&segments);
-        let follows = match (walked.range, last) {
-            (Some((first, _)), Some(last)) => first == last.saturating_add(1),
-            _ => true,
-        };
-        let is_last = ordinal.saturating_add(1) == files.len() as u64;
-        if !follows || (!is_last && (walked.end != walked.size || walked.range.is_none())) {
-            let lost = if follows { walked.range.map(|(_, last)| last).or(last) } else { last };
-            let offset = if follows { walked.end } else { HEADER_BYTES as u64 };
-            let epoch = lost.map_or(1, |last| last.saturating_add(1));
-            return Err(damaged(Damage::Record { epoch, offset }));
-        }
-        segments.push(Segment { ordinal, range: walked.range, last_cut: walked.last_cut });
-        before += size;
-        link = file.first_end(&walked);
-        found = Some((file, walked));
-    }
-    let (last, walked) = found.ok_or_else(|| damaged(Damage::Missing))?;
-    Ok(Found { segments, last, walked })
-}
-
-/// Decides whether what lies behind the last good record is a torn tail or damage.
-fn settle_tail(
-    dir: &Path,
-    last: &SegmentFile,
-    walked: &Walked,
-    end: Option<u64>,
-    durable: Option<u64>,
-) -> Result<(), OpenError> {
-    let path = path_of(dir, last.header.ordinal);
-    let lost = end.map_or(1, |end| end + 1);
-    let damage = Damage::Record { epoch: lost, offset: walked.end };
-    let damaged = || OpenError::damaged(dir, Part::CertificateLog, damage);
-    if durable.is_some_and(|durable| durable > 0 && end.is_none_or(|end| end < durable)) {
-        return Err(damaged());
-    }
-    let tail = walked.size.saturating_sub(walked.end);
-    if tail > 0 {
-        if last.record_follows(walked.end + 1, lost).map_err(OpenError::io(&path))? {
-            return Err(damaged());
-        }
-        last.file.truncate(walked.end).map_err(OpenError::io(&path))?;
-        tracing::warn!(bytes = tail, "truncated a torn tail of the certificate log");
-    }
-    // Without a tail, too: a process that was killed before its sync left a record that can be read and is not durable.
-    last.file.sync_data().map_err(OpenError::io(&path))
 }
 
 impl CertificateReader {

@@ -58,6 +58,11 @@ impl Step {
         self.rows.insert(full_key(table, key), (table.name, None));
     }
 
+    /// Number of rows that change.
+    pub(crate) fn len(&self) -> usize {
+        self.rows.len()
+    }
+
     /// Whether this step already changes the row.
     pub(crate) fn changes<K: Key>(&self, table: &Table<K>, key: &K) -> bool {
         self.rows.contains_key(&full_key(table, key))

@@ -3,6 +3,7 @@
 mod crash;
 mod fail;
 mod frozen;
+mod history;
 mod life;
 mod model;
 mod real;

@@ -1,13 +1,15 @@
 //! Syncing: tracks how far each peer is and fetches missing epochs.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use ganglion_consensus::certificate::verify_certificate;
+use ganglion_consensus::certificate::{verify_certificate, verify_signers};
 use ganglion_consensus::ledger::{admissible, execute};
 use ganglion_types::injected::{self, Bug};
-use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, limits, proto};
+use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, Item, limits, proto};
 
 use super::divergence::differing_root;
+use super::signatures::{SignatureCache, fingerprint};
 use crate::effect::{Disagreement, Effect, Phase, Report, Stranded, SyncProgress, Timer};
 use crate::exchange::intake::Rejection;
 use crate::input::AskId;
@@ -58,6 +60,7 @@ pub struct Sync {
     progress: Option<Progress>,
     /// What was last reported of peers that are further and cannot help.
     stranded: Option<Stranded>,
+    signatures: Option<Arc<dyn SignatureCache>>,
 }
 
 /// What a peer has said of itself.
@@ -93,8 +96,8 @@ struct Progress {
 const ASKED: usize = 1_024;
 /// Peers whose epoch is remembered, and as many that were asked in vain.
 const SHOWN: usize = 1_024;
-/// Epochs asked for at once.
-const EPOCHS: u32 = 32;
+/// Epochs asked for at once: one segment of the certificate log, and the most that a peer sends.
+const EPOCHS: u32 = 64;
 /// Epochs asked of one peer while another lets us wait: its line may be slow, and ours too.
 const EPOCHS_MEANWHILE: u32 = 1;
 /// Code of a refusal that comes from this node itself, and never from a peer (`docs/spec/network.md`, section 5).
@@ -203,6 +206,11 @@ impl Sync {
 }
 
 impl Participant {
+    /// Skips the signature checks of fetched epochs that are in `cache`.
+    pub fn use_signature_cache(&mut self, cache: Arc<dyn SignatureCache>) {
+        self.sync.signatures = Some(cache);
+    }
+
     pub(crate) fn ask_for(&mut self, peer: Hotkey, asked: Asked, request: proto::request::Request) {
         if self.sync.asked.len() >= ASKED {
             return;
@@ -374,7 +382,11 @@ impl Participant {
         self.report_sync_progress();
         let first = own.next();
         let request = proto::EpochsRequest { from: first.get(), max };
+        let earlier = self.out.len();
         self.ask_for(peer, Asked::Epochs(first), proto::request::Request::Epochs(request));
+        // The request goes first, so that the next epochs arrive while the last ones are stored.
+        let asked = self.out.len().saturating_sub(earlier);
+        self.out.rotate_right(asked);
         self.schedule_follow();
     }
 
@@ -514,6 +526,8 @@ impl Participant {
 
     /// Checks and executes one fetched epoch. True to go on with the next one.
     fn take_bundle(&mut self, from: Hotkey, bundle: EpochBundle) -> bool {
+        let cache = self.sync.signatures.as_ref();
+        let is_checked = cache.is_some_and(|cache| cache.contains(&fingerprint(&bundle)));
         let EpochBundle { cut, certificate, items } = bundle;
         let (own, head) = self.head();
         if cut.epoch == own && certificate.epoch == own {
@@ -528,14 +542,20 @@ impl Participant {
             self.ask_certificate(from, own);
         }
         let id = cut.id();
+        let is_certified = || match is_checked {
+            true => verify_signers(&certificate, &self.committee).is_ok(),
+            false => {
+                verify_certificate(&certificate, &self.subnet, cut.epoch, &self.committee).is_ok()
+            }
+        };
         let sound = cut.subnet == self.subnet
             && cut.prev == head
             && (certificate.cut == id || injected::is(Bug::CutUnbound))
             && certificate.epoch == cut.epoch
-            && (injected::is(Bug::CertificateUnverified)
-                || verify_certificate(&certificate, &self.subnet, cut.epoch, &self.committee)
-                    .is_ok());
-        if !sound || !items.iter().all(|item| *item.subnet() == self.subnet && item.verify()) {
+            && (injected::is(Bug::CertificateUnverified) || is_certified());
+        let is_signed =
+            |item: &Item| *item.subnet() == self.subnet && (is_checked || item.verify());
+        if !sound || !items.iter().all(is_signed) {
             self.send(Effect::Penalize(from, Rejection::BadSignature));
             return false;
         }

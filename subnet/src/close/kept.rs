@@ -28,7 +28,7 @@ impl Participant {
         }
         let Some(item) = self.item(id) else { return };
         let digest = Digest::new(*id.as_bytes());
-        if self.may_sign() && !self.close.logged.contains(&digest) {
+        if self.keeps_log() && !self.close.logged.contains(&digest) {
             self.send(Effect::Log(record_of(ITEM, &item.to_bytes())));
             self.close.logged.insert(digest);
         }
@@ -46,7 +46,7 @@ impl Participant {
         let digests: BTreeSet<Digest> = lists.map(|(list, _)| list.body).collect();
         for digest in digests {
             let Some(body) = self.close.bodies.get(&digest) else { continue };
-            if self.may_sign() && self.close.logged.insert(digest) {
+            if self.keeps_log() && self.close.logged.insert(digest) {
                 self.send(Effect::Log(record_of(BODY, &body.to_bytes())));
             }
         }

@@ -110,6 +110,13 @@ impl Participant {
         self.me.is_some() && self.voting == Voting::Active
     }
 
+    /// Whether this node writes an agreement log. Miners and observers sign nothing that it would
+    /// have to contain, so they save its disk syncs.
+    pub(crate) fn keeps_log(&self) -> bool {
+        let is_member = self.me.is_some_and(|me| self.committee.stake_of(&me).is_some());
+        self.may_sign() && (is_member || self.is_validator())
+    }
+
     pub(crate) fn begin_voting(&mut self) {
         let first = self.closing() == Epoch::GENESIS.next();
         let age = self.now.wall.saturating_sub(self.config.manifest.genesis_time);

@@ -1,22 +1,25 @@
 //! Catching up: how far, how fast, how long.
 
+use std::sync::Arc;
+
 use ganglion_subnet::{
-    AnswerToken, AskId, Effect, Input, Now, Participant, Phase, Report, SyncProgress, Timer,
+    AnswerToken, AskId, Effect, Input, Now, Participant, Phase, Report, SignatureCache,
+    SyncProgress, Timer, check_signatures,
 };
-use ganglion_types::{Canonical as _, Hotkey, proto};
+use ganglion_types::{Canonical as _, Digest, EpochBundle, Hotkey, Signature, proto};
 
 use crate::chain::Chain;
 
 #[test]
 fn catching_up_says_how_far_how_fast_and_how_long() {
-    let chain = Chain::new(4, 5, 100);
+    let chain = Chain::new(4, 5, 200);
     let mut node = chain.newcomer();
     let mut now = 0;
     let (reports, stored) = chain.feed(&mut node, || {
         now += 250;
         now
     });
-    assert_eq!(stored.len(), 100);
+    assert_eq!(stored.len(), 200);
     assert_eq!(node.state().head(), chain.end.head());
     assert_eq!(node.state().root(), chain.end.root());
     let shown: Vec<SyncProgress> = reports
@@ -27,13 +30,13 @@ fn catching_up_says_how_far_how_fast_and_how_long() {
         })
         .collect();
     let first = shown.first().unwrap();
-    assert_eq!((first.left(), first.per_kilosecond, first.eta_ms()), (100, None, None));
+    assert_eq!((first.left(), first.per_kilosecond, first.eta_ms()), (200, None, None));
     let last = shown.last().unwrap();
-    assert_eq!((last.left(), last.verified, last.eta_ms()), (0, 100, Some(0)));
-    // 32 epochs every 250 ms are 128 a second; what is being worked through does not count yet.
+    assert_eq!((last.left(), last.verified, last.eta_ms()), (0, 200, Some(0)));
+    // 64 epochs every 250 ms are 256 a second; what is being worked through does not count yet.
     let third = shown[2];
-    assert_eq!((third.epoch.get(), third.left(), third.verified), (64, 36, 64));
-    assert_eq!(third.per_kilosecond, Some(64_000));
+    assert_eq!((third.epoch.get(), third.left(), third.verified), (128, 72, 128));
+    assert_eq!(third.per_kilosecond, Some(128_000));
     assert_eq!(third.eta_ms(), Some(562));
 }
 
@@ -132,7 +135,7 @@ fn beside_a_peer_that_lets_us_wait_another_is_asked_and_what_comes_late_is_taken
     let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
     let (mut node, effects) = surrounded(&chain, 2, now);
     let first = asks_for_epochs(&effects);
-    let [(late, slow, asked_of_slow, 32)] = first.as_slice() else { panic!("{first:?}") };
+    let [(late, slow, asked_of_slow, 64)] = first.as_slice() else { panic!("{first:?}") };
     let due = effects.iter().find_map(|effect| match effect {
         Effect::SetTimer(Timer::Follow, at) => Some(*at),
         _ => None,
@@ -149,7 +152,7 @@ fn beside_a_peer_that_lets_us_wait_another_is_asked_and_what_comes_late_is_taken
     assert_eq!(node.state().epoch().get(), 1);
     // It has shown that it answers: the rest is asked of it too.
     let third = asks_for_epochs(&effects);
-    let [(id, again, request, 32)] = third.as_slice() else { panic!("{third:?}") };
+    let [(id, again, request, 64)] = third.as_slice() else { panic!("{third:?}") };
     assert_eq!(again, other);
 
     let response = chain.answer(asked_of_slow);
@@ -353,4 +356,31 @@ fn a_claim_is_looked_into_once_at_a_time() {
         let _ = node.step(now, Input::Response { id, from: peer, response: None });
     }
     assert_eq!(ids(tells(&mut node, now, peer, status)).len(), 1);
+}
+
+#[derive(Debug)]
+struct Checked(Vec<Digest>);
+
+impl SignatureCache for Checked {
+    fn contains(&self, fingerprint: &Digest) -> bool {
+        self.0.contains(fingerprint)
+    }
+}
+
+#[test]
+fn a_signature_cache_admits_no_forged_or_undersigned_epoch() {
+    let forge: fn(&mut EpochBundle) =
+        |bundle| bundle.certificate.signatures[0].1 = Signature::new([1; 64]);
+    let undersign: fn(&mut EpochBundle) = |bundle| bundle.certificate.signatures.truncate(2);
+    for (change, has_valid_signatures) in [(forge, false), (undersign, true)] {
+        let mut chain = Chain::new(4, 5, 6);
+        let mut checked: Vec<Digest> = chain.bundles.iter().filter_map(check_signatures).collect();
+        assert_eq!(checked.len(), 6);
+        change(&mut chain.bundles[3]);
+        assert_eq!(check_signatures(&chain.bundles[3]).is_some(), has_valid_signatures);
+        checked.extend(check_signatures(&chain.bundles[3]));
+        let mut node = chain.newcomer();
+        node.use_signature_cache(Arc::new(Checked(checked)));
+        assert_eq!(chain.feed(&mut node, || 1).1.len(), 3);
+    }
 }

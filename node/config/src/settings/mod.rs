@@ -5,6 +5,7 @@
 
 mod anchor;
 mod explorer;
+mod history;
 mod reach;
 mod redact;
 mod resolve;
@@ -24,6 +25,7 @@ use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
+pub use history::History;
 pub use resolve::resolve;
 pub use resolve::split_words;
 pub use serving::{Conduct, Serving};

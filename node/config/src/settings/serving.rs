@@ -1,4 +1,4 @@
-//! Settings of the model server, the gateway and a validator's probes.
+//! Settings of what a node serves: the model server, the gateway and a validator's probes.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::explorer::Explorer;
+use super::history::History;
 use super::resolve::{Resolver, number, time};
 use super::table::{Setting, setting};
 
@@ -162,6 +163,7 @@ pub struct Serving {
     pub audit_gateways: Vec<String>,
     pub audit_token_file: Option<PathBuf>,
     pub explorer: Explorer,
+    pub history: History,
     /// Not a setting.
     pub conduct: Conduct,
 }
@@ -213,6 +215,7 @@ impl Resolver<'_> {
             audit_gateways: self.list(&AUDIT_GATEWAYS, 0, 8, url),
             audit_token_file: self.file(&AUDIT_TOKEN_FILE),
             explorer: self.explorer(),
+            history: self.history(),
             conduct: Conduct::Honest,
         };
         if let (Some(first), None) = (serving.audit_gateways.first(), &serving.audit_token_file) {

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::{explorer, serving};
+use super::{explorer, history, serving};
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -390,7 +390,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 50] = [
+pub const SETTINGS: [Setting; 51] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -424,6 +424,7 @@ pub const SETTINGS: [Setting; 50] = [
     METRICS_UIDS,
     CHECKPOINT,
     ARCHIVE,
+    history::HISTORY_EPOCHS,
     SNAPSHOT_EVERY,
     REGISTRY_RPC,
     ANCHOR,
@@ -551,6 +552,9 @@ pub struct ConfigArgs {
     /// Whether to keep the items of every epoch: true or false [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     pub archive: Option<String>,
+    /// Epochs whose results are kept: auto, all or a number [default: auto]
+    #[arg(long, value_name = "EPOCHS", help_heading = "Settings")]
+    pub history_epochs: Option<String>,
     /// Epochs between state snapshots; 0 disables them [default: 128]
     #[arg(long, value_name = "EPOCHS", help_heading = "Settings")]
     pub snapshot_every: Option<String>,
@@ -602,6 +606,7 @@ impl ConfigArgs {
             "metrics_uids" => one(&self.metrics_uids),
             "checkpoint" => one(&self.checkpoint),
             "archive" => one(&self.archive),
+            "history_epochs" => one(&self.history_epochs),
             "snapshot_every" => one(&self.snapshot_every),
             _ => Vec::new(),
         }

@@ -24,6 +24,11 @@ pub(crate) async fn get(
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let decided = decided(&app.reader()?, &app.context.view.state(), epoch)?;
+        if decided.result.rows.is_empty() && epoch != Epoch::GENESIS {
+            return Err(ApiError::gone(format!(
+                "the result of epoch {epoch} is no longer kept by this node"
+            )));
+        }
         Ok(Json(payouts(epoch, &decided.result)))
     })
     .await

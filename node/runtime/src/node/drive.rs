@@ -28,6 +28,7 @@ use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 use super::{NodeError, Opened, open_store, open_to_sign, show_forks, stopped, take_up};
 use crate::driver::{self, DriverMessage};
 use crate::host::{NodeHost, Parts, Rest};
+use crate::signatures::CheckedEpochs;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::drive";
@@ -47,6 +48,8 @@ pub(super) struct Drive {
     pub(super) who: Who,
     pub(super) library: SharedReader,
     pub(super) mail: Receiver<DriverMessage>,
+    pub(super) checked: Arc<CheckedEpochs>,
+    pub(super) history_epochs: Option<u64>,
 }
 
 /// How waiting ended.
@@ -65,6 +68,8 @@ impl Drive {
     pub(super) fn run(self, participant: Participant, host: NodeHost) -> Result<(), NodeError> {
         let (mut participant, mut host) = (participant, host);
         loop {
+            participant.use_signature_cache(Arc::clone(&self.checked) as _);
+            host.keep_history(self.history_epochs);
             let clock = host.clock();
             let (ended, result) = driver::run(participant, host, &self.mail, clock);
             let reason = match &result {
@@ -279,7 +284,16 @@ mod tests {
             SharedReader::new(Store::open(dir.path(), subnet).unwrap().0.reader().clone());
         let (dir, who) = (dir.path().to_owned(), parts::who(&hotkey, Behaviour::Honest));
         let (_driver, mail) = crate::driver::Driver::channel();
-        let drive = Drive { dir, manifest, me, who, library: library.clone(), mail };
+        let drive = Drive {
+            dir,
+            manifest,
+            me,
+            who,
+            library: library.clone(),
+            mail,
+            checked: Arc::default(),
+            history_epochs: None,
+        };
         let view = View::new(me, state);
         assert!(drive.open_to_read(&view).is_none(), "no room, and the old reader is as good");
         library.close();

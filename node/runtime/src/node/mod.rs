@@ -222,6 +222,7 @@ async fn assemble(
     let manifest = Arc::new(manifest);
     let (subnet, me) = (manifest.subnet_id(), hotkey.hotkey());
     let (mut store, found, _) = open_to_sign(&config.data_dir, &subnet, &me)?;
+    let history_epochs = parts::history_epochs(&config, &mut store, &found)?;
     drive::take_ballast(&config.data_dir);
     let (network, mut events) =
         p2p::start(parts::network_config(&config, &store, &hotkey, subnet)?).await?;
@@ -249,8 +250,9 @@ async fn assemble(
     show_forks(&view, forks);
     let host = parts::host(&config, store, &network, &view, (records_out, jobs_in));
     let mut server = parts::server(&config, &hotkey, &manifest, workers.clone(), view);
-    let dir = config.data_dir.clone();
-    let drive = Drive { dir, manifest, me, who, library: library.clone(), mail };
+    let (dir, checked) = (config.data_dir.clone(), Arc::clone(&driver.checked));
+    let drive =
+        Drive { dir, manifest, me, who, library: library.clone(), mail, checked, history_epochs };
     let calls = Calls::new(&config, &server, &network)?;
     let mut context =
         parts::context((&server, &calls), library, driver.clone(), network.clone(), exporter);
@@ -262,6 +264,7 @@ async fn assemble(
         network.clone(),
         (&mut server, &mut context),
     );
+    context.anchors.iter().for_each(|anchors| anchors.keep_entries(history_epochs));
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
     tracing::info!(target: LOG, %api, hotkey = %me, subnet = %subnet, "running");
     Ok(Some(Assembly {

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
+use ganglion_config::settings::History;
 use ganglion_config::settings::{Config, Worker};
 use ganglion_http as http;
 use ganglion_p2p as p2p;
+use ganglion_persist::restart::RestartError;
 use ganglion_persist::restart::Who;
 use ganglion_services::anchors::{Anchors, Exchange};
 use ganglion_services::metrics::DriverMetrics;
@@ -14,6 +16,7 @@ use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
 use ganglion_services::{anchors, registry_watcher};
+use ganglion_storage::Recovered as Found;
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Canonical as _, Item, Manifest, SubnetId, limits};
@@ -70,6 +73,22 @@ pub(super) fn beside(
 }
 
 /// Everything the participant acts on.
+/// Epochs of history to keep; `None` for all.
+pub(super) fn history_epochs(
+    config: &Config,
+    store: &mut Store,
+    found: &Found,
+) -> Result<Option<u64>, NodeError> {
+    let default =
+        ganglion_persist::history::default_history(store, found).map_err(RestartError::from)?;
+    let epochs = match config.serving.history {
+        History::Auto => default,
+        History::All => None,
+        History::Epochs(epochs) => Some(epochs),
+    };
+    Ok(epochs.filter(|_| !config.archive))
+}
+
 pub(super) fn host(
     config: &Config,
     store: Store,

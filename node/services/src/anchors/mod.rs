@@ -98,6 +98,11 @@ impl Anchors {
         self.status()
     }
 
+    /// Limits this node's own witness log to about its latest `entries`; `None` keeps all.
+    pub fn keep_entries(&self, entries: Option<u64>) {
+        self.witness.iter().for_each(|witness| witness.own.keep(entries));
+    }
+
     /// Hands an order over; `false` if too many wait, or anchoring has ended.
     #[must_use]
     pub fn order(&self, order: Order) -> bool {

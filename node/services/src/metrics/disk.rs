@@ -1,11 +1,10 @@
 //! Metrics for the size of the data directory and the free disk space.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ganglion_storage::{PARTS, sizes};
 use metrics::{counter, gauge};
-use tokio::time::MissedTickBehavior;
 
 use super::{float, float64};
 
@@ -18,8 +17,10 @@ const QUARANTINED: &str = "ganglion_store_set_aside";
 const SUSPENDED: &str = "ganglion_store_suspended";
 const SUSPENSIONS: &str = "ganglion_store_suspensions_total";
 
-/// How often names and sizes are read: a directory of a year has some thousand files.
+/// How often names and sizes are read. A directory of a year has some 50,000 files, so the pause
+/// grows until reading takes a thousandth of the time.
 const EVERY: Duration = Duration::from_secs(15);
+const EVERY_MAX: Duration = Duration::from_secs(60);
 
 /// Shows what has not happened yet as 0.
 pub(super) fn begin() {
@@ -37,13 +38,12 @@ pub fn suspended(now: bool) {
 
 /// Looks at the data directory now and then, for as long as it is run.
 pub async fn watch_disk(dir: PathBuf) {
-    let mut ticks = tokio::time::interval(EVERY);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        ticks.tick().await;
+        let began = Instant::now();
         let dir = dir.clone();
         // It has nothing to say; if the runtime ends, so does this.
         let _ = tokio::task::spawn_blocking(move || measure(&dir)).await;
+        tokio::time::sleep((began.elapsed() * 1_000).clamp(EVERY, EVERY_MAX)).await;
     }
 }
 

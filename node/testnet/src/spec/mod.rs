@@ -31,7 +31,7 @@ const BYTES_MAX: u64 = 1024 * 1024;
 /// Validators of one machine: each is a process.
 pub const VALIDATORS_MAX: u64 = 32;
 /// Miners of one machine: each is two processes.
-pub const MINERS_MAX: u64 = 64;
+pub const MINERS_MAX: u64 = 192;
 /// What the default miners of the default task run, and further ones in turn.
 pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
 /// The miner that `--learner` adds to the default task.
@@ -200,7 +200,7 @@ const VALIDATORS: Field = field!(
     "Number of validators, if no [[node]] is a validator."
 );
 const MINERS: Field =
-    field!("miners", "nodes", "0 to 64", "5", "Number of miners, if no [[node]] is a miner.");
+    field!("miners", "nodes", "0 to 192", "5", "Number of miners, if no [[node]] is a miner.");
 impl Spec {
     /// Puts flags, the file and defaults together.
     ///

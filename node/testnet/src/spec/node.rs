@@ -72,7 +72,7 @@ const EQUIVOCATES: Field = field!(
     "The message kinds that an equivocator signs twice."
 );
 const COUNT: Field =
-    field!("count", "nodes", "1 to 64", "1", "Number of nodes with these settings.");
+    field!("count", "nodes", "1 to 192", "1", "Number of nodes with these settings.");
 
 /// What a `[[node]]` says, before it is known whether it fits together.
 struct Draft {

@@ -6,7 +6,7 @@ use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
-const FOR_ALL: [&str; 10] = [
+const FOR_ALL: [&str; 11] = [
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",
@@ -17,6 +17,7 @@ const FOR_ALL: [&str; 10] = [
     "cors_origins",
     "explorer_hosts",
     "explorer_playground",
+    "history_epochs",
 ];
 
 /// The settings, which are the same in `node.toml`. `{name}` in a value stands for the node's name.
@@ -28,7 +29,9 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     }) {
         let text = section.read(notes, &setting.field, |found| {
             match (found.as_integer(), found.is_array() && setting.many) {
-                (Some(number), _) if setting.field.key == "worker_concurrency" => {
+                (Some(number), _)
+                    if ["worker_concurrency", "history_epochs"].contains(&setting.field.key) =>
+                {
                     Ok(number.to_string())
                 }
                 _ if found.is_bool() && setting.field.key == "explorer_playground" => {

@@ -1,0 +1,56 @@
+//! `history_epochs` on real nodes.
+
+use crate::forward::{Life, live};
+use crate::places::{data, home, place, slow_subnet};
+use crate::process::Node;
+use crate::world::hotkey;
+
+const EPOCHS: u64 = 600;
+
+#[test]
+fn only_nodes_that_opt_in_lose_old_results_and_none_loses_a_certificate() {
+    let manifest = slow_subnet(1, 2);
+    let home = home(&manifest);
+    let archive = place(&home, "h3", &["--archive", "true", "--history-epochs", "256"]);
+    live(
+        &data(&home, "h3"),
+        &manifest,
+        1,
+        Life { epochs: EPOCHS, snapshot_every: 128, archive: true },
+    );
+    let old = place(&home, "h4", &["--bootnode", &archive.bootnode]);
+    live(&data(&home, "h4"), &manifest, 1, Life { epochs: 8, snapshot_every: 128, archive: false });
+    let limited = place(&home, "h5", &["--bootnode", &archive.bootnode, "--history-epochs", "256"]);
+    let nodes = [("h3", &archive), ("h4", &old), ("h5", &limited)];
+    let [archive, old, limited] =
+        nodes.map(|(name, place)| Node::run(&home, name, &place.api, &[]));
+    for node in [&archive, &old, &limited] {
+        node.until_epoch(EPOCHS);
+    }
+    let is_marked = |name| data(&home, name).join("local-retention").exists();
+    assert_eq!(["h3", "h4", "h5"].map(is_marked), [false, false, true], "only h5 began empty");
+    let first_epoch = |node: &Node| node.get("/v1/node").unwrap()["first_epoch"].as_u64().unwrap();
+    assert_eq!([&archive, &old].map(first_epoch), [1, 1]);
+    assert_eq!(first_epoch(&limited), EPOCHS + 1 - 256);
+
+    for epoch in [1, 2, 64, 200] {
+        let [whole, pruned] =
+            [&archive, &limited].map(|node| node.get(&format!("/v1/epochs/{epoch}")).unwrap());
+        for field in ["cut", "signed_by", "signed_rao", "time"] {
+            assert_eq!(whole[field], pruned[field], "{field} of epoch {epoch}");
+        }
+        assert!(whole["rows"][0].is_object() && pruned["rows"][0].is_null());
+    }
+    let proof = |epoch: u64| format!("/v1/epochs/{epoch}/proof/{}", hotkey(1));
+    assert_eq!(limited.page(&proof(200)).unwrap().0, 410);
+    assert_eq!(limited.page("/v1/epochs/200/payouts").unwrap().0, 410);
+    assert_eq!(
+        limited.get(&proof(EPOCHS)),
+        archive.get(&proof(EPOCHS)),
+        "its cuts lead from genesis"
+    );
+
+    drop(limited);
+    let verified = home.run(&["db", "verify", "--node", "h5"]);
+    assert_eq!(verified.code, 0, "{verified:?}");
+}

@@ -1,0 +1,62 @@
+//! Decides how much history a node keeps, and removes the rest. See `docs/spec/storage.md`.
+
+use std::ops::Range;
+
+use ganglion_storage::{Recovered as Found, Store, StoreError};
+use ganglion_types::{Canonical as _, Cut, limits};
+
+use crate::restart::is_fresh;
+
+/// Epochs of history that a new node keeps.
+pub const HISTORY_EPOCHS: u64 = 10_000;
+/// The local value that marks a data directory as one that began with retention.
+const LOCAL_MARK: &str = "retention";
+/// Epochs between removals. Each one rewrites the same few pages, however much it removes.
+const PRUNE_EVERY: u64 = 16;
+/// Rows that a removal takes for each epoch since the last one: twice what the largest subnet adds, so a backlog shrinks.
+const ROWS_PER_EPOCH: usize = 8_192;
+
+/// The history to keep if the operator has not chosen: limited in a new data directory, and all of it
+/// in one that already had epochs.
+///
+/// # Errors
+/// What the store says.
+pub fn default_history(store: &mut Store, found: &Found) -> Result<Option<u64>, StoreError> {
+    let is_marked = store.reader().local(LOCAL_MARK)?.is_some();
+    // A directory whose log was quarantined is fresh too, but its watermark has moved.
+    let is_new = is_fresh(found) && found.watermark.is_some_and(|watermark| watermark.epoch == 0);
+    if is_new && !is_marked {
+        store.put_local(LOCAL_MARK, &[])?;
+    }
+    Ok((is_new || is_marked).then_some(HISTORY_EPOCHS))
+}
+
+/// Applies the store's setting after the epochs `stored`. Epochs from `items_from` on keep their
+/// items, and so their results too.
+pub(crate) fn prune(
+    store: &mut Store,
+    stored: Range<u64>,
+    items_from: u64,
+) -> Result<(), StoreError> {
+    let is_due = stored.start.next_multiple_of(PRUNE_EVERY) < stored.end;
+    let Some(kept) = store.history_epochs().filter(|_| is_due) else { return Ok(()) };
+    let before = stored.end.saturating_sub(kept).min(items_from);
+    let mut budget = ROWS_PER_EPOCH.saturating_mul(stored.clone().count().max(16));
+    while budget > 0 {
+        match store.prune_history(before)? + store.prune_copies()? {
+            0 => break,
+            rows => budget = budget.saturating_sub(rows),
+        }
+    }
+    // A restart reads the committees of the last epoch and of the next.
+    let root = |epoch| {
+        let cut =
+            Cut::from_bytes(&store.reader().cut(epoch).ok()??, limits::AGREEMENT_BYTES).ok()?;
+        Some(*cut.next_committee_root.as_bytes())
+    };
+    let roots: Vec<_> = (stored.end.saturating_sub(2)..stored.end).filter_map(root).collect();
+    store.prune_committees(&roots)?;
+    // The tables are rebuilt from a snapshot after which the log has all items.
+    let needed = store.reader().complete_from().unwrap_or(0).saturating_sub(1);
+    store.reader().snapshots().remove_before(before.min(needed))
+}

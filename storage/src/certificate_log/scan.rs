@@ -1,0 +1,163 @@
+//! Checks the certificate log when it is opened, and truncates a torn tail.
+
+use std::path::Path;
+
+use super::{
+    Segment, VERIFIED_BYTES,
+    segment::{HEADER_BYTES, SegmentFile, Walked, ordinals, path_of},
+};
+use crate::{
+    disk::Disk,
+    error::{Damage, OpenError, Part},
+};
+
+/// Segments at the end of the log that a quick opening checks.
+const RECENT_SEGMENTS: u64 = 16;
+
+/// How a log is opened.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Opening {
+    /// The last epoch that something else shows to have been in the log.
+    pub(crate) durable: Option<u64>,
+    /// Whether several records after `durable` may have been written without a sync between them.
+    /// A power loss can then keep a later one and lose an earlier one.
+    pub(crate) grouped: bool,
+    /// Whether to check only the recent segments, so that the time does not grow with the log.
+    pub(crate) quick: bool,
+}
+
+/// A log as it was found, before its tail is judged.
+pub(super) struct Found {
+    pub(super) segments: Vec<Segment>,
+    pub(super) last: SegmentFile,
+    pub(super) walked: Walked,
+}
+
+pub(super) fn last_of(segments: &[Segment]) -> Option<u64> {
+    segments.iter().rev().find_map(|segment| segment.range).map(|(_, last)| last)
+}
+
+/// Describes the first `count` segments from a few of them, and gives the link to the next one.
+/// `None` unless they are evenly filled and intact where they were read; a full walk then decides.
+///
+/// Items are pruned oldest first, so a binary search finds where they begin.
+fn skim(
+    open: impl Fn(u64) -> Option<SegmentFile>,
+    count: u64,
+    segment_epochs: u64,
+) -> Option<(Vec<Segment>, [u8; 32])> {
+    let walk = |ordinal| {
+        let file = open(ordinal)?;
+        let walked = file.walk(0, |_, _| Ok(())).ok().filter(|walked| walked.end == walked.size)?;
+        let segment = Segment { ordinal, range: Some(walked.range?), last_cut: walked.last_cut };
+        Some((segment, file.first_end(&walked)))
+    };
+    let (first, _) = walk(0)?;
+    let (_, first_ends) = first.range?;
+    let (mut pruned, mut complete) = (0, count);
+    while complete - pruned > 1 {
+        let middle = pruned.midpoint(complete);
+        match open(middle)?.record_at(HEADER_BYTES as u64).ok()??.whole {
+            true => complete = middle,
+            false => pruned = middle,
+        }
+    }
+    let expected = |ordinal: u64| {
+        let last = first_ends.saturating_add(ordinal.saturating_mul(segment_epochs));
+        let range = Some((last.saturating_sub(segment_epochs).saturating_add(1), last));
+        Segment { ordinal, range, last_cut: (ordinal < pruned).then_some(last) }
+    };
+    let mut segments: Vec<Segment> = [first].into_iter().chain((1..count).map(expected)).collect();
+    let mut link = [0; 32];
+    for ordinal in [pruned, count - 1] {
+        let (found, end) = walk(ordinal)?;
+        let assumed = segments.get_mut(usize::try_from(ordinal).ok()?)?;
+        if assumed.range != found.range {
+            return None;
+        }
+        (*assumed, link) = (found, end);
+    }
+    Some((segments, link))
+}
+
+/// Walks through the segments; with `skimmed`, their length in epochs, only through the recent
+/// ones. Only the last may end with invalid data.
+pub(super) fn scan(
+    disk: &dyn Disk,
+    dir: &Path,
+    subnet: &[u8; 32],
+    skimmed: Option<u64>,
+) -> Result<Found, OpenError> {
+    let damaged = |damage| OpenError::damaged(dir, Part::CertificateLog, damage);
+    let numbers = ordinals(disk, dir).map_err(OpenError::io(dir))?;
+    let count = numbers.len() as u64;
+    if !numbers.into_iter().eq(0..count) {
+        return Err(damaged(Damage::Missing));
+    }
+    let open = |ordinal| SegmentFile::open(disk, dir, subnet, ordinal);
+    let old = count.saturating_sub(RECENT_SEGMENTS);
+    let skimmed = skimmed.filter(|_| old > 0);
+    let skimmed = skimmed.and_then(|epochs| skim(|ordinal| open(ordinal).ok(), old, epochs));
+    let (mut segments, mut link) = skimmed.unwrap_or_default();
+    let rest = segments.len() as u64..count;
+    // One handle at a time: there may be more segments than a process may have files.
+    let size = |ordinal| open(ordinal)?.file.size().map_err(OpenError::io(&path_of(dir, ordinal)));
+    let sizes: Vec<u64> = rest.clone().map(size).collect::<Result<_, _>>()?;
+    let (total, mut before, mut found) = (sizes.iter().sum::<u64>(), 0, None);
+    for (ordinal, size) in rest.zip(&sizes) {
+        let file = open(ordinal)?;
+        if file.header.link != link {
+            return Err(damaged(Damage::Header));
+        }
+        // How much of this file is within the last bytes of the whole log.
+        let behind = total.saturating_sub(before).saturating_sub(*size);
+        let walked = file
+            .walk(VERIFIED_BYTES.saturating_sub(behind), |_, _| Ok(()))
+            .map_err(OpenError::io(&path_of(dir, ordinal)))?;
+        let last = last_of(&segments);
+        let follows = match (walked.range, last) {
+            (Some((first, _)), Some(last)) => first == last.saturating_add(1),
+            _ => true,
+        };
+        let is_last = ordinal.saturating_add(1) == count;
+        if !follows || (!is_last && (walked.end != walked.size || walked.range.is_none())) {
+            let lost = if follows { walked.range.map(|(_, last)| last).or(last) } else { last };
+            let offset = if follows { walked.end } else { HEADER_BYTES as u64 };
+            let epoch = lost.map_or(1, |last| last.saturating_add(1));
+            return Err(damaged(Damage::Record { epoch, offset }));
+        }
+        segments.push(Segment { ordinal, range: walked.range, last_cut: walked.last_cut });
+        before += size;
+        link = file.first_end(&walked);
+        found = Some((file, walked));
+    }
+    let (last, walked) = found.ok_or_else(|| damaged(Damage::Missing))?;
+    Ok(Found { segments, last, walked })
+}
+
+/// Decides whether what lies behind the last good record is a torn tail or damage.
+pub(super) fn settle_tail(
+    dir: &Path,
+    last: &SegmentFile,
+    walked: &Walked,
+    end: Option<u64>,
+    Opening { durable, grouped, .. }: Opening,
+) -> Result<(), OpenError> {
+    let path = path_of(dir, last.header.ordinal);
+    let lost = end.map_or(1, |end| end + 1);
+    let damage = Damage::Record { epoch: lost, offset: walked.end };
+    let damaged = || OpenError::damaged(dir, Part::CertificateLog, damage);
+    if durable.is_some_and(|durable| durable > 0 && end.is_none_or(|end| end < durable)) {
+        return Err(damaged());
+    }
+    let tail = walked.size.saturating_sub(walked.end);
+    if tail > 0 {
+        if !grouped && last.record_follows(walked.end + 1, lost).map_err(OpenError::io(&path))? {
+            return Err(damaged());
+        }
+        last.file.truncate(walked.end).map_err(OpenError::io(&path))?;
+        tracing::warn!(bytes = tail, "truncated a torn tail of the certificate log");
+    }
+    // Without a tail, too: a process that was killed before its sync left a record that can be read and is not durable.
+    last.file.sync_data().map_err(OpenError::io(&path))
+}

@@ -1,0 +1,27 @@
+//! Lets a host check the signatures of fetched epochs ahead of time, on other threads.
+
+use ganglion_consensus::certificate::verify_signatures;
+use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Canonical as _, Digest, EpochBundle};
+
+/// Remembers epochs whose signatures are all valid. It saves work and never changes a result.
+pub trait SignatureCache: std::fmt::Debug + Send + Sync {
+    /// Whether [`check_signatures`] has returned this fingerprint.
+    fn contains(&self, fingerprint: &Digest) -> bool;
+}
+
+/// The epoch's fingerprint, if every signature of its certificate and its items is valid. Whether
+/// the signers are the committee is not checked.
+#[must_use]
+pub fn check_signatures(bundle: &EpochBundle) -> Option<Digest> {
+    are_valid(bundle).then(|| fingerprint(bundle))
+}
+
+fn are_valid(EpochBundle { cut, certificate, items }: &EpochBundle) -> bool {
+    verify_signatures(certificate, &cut.subnet).is_ok() && items.iter().all(|item| item.verify())
+}
+
+/// Covers the signatures, unlike the ids of cuts and items.
+pub(super) fn fingerprint(bundle: &EpochBundle) -> Digest {
+    tagged_hash("ganglion/checked-epoch", &[&bundle.to_bytes()])
+}
