@@ -1,0 +1,190 @@
+"""Benchmarks on running testnets: idle cost, decision time, event streams and 100 processes."""
+
+import http.client
+import json
+import tempfile
+import threading
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from statistics import mean, median
+
+from .nodes import BenchError, Node, Setup, process, table, wait_for
+
+ROLES = ["validator", "miner", "observer"]
+GOSSIP = "ganglion_libp2p_gossipsub_topic_msg_recv_"
+LARGE = """
+[testnet]
+epoch_length = "60s"
+
+[manifest.task]
+batch_size = 16
+
+[[node]]
+name = "validator"
+role = "validator"
+count = 16
+
+[[node]]
+name = "good"
+role = "miner"
+worker = "digits-centroid"
+count = 42
+
+[[node]]
+name = "poor"
+role = "miner"
+worker = "digits-majority"
+count = 42
+"""
+
+Nodes = dict[str, list[Node]]
+
+
+@contextmanager
+def testnet(binary: Path, spec: str = "", genesis_in: int = 15) -> Iterator[Nodes]:
+    """Runs a testnet, and yields its nodes by role."""
+    with tempfile.TemporaryDirectory(prefix="ganglion-bench-") as scratch:
+        home, file = Path(scratch) / "net", Path(scratch) / "testnet.toml"
+        file.write_text(spec)
+        command: list[str | Path] = [binary, "testnet", "up", file, "--dir", home]
+        nodes: Nodes = defaultdict(list)
+
+        def have_started() -> bool:
+            state = home / "testnet.json"
+            records = json.loads(state.read_text())["nodes"] if state.exists() else []
+            if not records or not all(record.get("pid") for record in records):
+                return False
+            for record in records:
+                nodes[record["role"]].append(Node(record["pid"], record["api_port"]))
+            return True
+
+        log = Path(scratch) / "log"
+        with process([*command, f"--genesis-in={genesis_in}s"], home, log):
+            try:
+                wait_for("the testnet's nodes", have_started, 120, pause=0.5)
+                yield nodes
+            except (BenchError, OSError) as error:
+                raise BenchError(f"{error}\n{log.read_text()[-2000:]}") from error
+
+
+def total(metrics: dict[str, float], name: str, label: str = "") -> float:
+    return sum(value for key, value in metrics.items() if key.startswith(name) and label in key)
+
+
+@dataclass(frozen=True)
+class Usage:
+    """Means over the nodes of one role, per epoch where that applies."""
+
+    cpu_ms: float
+    kib_in: float
+    kib_out: float
+    copies: float
+    peak_mib: float
+
+
+@dataclass(frozen=True)
+class Run:
+    usage: dict[str, Usage]
+    decision_ms: float
+    missed: int
+    void: int
+
+
+def measure(nodes: Nodes, first: int, last: int) -> Run:
+    """Measures from the end of epoch `first` to the end of epoch `last`."""
+    everyone, clock = [node for role in ROLES for node in nodes[role]], nodes["observer"][0]
+    wait_for(f"epoch {first}", lambda: clock.epoch() >= first, 600, pause=0.5)
+    before = {node: node.metrics() for node in everyone}
+    cpu = {node: -node.cpu_seconds() for node in everyone}
+    wait_for(f"epoch {last}", lambda: clock.epoch() >= last, 1200, pause=0.5)
+    cpu = {node: cpu[node] + node.cpu_seconds() for node in everyone}
+    after = {node: node.metrics() for node in everyone}
+
+    def grown(role: str, name: str, label: str = "") -> float:
+        ends = [(before[node], after[node]) for node in nodes[role]]
+        return mean(total(end, name, label) - total(start, name, label) for start, end in ends)
+
+    epochs = last - first
+    usage = {
+        role: Usage(
+            mean(cpu[node] for node in nodes[role]) * 1000 / epochs,
+            grown(role, "ganglion_p2p_bytes_total", '"in"') / 1024 / epochs,
+            grown(role, "ganglion_p2p_bytes_total", '"out"') / 1024 / epochs,
+            grown(role, GOSSIP + "counts_unfiltered") / grown(role, GOSSIP + "counts_total"),
+            max(node.memory_mib("VmHWM") for node in nodes[role]),
+        )
+        for role in ROLES
+    }
+    validators = nodes["validator"]
+    path = f"/v1/epochs?from={first + 1}&limit={epochs}"
+    latencies = [one["latency_ms"] for node in validators for one in node.get(path)]
+    rounds = [one for node in validators for one in node.get("/v1/rounds")["rounds"]]
+    return Run(
+        usage,
+        median(latency for latency in latencies if latency is not None),
+        max(node.get("/v1/status")["missed"] for node in everyone),
+        sum(bool(one["validator"] and one["validator"]["void"]) for one in rounds),
+    )
+
+
+def show(run: Run) -> None:
+    rows = [
+        [role, *(f"{figure:.1f}" for figure in vars(usage).values())]
+        for role, usage in run.usage.items()
+    ]
+    print(f"deadline to certificate {run.decision_ms} ms, missed {run.missed}, void {run.void}\n")
+    table(["Role", "CPU ms per epoch", "KiB in", "KiB out", "Gossip copies", "Peak MiB"], rows)
+
+
+def idle(setup: Setup) -> None:
+    """CPU time, gossip copies and decision time in the default testnet, beside the release."""
+    runs = {}
+    for name, binary in setup.compared().items():
+        with testnet(binary) as nodes:
+            runs[name] = measure(nodes, 2, 12)
+        print(f"{name}: ", end="")
+        show(runs[name])
+    old, new = runs["release"], runs["current"]
+    rows = [[f"CPU, {role}", new.usage[role].cpu_ms / old.usage[role].cpu_ms] for role in ROLES]
+    rows.append(["Deadline to certificate", new.decision_ms / old.decision_ms])
+    table(["Figure", "Ratio to the release"], [[f"{name}", f"{ratio:.2f}"] for name, ratio in rows])
+
+
+def processes(setup: Setup) -> None:
+    """16 validators and 84 miners for 10 epochs of 60 s."""
+    with testnet(setup.binary, LARGE, genesis_in=60) as nodes:
+        run = measure(nodes, 1, 10)
+    show(run)
+    if run.missed or run.void:
+        raise BenchError("an epoch was missed or a round was void")
+
+
+def streams(setup: Setup) -> None:
+    """50 event streams on a validator, each of which must see every epoch."""
+    seen: list[set[int]] = [set() for _ in range(50)]
+    last = 8
+
+    def read(node: Node, epochs: set[int]) -> None:
+        connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)
+        connection.request("GET", "/v1/events")
+        for line in connection.getresponse():
+            if line.startswith(b"data: "):
+                epochs.add(json.loads(line[6:])["epoch"])
+            if last in epochs:
+                break
+        connection.close()
+
+    with testnet(setup.binary) as nodes:
+        watched = nodes["validator"][0]
+        wait_for("the validator", lambda: watched.epoch() >= 0, 60)
+        for epochs in seen:
+            threading.Thread(target=read, args=(watched, epochs), daemon=True).start()
+        wait_for("the last epoch", lambda: all(last in epochs for epochs in seen), 300, pause=0.5)
+        others = mean(node.cpu_seconds() for node in nodes["validator"][1:])
+        ratio, missed = watched.cpu_seconds() / others, watched.get("/v1/status")["missed"]
+    complete = sum(epochs >= set(range(1, last + 1)) for epochs in seen)
+    header = ["Streams that saw every epoch", "Epochs missed", "CPU, ratio to other validators"]
+    table(header, [[f"{complete} of {len(seen)}", str(missed), f"{ratio:.2f}"]])
