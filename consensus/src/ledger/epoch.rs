@@ -62,7 +62,7 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
     let budget = state.hyperparameters().emission;
     let owner_part = state.manifest.owner.map_or(0, |_| fraction(budget.get(), OWNER_CUT));
     let shared = budget.get().saturating_sub(owner_part);
-    let output = run(state, shared)?;
+    let mut output = run(state, shared)?;
 
     let payout = claims(state, &output, forfeits);
     let claimed: Vec<u64> =
@@ -76,7 +76,7 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
         if emits { (budget.get(), owner_part, shared) } else { (0, 0, 0) };
     let paid = split(shared, &claimed);
 
-    state.bonds.clone_from(&output.bonds);
+    state.bonds = std::mem::take(&mut output.bonds);
     if state.hyperparameters().liquid_alpha_consensus_mode.is_some() {
         state.consensus = Some(output.consensus.clone());
     }
@@ -126,8 +126,9 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         slots.clone().map(|slot| slot.as_ref().is_some_and(|one| one.permit)).collect();
     let oldest = |uid| state.commits_of(uid).map(|(key, _)| key.epoch.get()).min();
     let hidden = rules.commit_reveal_weights_enabled;
-    let commits: Vec<u64> =
-        (0..state.uid_count()).map(|uid| oldest(Uid::new(uid)).unwrap_or(u64::MAX)).collect();
+    let commits: Option<Vec<u64>> = hidden.then(|| {
+        (0..state.uid_count()).map(|uid| oldest(Uid::new(uid)).unwrap_or(u64::MAX)).collect()
+    });
     let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
@@ -140,7 +141,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         validator_permit: &permits,
         weights: &state.weights,
         bonds: &state.bonds,
-        commit_blocks: hidden.then_some(&commits),
+        commit_blocks: commits.as_deref(),
         rao_emission,
         parameters: yuma::Hyperparameters {
             tempo: 1,

@@ -31,11 +31,13 @@ pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
     }
     let mut order: Vec<(Reverse<u128>, usize)> =
         remainders.into_iter().enumerate().map(|(at, rest)| (Reverse(rest), at)).collect();
-    order.sort_unstable();
+    let units = usize::try_from(left).unwrap_or(usize::MAX);
+    if units < order.len() {
+        order.select_nth_unstable(units);
+    }
     if injected::is(Bug::UnstableOrder) && injected::draw().is_multiple_of(2) {
         order.reverse();
     }
-    let units = usize::try_from(left).unwrap_or(usize::MAX);
     for (_, at) in order.into_iter().take(units) {
         if let Some(part) = parts.get_mut(at) {
             *part = part.saturating_add(1);

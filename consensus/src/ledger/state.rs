@@ -542,7 +542,10 @@ impl State {
         }
         let bonds = if injected::is(Bug::BondsInherited) { &mut [][..] } else { &mut self.bonds };
         for row in self.weights.iter_mut().chain(bonds) {
-            row.retain(|(target, _)| *target != uid.get());
+            // Stored rows are ascending by uid.
+            if let Ok(at) = row.binary_search_by_key(&uid.get(), |(target, _)| *target) {
+                row.remove(at);
+            }
         }
     }
 }

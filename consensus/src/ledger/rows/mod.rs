@@ -23,6 +23,7 @@ use crate::yuma::SparseRow;
 
 mod keys;
 mod read;
+mod sparse;
 mod values;
 
 use keys::{CONSENSUS, Key, TASK_PARAMS};
@@ -355,32 +356,28 @@ impl State {
     /// The rows to write, `None` for those to delete, to turn `previous` into this state on disk.
     #[must_use]
     pub fn changed_rows(&self, previous: &Self) -> Vec<(u8, Vec<u8>, Option<Vec<u8>>)> {
-        let differences = self.differences(previous, usize::MAX);
-        differences.into_iter().map(|row| (row.table.number(), row.key, row.ours)).collect()
+        let mut changed = Vec::new();
+        for table in Table::ALL {
+            differ(self.table(table), previous.table(table), |key, ours, _| {
+                changed.push((table.number(), key.to_vec(), ours.map(Cell::to_bytes)));
+                true
+            });
+        }
+        changed
     }
 
     /// The first row, by table and key, in which the two states differ.
     #[must_use]
     pub fn first_difference(&self, other: &Self) -> Option<RowDifference> {
-        self.differences(other, 1).into_iter().next()
-    }
-
-    fn differences(&self, other: &Self, limit: usize) -> Vec<RowDifference> {
-        let mut found = Vec::new();
-        for table in Table::ALL {
+        Table::ALL.into_iter().find_map(|table| {
+            let mut found = None;
             differ(self.table(table), other.table(table), |key, ours, theirs| {
-                if found.len() < limit {
-                    found.push(RowDifference {
-                        table,
-                        key: key.to_vec(),
-                        ours: ours.map(Cell::to_bytes),
-                        theirs: theirs.map(Cell::to_bytes),
-                    });
-                }
-                found.len() < limit
+                let (ours, theirs) = (ours.map(Cell::to_bytes), theirs.map(Cell::to_bytes));
+                found = Some(RowDifference { table, key: key.to_vec(), ours, theirs });
+                false
             });
-        }
-        found
+            found
+        })
     }
 }
 

@@ -157,6 +157,10 @@ impl Value for SparseRow {
         }
     }
 
+    fn to_bytes(&self) -> Vec<u8> {
+        super::sparse::encode(self)
+    }
+
     fn from_proto(proto: proto::SparseRow) -> Option<Self> {
         if proto.uids.is_empty() || proto.uids.len() != proto.values.len() {
             return None;
