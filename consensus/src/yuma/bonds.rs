@@ -1,13 +1,13 @@
-//! Bonds and dividends (`docs/spec/yuma.md`, "Prior bonds" to "Bonds output").
+//! Bonds and dividends (`docs/spec/yuma.md`, "Moving average" to "Bonds output").
 
-use ganglion_types::injected::{self, Bug};
+use fearless_simd::Simd;
 
-use super::fixed::{Divisor, Q, normalise};
+use super::fixed::{Divisor, MAX, ONE, Q, div, mul, mul_signed, normalise, proportion, to_u16};
 use super::input::{EpochInput, SparseRow, YumaError};
-use super::liquid;
-use super::matrix::{ColumnDivisors, ColumnSums, Row, Rows};
+use super::liquid::Liquid;
+use super::matrix::{Columns, Row};
 
-/// What earlier steps of the epoch found, by uid.
+/// The results of earlier steps of the epoch, by uid.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Shares<'a> {
     pub(super) active_stake: &'a [Q],
@@ -16,228 +16,241 @@ pub(super) struct Shares<'a> {
     pub(super) incentive: &'a [Q],
 }
 
-/// What [`update`] decides.
+/// The result of [`update`].
 pub(super) struct Bonds {
-    /// The rows to store: of uids that will have a permit, in the order made. A value too small
-    /// for 16 bits stays as an explicit zero.
+    /// The rows to store, for uids that will have a permit. A value too small for 16 bits stays as
+    /// an explicit zero.
     pub(super) stored: Vec<SparseRow>,
     pub(super) dividends: Vec<Q>,
 }
 
-/// Moves the bonds toward the weights that they follow, and pays by them.
+/// Moves the bonds toward the weights in `rows`, and computes the dividends from them.
+#[inline(always)]
 pub(super) fn update(
+    simd: impl Simd,
     input: &EpochInput<'_>,
-    weights: Rows,
+    rows: &mut [Row<'_>],
     shares: &Shares<'_>,
     permits: &[bool],
 ) -> Result<Bonds, YumaError> {
     let parameters = &input.parameters;
     if !parameters.yuma3 {
-        return yuma2(input, weights, shares, permits);
+        return yuma2(input, rows, shares, permits);
     }
-    let mut sums = ColumnSums::new(usize::from(input.n));
-    let prior = prior(input, |_, stored| Q::proportion(stored));
-    let liquid = parameters.liquid_alpha && shares.consensus.iter().any(|c| *c != Q::ZERO);
-    let bonds = if liquid {
-        liquid::follow(parameters, &weights, &prior, shares.consensus, &mut sums)
-    } else {
-        let (weights, prior) = (weights.into_sorted(), prior.into_sorted());
-        let blend = Blend { rate: rate(input), new: |_, weight| weight, old: |_, bond| bond };
-        blend.run(&weights, &prior, &mut sums)
-    };
-    refuse_overflow(&sums)?;
-    let dividends = yuma3_dividends(&bonds, &sums, shares);
-    Ok(Bonds { stored: stored(&bonds, permits, |_, bond| bond), dividends })
+    let is_liquid = parameters.liquid_alpha && shares.consensus.iter().any(|c| *c > 0);
+    let mut liquid = is_liquid.then(|| Liquid::new(simd, input, shares.consensus));
+    let average = Average::new(input);
+    let n = usize::from(input.n);
+    let (mut sums, mut stored) = (vec![0; n], vec![SparseRow::new(); n]);
+    let mut scratch = Vec::new();
+    for row in rows.iter_mut() {
+        scratch.resize(row.values.len(), 0);
+        for (old, prior) in scratch.iter_mut().zip(row.prior) {
+            *old = proportion(*prior);
+        }
+        match &mut liquid {
+            Some(liquid) => liquid.follow(row, &mut scratch),
+            None => average.blend(row.values, &scratch),
+        }
+        add_to_columns(row, &mut sums);
+        if row.own(permits) {
+            let reordered = liquid.as_ref().and_then(|liquid| liquid.in_weight_order(row));
+            let entries =
+                if let Some(entries) = reordered { entries } else { entries(row, row.values) };
+            row.set_own(&mut stored, entries);
+        }
+    }
+
+    let sums = ColumnSums::new(sums)?;
+    let mut dividends = vec![0; n];
+    for row in rows.iter() {
+        let stake = row.own(shares.active_stake);
+        if stake > 0 {
+            sums.divide(row, &mut scratch);
+            row.set_own(&mut dividends, mul(earned(row, &scratch, shares.incentive), stake));
+        }
+    }
+    normalise(&mut dividends);
+    Ok(Bonds { stored, dividends })
 }
 
 /// Yuma2: bonds on a uid are shares of one, and the moving average is over such shares.
+#[inline(always)]
 fn yuma2(
     input: &EpochInput<'_>,
-    weights: Rows,
+    rows: &mut [Row<'_>],
     shares: &Shares<'_>,
     permits: &[bool],
 ) -> Result<Bonds, YumaError> {
     let n = usize::from(input.n);
-    // Columns are only ever seen divided by their sums, so the unit of the stored values cancels.
-    let mut prior_sums = ColumnSums::new(n);
-    let prior = prior(input, |uid, stored| {
-        let bond = Q::from_raw(i64::from(stored));
-        prior_sums.add(uid, bond);
-        bond
-    });
-    let mut delta_sums = ColumnSums::new(n);
-    let mut delta = weights.into_sorted();
-    let mut stakes = shares.active_stake.iter();
-    delta.for_each_row(|uids, values| {
-        let stake = stakes.next().copied().unwrap_or_default();
-        for (uid, value) in uids.iter().zip(values) {
-            *value = stake.mul(*value);
-            delta_sums.add(*uid, *value);
-        }
-    });
-
-    let mut sums = ColumnSums::new(n);
-    let (delta_by, prior_by) = (by_column(&delta_sums), by_column(&prior_sums));
-    let blend = Blend {
-        rate: rate(input),
-        new: |uid, value| delta_by.divide(uid, value),
-        old: |uid, value| prior_by.divide(uid, value),
-    };
-    let mut bonds = blend.run(&delta, &prior.into_sorted(), &mut sums);
-    drop(delta);
-    refuse_overflow(&sums)?;
-    let (dividends, maxima) = yuma2_dividends(&mut bonds, &sums, shares.incentive);
-    // Stored relative to the largest bond on the uid, to make the most of 16 bits.
-    let by: ColumnDivisors = maxima.into_iter().map(Divisor::new).collect();
-    Ok(Bonds { stored: stored(&bonds, permits, |uid, bond| by.divide(uid, bond)), dividends })
-}
-
-/// Divides the columns of `bonds` by their sums; gives the dividends and each column's maximum.
-fn yuma2_dividends(bonds: &mut Rows, sums: &ColumnSums, incentive: &[Q]) -> (Vec<Q>, Vec<Q>) {
-    struct Column {
-        sum: Divisor,
-        incentive: Q,
-        maximum: Q,
+    // Prior bonds are only used divided by their sums, so the unit of the stored values cancels.
+    let (mut new_sums, mut old_sums) = (vec![0_u64; n], vec![0_u64; n]);
+    for row in rows.iter_mut() {
+        let stake = row.own(shares.active_stake);
+        row.columns.update(row.values.iter_mut(), &mut new_sums, |value, sum| {
+            *value = mul(stake, *value);
+            *sum = sum.wrapping_add(*value);
+        });
+        row.columns.update(row.prior.iter(), &mut old_sums, |prior, sum| {
+            *sum = sum.wrapping_add(u64::from(*prior));
+        });
     }
-    let columns = sums.divisors().zip(incentive);
-    let mut columns: Vec<Column> = columns
-        .map(|(sum, incentive)| Column { sum, incentive: *incentive, maximum: Q::ZERO })
-        .collect();
-    let mut dividends = Vec::with_capacity(incentive.len());
-    bonds.for_each_row(|uids, values| {
-        let mut earned = Q::ZERO;
-        for (uid, value) in uids.iter().zip(values) {
-            if let Some(column) = columns.get_mut(usize::from(*uid)) {
-                *value = column.sum.divide(*value);
-                earned = earned.add(column.incentive.mul(*value));
-                column.maximum = column.maximum.max(*value);
-            }
-        }
-        dividends.push(earned);
-    });
-    normalise(&mut dividends);
-    (dividends, columns.into_iter().map(|column| column.maximum).collect())
-}
 
-/// Yuma3: incentive of the uids bonded to, split by bonds, times the validator's stake.
-fn yuma3_dividends(bonds: &Rows, sums: &ColumnSums, shares: &Shares<'_>) -> Vec<Q> {
-    let columns: Vec<(Divisor, Q)> =
-        sums.divisors().zip(shares.incentive.iter().copied()).collect();
-    let mut dividends = Vec::with_capacity(shares.active_stake.len());
-    for (row, stake) in bonds.rows().zip(shares.active_stake) {
-        let mut earned = Q::ZERO;
-        // Without stake the product below is zero whatever the bonds earned.
-        if stake.is_positive() {
-            for (uid, bond) in row.entries() {
-                if let Some((divisor, incentive)) = columns.get(usize::from(uid)) {
-                    earned = earned.add(divisor.divide(bond).mul(*incentive));
-                }
-            }
+    let (by_new_sum, by_old_sum) = (divisors(&new_sums), divisors(&old_sums));
+    let average = Average::new(input);
+    let (mut sums, mut maxima) = (vec![0; n], vec![0_u64; n]);
+    let mut scratch = Vec::new();
+    for row in rows.iter_mut() {
+        scratch.resize(row.values.len(), 0);
+        let columns = row.columns;
+        divide_by_column(columns, row.values, &by_new_sum);
+        columns.read(scratch.iter_mut().zip(row.prior), &by_old_sum, |(old, prior), sum| {
+            *old = sum.divide(u64::from(*prior));
+        });
+        average.blend(row.values, &scratch);
+        add_to_columns(row, &mut sums);
+        columns.update(row.values.iter(), &mut maxima, |bond, most| *most = (*most).max(*bond));
+    }
+
+    let sums = ColumnSums::new(sums)?;
+    // Division keeps the order, so the largest bond becomes the largest share.
+    sums.divide_in_place(Columns::All, &mut maxima);
+    let by_maximum = divisors(&maxima);
+    let (mut dividends, mut stored) = (vec![0; n], vec![SparseRow::new(); n]);
+    for row in rows.iter() {
+        sums.divide(row, &mut scratch);
+        row.set_own(&mut dividends, earned(row, &scratch, shares.incentive));
+        if row.own(permits) {
+            // Stored relative to the largest bond on the uid, to make the most of 16 bits.
+            divide_by_column(row.columns, &mut scratch, &by_maximum);
+            row.set_own(&mut stored, entries(row, &scratch));
         }
-        dividends.push(earned.mul_or_zero(*stake));
     }
     normalise(&mut dividends);
-    dividends
+    Ok(Bonds { stored, dividends })
 }
 
-fn by_column(sums: &ColumnSums) -> ColumnDivisors {
-    sums.divisors().collect()
+/// The incentive that a row earns with these shares of the bonds on its columns.
+#[inline(always)]
+fn earned(row: &Row<'_>, shares: &[Q], incentive: &[Q]) -> Q {
+    let mut sum = 0_u64;
+    row.columns.read(shares.iter(), incentive, |share, incentive| {
+        sum = sum.wrapping_add(mul(*share, incentive));
+    });
+    sum
 }
 
-fn refuse_overflow(sums: &ColumnSums) -> Result<(), YumaError> {
-    sums.overflow().map_or(Ok(()), |uid| Err(YumaError::BondsOverflow { uid }))
+/// The moving average `rate * new + (1 - rate) * old`, with each product rounded down.
+struct Average {
+    /// `1 - rate`. Above one, the average extrapolates and bonds are no longer fractions.
+    kept: Q,
 }
 
-/// Stored bonds, without those on uids that were registered since the epoch before.
-fn prior(input: &EpochInput<'_>, mut value: impl FnMut(u16, u16) -> Q) -> Rows {
-    let registered_before = match input.last_mechanism_step_block {
-        0 => input.current_block.saturating_sub(u64::from(input.parameters.tempo)),
-        block => block.saturating_add(1),
-    };
-    let entries = input.bonds.iter().map(Vec::len).fold(0, usize::saturating_add);
-    let mut prior = Rows::with_capacity(input.bonds.len(), entries);
-    for row in input.bonds {
-        for (uid, stored) in row {
-            let registered = input.block_at_registration.get(usize::from(*uid));
-            if registered.is_some_and(|block| *block < registered_before)
-                || injected::is(Bug::BondsInherited)
-            {
-                prior.push(*uid, value(*uid, *stored));
-            }
-        }
-        prior.end_row();
+impl Average {
+    fn new(input: &EpochInput<'_>) -> Self {
+        let kept = (u128::from(input.parameters.bonds_moving_average) << 32) / 1_000_000;
+        Self { kept: u64::try_from(kept).unwrap_or(MAX) }
     }
-    prior
-}
 
-/// Rate at which bonds follow weights without liquid alpha; negative above a million.
-fn rate(input: &EpochInput<'_>) -> Q {
-    let millionths = i128::from(input.parameters.bonds_moving_average);
-    Q::ONE.sub(Q::saturating_from_wide((millionths << 32) / 1_000_000))
-}
-
-/// The moving average `rate * new + (1 - rate) * old`, each product rounded down.
-struct Blend<New, Old> {
-    rate: Q,
-    /// What to make of a value before it is blended.
-    new: New,
-    old: Old,
-}
-
-impl<New: Fn(u16, Q) -> Q, Old: Fn(u16, Q) -> Q> Blend<New, Old> {
-    /// Blends row by row and keeps what is above zero. Rows of both must be sorted by uid, and
-    /// those of the result are.
-    fn run(&self, new: &Rows, old: &Rows, sums: &mut ColumnSums) -> Rows {
-        let keep = Q::ONE.sub(self.rate);
-        let larger = if new.entry_count() > old.entry_count() { new } else { old };
-        let mut blended = Rows::with_capacity_of(larger);
-        for (new, old) in new.rows().zip(old.rows()) {
-            merge(new, old, |uid, new, old| {
-                let gained = self.rate.mul((self.new)(uid, new));
-                let bond = gained.add(keep.mul((self.old)(uid, old)));
-                if bond.is_positive() {
-                    sums.add(uid, bond);
-                    blended.push(uid, bond);
-                }
-            });
-            blended.end_row();
-        }
-        blended
-    }
-}
-
-/// Visits every uid that either row names, in ascending order, with zero for a missing value.
-fn merge(left: Row<'_>, right: Row<'_>, mut visit: impl FnMut(u16, Q, Q)) {
-    if left.uids == right.uids {
-        return left.entries().zip(right.values).for_each(|((uid, l), r)| visit(uid, l, *r));
-    }
-    let (mut left, mut right) = (left.entries(), right.entries());
-    let (mut from_left, mut from_right) = (left.next(), right.next());
-    loop {
-        match (from_left, from_right) {
-            (Some((l_uid, l)), Some((r_uid, r))) if l_uid == r_uid => {
-                visit(l_uid, l, r);
-                (from_left, from_right) = (left.next(), right.next());
+    /// Replaces `new` by the average, or by zero where that is negative.
+    #[inline(always)]
+    fn blend(&self, new: &mut [Q], old: &[Q]) {
+        let (rate, kept) = (ONE.wrapping_sub(self.kept), self.kept);
+        if kept <= ONE {
+            for (new, old) in new.iter_mut().zip(old) {
+                *new = mul(rate, *new).wrapping_add(mul(kept, *old));
             }
-            (Some((uid, value)), other) if other.is_none_or(|(r_uid, _)| uid < r_uid) => {
-                visit(uid, value, Q::ZERO);
-                from_left = left.next();
+        } else {
+            let product = |a: Q, b: Q| mul_signed(a.cast_signed(), b.cast_signed());
+            for (new, old) in new.iter_mut().zip(old) {
+                *new =
+                    product(rate, *new).saturating_add(product(kept, *old)).max(0).cast_unsigned();
             }
-            (_, Some((uid, value))) => {
-                visit(uid, Q::ZERO, value);
-                from_right = right.next();
-            }
-            (_, None) => return,
         }
     }
 }
 
-fn stored(bonds: &Rows, permits: &[bool], scale: impl Fn(u16, Q) -> Q) -> Vec<SparseRow> {
-    let convert = |(row, permit): (Row<'_>, &bool)| {
-        if !permit {
-            return SparseRow::new();
+/// Adds the new bonds of a row to the sums of their columns. A sum that is too large stays at
+/// [`MAX`].
+#[inline(always)]
+fn add_to_columns(row: &Row<'_>, sums: &mut [Q]) {
+    row.columns.update(row.values.iter(), sums, |bond, sum| {
+        let exact = sum.wrapping_add(*bond);
+        *sum = if exact.cast_signed() < 0 { MAX } else { exact };
+    });
+}
+
+fn divisors(values: &[Q]) -> Vec<Divisor> {
+    values.iter().map(|value| Divisor::new(*value)).collect()
+}
+
+#[inline(always)]
+fn divide_by_column(columns: Columns<'_>, fractions: &mut [Q], divisors: &[Divisor]) {
+    columns.read(fractions.iter_mut(), divisors, |value, divisor| *value = divisor.divide(*value));
+}
+
+/// Divides new bonds by the sums of their columns.
+struct ColumnSums {
+    sums: Vec<Q>,
+    divisors: Vec<Divisor>,
+}
+
+impl ColumnSums {
+    fn new(sums: Vec<Q>) -> Result<Self, YumaError> {
+        match (0..=u16::MAX).zip(&sums).find(|(_, sum)| **sum == MAX) {
+            Some((uid, _)) => Err(YumaError::BondsOverflow { uid }),
+            None => Ok(Self { divisors: divisors(&sums), sums }),
         }
-        row.entries().map(|(uid, bond)| (uid, scale(uid, bond).to_u16())).collect()
-    };
-    bonds.rows().zip(permits).map(convert).collect()
+    }
+
+    /// Sets `shares` to the row's share of each of its columns.
+    #[inline(always)]
+    fn divide(&self, row: &Row<'_>, shares: &mut Vec<Q>) {
+        shares.clear();
+        shares.extend_from_slice(row.values);
+        self.divide_in_place(row.columns, shares);
+    }
+
+    #[inline(always)]
+    fn divide_in_place(&self, columns: Columns<'_>, bonds: &mut [Q]) {
+        if bonds.iter().fold(0, |bits, bond| bits | bond) < ONE {
+            divide_by_column(columns, bonds, &self.divisors);
+        } else {
+            columns.read(bonds.iter_mut(), &self.sums, |bond, sum| *bond = div(*bond, sum));
+        }
+    }
+}
+
+/// The stored form of `scaled`, for the cells in which `row` has a positive bond.
+#[inline(always)]
+fn entries(row: &Row<'_>, scaled: &[Q]) -> SparseRow {
+    let mut entries = vec![(0, 0); scaled.len()];
+    let mut uid = 0_u16;
+    for (entry, bond) in entries.iter_mut().zip(scaled) {
+        *entry = (uid, to_u16(*bond));
+        uid = uid.wrapping_add(1);
+    }
+    if let Columns::Listed(uids) = row.columns {
+        for (entry, uid) in entries.iter_mut().zip(uids) {
+            entry.0 = *uid;
+        }
+    }
+    // Cells without a bond are usually rare or adjacent, so most groups are kept or dropped whole.
+    let (mut start, mut length) = (0_usize, 0_usize);
+    for bonds in row.values.chunks(32) {
+        let end = start.wrapping_add(bonds.len());
+        let has_zero = bonds.iter().fold(0, |signs, bond| signs | bond.wrapping_sub(1)) > MAX;
+        if !has_zero {
+            entries.copy_within(start..end, length);
+            length = length.wrapping_add(bonds.len());
+        } else if bonds.iter().fold(0, |bits, bond| bits | bond) > 0 {
+            for (at, bond) in (start..end).zip(bonds) {
+                entries.copy_within(at..at.wrapping_add(1), length);
+                length = length.wrapping_add(usize::from(*bond > 0));
+            }
+        }
+        start = end;
+    }
+    entries.truncate(length);
+    entries
 }

@@ -1,6 +1,6 @@
 //! Computes each participant's emission (`docs/spec/yuma.md`, "Emission").
 
-use super::fixed::{Divisor, Q, total};
+use super::fixed::{Divisor, ONE, Q, div, total};
 
 /// Amounts in rao by uid, and the share that stands for validating.
 pub(super) struct Payment {
@@ -21,25 +21,27 @@ pub(super) fn pay(
     stake: &[Q],
     rao: u64,
 ) -> Payment {
-    let nonzero = |values: &[Q]| values.iter().any(|value| *value != Q::ZERO);
-    let earned = total(incentive).add(total(dividends));
-    let (validator_share, sum) = if earned != Q::ZERO {
+    let nonzero = |values: &[Q]| values.iter().any(|value| *value != 0);
+    let earned = total(incentive).saturating_add(total(dividends));
+    let (validator_share, sum) = if earned != 0 {
         (dividends, earned)
     } else {
         // Stake is a share of one already and is not divided again.
-        (if nonzero(active_stake) { active_stake } else { stake }, Q::ONE)
+        (if nonzero(active_stake) { active_stake } else { stake }, ONE)
     };
-    let sum = Divisor::new(sum);
+    let divisor = Divisor::new(sum);
     let amount = |share: Q| {
-        let share = u128::try_from(sum.divide(share).raw()).unwrap_or(0);
-        // Below 2^63 times below 2^64 fits.
+        // Only the sum of both shares can exceed one.
+        let share = u128::from(if share <= ONE { divisor.divide(share) } else { div(share, sum) });
         u64::try_from(share.saturating_mul(u128::from(rao)) >> 32).unwrap_or(u64::MAX)
     };
     let both = incentive.iter().zip(validator_share);
     Payment {
         server: incentive.iter().map(|share| amount(*share)).collect(),
         validator: validator_share.iter().map(|share| amount(*share)).collect(),
-        combined: both.map(|(server, validator)| amount(server.add(*validator))).collect(),
+        combined: both
+            .map(|(server, validator)| amount(server.saturating_add(*validator)))
+            .collect(),
         validator_share: validator_share.to_vec(),
     }
 }
@@ -48,11 +50,11 @@ pub(super) fn pay(
 mod tests {
     use super::*;
 
-    const THIRD: Q = Q::from_raw(1_431_655_765);
+    const THIRD: Q = 1_431_655_765;
 
     #[test]
     fn the_largest_budget_goes_whole_to_a_single_earner() {
-        let paid = pay(&[Q::ZERO, Q::ONE], &[Q::ZERO; 2], &[Q::ZERO; 2], &[Q::ONE; 2], u64::MAX);
+        let paid = pay(&[0, ONE], &[0; 2], &[0; 2], &[ONE; 2], u64::MAX);
         assert_eq!(paid.server, [0, u64::MAX]);
         assert_eq!(paid.validator, [0, 0]);
         assert_eq!(paid.combined, [0, u64::MAX]);
@@ -60,16 +62,16 @@ mod tests {
 
     #[test]
     fn each_split_is_cut_off_on_its_own() {
-        let paid = pay(&[THIRD], &[THIRD], &[Q::ZERO], &[Q::ZERO], 3);
+        let paid = pay(&[THIRD], &[THIRD], &[0], &[0], 3);
         assert_eq!((paid.server, paid.validator, paid.combined), (vec![1], vec![1], vec![3]));
     }
 
     #[test]
     fn stake_earns_undivided_where_nobody_else_did() {
-        let none = [Q::ZERO; 2];
-        let paid = pay(&none, &none, &[THIRD, THIRD], &[Q::ONE, Q::ZERO], 9);
+        let none = [0; 2];
+        let paid = pay(&none, &none, &[THIRD, THIRD], &[ONE, 0], 9);
         assert_eq!((paid.validator, paid.validator_share), (vec![2, 2], vec![THIRD, THIRD]));
-        let paid = pay(&none, &none, &none, &[Q::ONE, Q::ZERO], 9);
+        let paid = pay(&none, &none, &none, &[ONE, 0], 9);
         assert_eq!((paid.server, paid.combined), (vec![0, 0], vec![9, 0]));
     }
 }

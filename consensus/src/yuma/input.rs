@@ -7,6 +7,9 @@ use thiserror::Error;
 /// Entries for uids outside the subnet are ignored. Explicit zeros are meaningful.
 pub type SparseRow = Vec<(u16, u16)>;
 
+/// A borrowed [`SparseRow`].
+pub(super) type Entries = [(u16, u16)];
+
 /// The parameters of a subnet that shape an epoch, by Bittensor's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hyperparameters {
@@ -110,11 +113,18 @@ pub enum YumaError {
 /// First `bonds_moving_average` whose quotient by a million does not fit 31 bits.
 const BONDS_MOVING_AVERAGE_END: u64 = 1_000_000 << 31;
 
-impl EpochInput<'_> {
+impl<'a> EpochInput<'a> {
     pub(super) fn is_owner(&self, uid: u16) -> bool {
         self.owner_uid == Some(uid)
     }
 
+    /// The stored weights and bonds of `uid`.
+    pub(super) fn rows_of(&self, uid: u16) -> (&'a Entries, &'a Entries) {
+        let row = |rows: &'a [SparseRow]| rows.get(usize::from(uid)).map_or(&[][..], Vec::as_slice);
+        (row(self.weights), row(self.bonds))
+    }
+
+    #[inline(always)]
     pub(super) fn validate(&self) -> Result<(), YumaError> {
         let lengths = [
             ("last_update", Some(self.last_update.len())),
@@ -139,11 +149,22 @@ impl EpochInput<'_> {
     }
 }
 
+/// Whether the uids strictly increase.
+#[inline(always)]
+pub(super) fn is_ascending(entries: &Entries) -> bool {
+    // Collecting sign bits, without an early exit, lets the loop vectorise.
+    let pairs = entries.iter().zip(entries.get(1..).unwrap_or_default());
+    let gap =
+        |before: u16, after: u16| i32::from(after).wrapping_sub(before.into()).wrapping_sub(1);
+    pairs.fold(0, |signs, (before, after)| signs | gap(before.0, after.0)) >= 0
+}
+
+#[inline(always)]
 fn refuse_duplicates(field: &'static str, n: u16, rows: &[SparseRow]) -> Result<(), YumaError> {
     let mut uids = Vec::new();
     for (row, entries) in (0..n).zip(rows) {
         // Rising uids, the usual case, need no copy.
-        if entries.is_sorted_by(|(before, _), (after, _)| before < after) {
+        if entries.is_empty() || is_ascending(entries) {
             continue;
         }
         uids.clear();

@@ -1,14 +1,14 @@
 //! Liquid alpha: bonds that move faster the further a validator is from consensus
 //! (`docs/spec/yuma.md`, "Liquid alpha").
 
+use fearless_simd::Simd;
 use ganglion_types::ConsensusMode;
 
-use super::fixed::{Q, exp, reciprocal};
-use super::input::{EpochInput, Hyperparameters};
-use super::matrix::{ColumnSums, Row, Rows};
-
-/// Exponentials evaluated together; four keep the multiplier busy and fit the registers.
-const LANES: usize = 4;
+use super::fixed::{HALF, ONE, Q, low, mul, proportion, to_u16};
+use super::input::{EpochInput, Hyperparameters, SparseRow, is_ascending};
+use super::mask::Mask;
+use super::matrix::Row;
+use super::sigmoid::{BATCH, Sigmoid};
 
 /// The stored consensus, padded or cut to the current uids, if `mode` selects it and there is one.
 pub(super) fn previous_consensus(
@@ -18,192 +18,218 @@ pub(super) fn previous_consensus(
 ) -> Option<Vec<Q>> {
     let is_selected = mode.uses_previous(input.parameters.bonds_penalty) && !stored.is_empty();
     let padded = stored.iter().copied().chain(std::iter::repeat(0));
-    is_selected.then(|| padded.take(usize::from(input.n)).map(Q::proportion).collect())
+    is_selected.then(|| padded.take(usize::from(input.n)).map(proportion).collect())
 }
 
-/// The new bonds. Only entries of `weights` produce one, in their order: a prior bond without a
-/// weight is lost, one with an explicit zero weight decays.
-pub(super) fn follow(
-    parameters: &Hyperparameters,
-    weights: &Rows,
-    prior: &Rows,
-    consensus: &[Q],
-    sums: &mut ColumnSums,
-) -> Rows {
-    let rate = Rate::new(parameters);
-    let mut bonds = Rows::with_capacity_of(weights);
-    let mut lookup = PriorRow::new(consensus.len());
-    let mut exponents = Vec::new();
-    for (new, old) in weights.rows().zip(prior.rows()) {
-        lookup.load(old);
-        exponents.clear();
-        let mut cursor = Cursor::default();
-        for (uid, weight) in new.entries() {
-            let seen_weight = if cursor.sees(uid) { weight } else { Q::ZERO };
-            let consensus = consensus.get(usize::from(uid)).copied().unwrap_or_default();
-            exponents.push(rate.exponent(seen_weight, lookup.get(uid).seen, consensus));
+/// Computes new bonds row by row.
+pub(super) struct Liquid<'a> {
+    input: &'a EpochInput<'a>,
+    consensus: &'a [Q],
+    rates: Rates,
+    /// For each cell of the current row: its distance, and then its rate.
+    cells: Vec<Q>,
+}
+
+impl<'a> Liquid<'a> {
+    pub(super) fn new(simd: impl Simd, input: &'a EpochInput<'a>, consensus: &'a [Q]) -> Self {
+        Self {
+            input,
+            consensus,
+            rates: Rates::new(&input.parameters, Sigmoid::new(simd)),
+            cells: Vec::new(),
         }
-        exp_all(&mut exponents);
-        for ((uid, weight), power) in new.entries().zip(&exponents) {
-            let alpha = rate.alpha(*power);
-            let kept = Q::ONE.sub(alpha).mul(lookup.get(uid).bond);
-            let gained = alpha.mul(weight).max(Q::ZERO);
-            let bond = kept.add(gained).min(Q::ONE);
-            if bond.is_positive() {
-                sums.add(uid, bond);
-                bonds.push(uid, bond);
+    }
+
+    /// Replaces the weights of `row` by its new bonds. `old` has its prior bonds as fractions.
+    #[inline(always)]
+    pub(super) fn follow(&mut self, row: &mut Row<'_>, old: &mut [Q]) {
+        let weights = self.ordered_weights(row);
+        let bonds = self.input.rows_of(row.uid).1;
+        // A prior bond without a weight is lost, but one with an explicit zero weight decays.
+        for (old, weight) in old.iter_mut().zip(row.values.iter()) {
+            *old = if *weight > 0 { *old } else { 0 };
+        }
+        let weights_mask = Mask::for_weights(self.input, row.uid);
+        if weights.iter().fold(1, |least, (_, weight)| least.min(*weight)) == 0 {
+            for (uid, _) in weights.iter().filter(|(uid, w)| *w == 0 && weights_mask.keeps(*uid)) {
+                if let Some(at) = row.columns.position(*uid)
+                    && let Some((old, prior)) = old.get_mut(at).zip(row.prior.get(at))
+                {
+                    *old = proportion(*prior);
+                }
             }
         }
-        bonds.end_row();
-        lookup.unload(old);
+
+        let searched;
+        let (seen_weights, seen_bonds) = if is_ascending(weights) && is_ascending(bonds) {
+            (&*row.values, &*old)
+        } else {
+            let is_followed = |(uid, weight): &&(u16, u16)| {
+                if *weight == 0 { weights_mask.keeps(*uid) } else { value_at(row, *uid) > 0 }
+            };
+            let bonds_mask = Mask::for_bonds(self.input);
+            searched = (
+                search_forward(row, row.values, weights.iter().filter(is_followed)),
+                search_forward(row, old, bonds.iter().filter(|(uid, _)| bonds_mask.keeps(*uid))),
+            );
+            (searched.0.as_slice(), searched.1.as_slice())
+        };
+        self.cells.resize(old.len(), 0);
+        let cells = self.cells.iter_mut().zip(seen_weights).zip(seen_bonds);
+        row.columns.read(cells, self.consensus, |((cell, weight), bond), consensus| {
+            *cell = distance(*weight, *bond, consensus);
+        });
+        self.rates.replace_distances(&mut self.cells);
+
+        // Neither factor exceeds one, so their average does not either.
+        for ((value, old), rate) in row.values.iter_mut().zip(&*old).zip(&self.cells) {
+            *value = mul(ONE.wrapping_sub(*rate), *old).wrapping_add(mul(*rate, *value));
+        }
     }
-    bonds
+
+    /// The new bonds of `row` in the order of its weights, unless that order is ascending.
+    #[inline(always)]
+    pub(super) fn in_weight_order(&self, row: &Row<'_>) -> Option<SparseRow> {
+        let weights = self.ordered_weights(row);
+        if is_ascending(weights) {
+            return None;
+        }
+        let bonds = weights.iter().map(|(uid, _)| (*uid, value_at(row, *uid)));
+        Some(bonds.filter(|(_, bond)| *bond > 0).map(|(uid, bond)| (uid, to_u16(bond))).collect())
+    }
+
+    /// The stored weights, if their order and explicit zeros matter. Any penalty between the two
+    /// extremes sorts the row and drops its zeros.
+    fn ordered_weights(&self, row: &Row<'_>) -> &'a [(u16, u16)] {
+        match self.input.parameters.bonds_penalty {
+            0 | u16::MAX => self.input.rows_of(row.uid).0,
+            _ => &[],
+        }
+    }
 }
 
-fn exp_all(exponents: &mut [Q]) {
-    let (groups, rest) = exponents.as_chunks_mut::<LANES>();
-    for group in groups {
-        *group = exp(*group);
+fn value_at(row: &Row<'_>, uid: u16) -> Q {
+    row.columns.position(uid).and_then(|at| row.values.get(at)).copied().unwrap_or(0)
+}
+
+/// The `cells` as the specification's search finds them. It only moves forward through `entries`,
+/// so an entry that comes after one with a larger uid counts as zero.
+fn search_forward<'e>(
+    row: &Row<'_>,
+    cells: &[Q],
+    entries: impl Iterator<Item = &'e (u16, u16)>,
+) -> Vec<Q> {
+    let mut found = cells.to_vec();
+    let mut largest = 0;
+    for (uid, _) in entries {
+        if *uid < largest
+            && let Some(cell) = row.columns.position(*uid).and_then(|at| found.get_mut(at))
+        {
+            *cell = 0;
+        }
+        largest = largest.max(*uid);
     }
-    for exponent in rest {
-        let [power] = exp([*exponent]);
-        *exponent = power;
-    }
+    found
+}
+
+/// Buying is measured against consensus, and selling against the weight.
+#[inline(always)]
+fn distance(weight: Q, bond: Q, consensus: Q) -> Q {
+    if weight >= bond { weight.saturating_sub(consensus) } else { bond.wrapping_sub(weight) }
 }
 
 /// The sigmoid between the two bounds of the rate.
-struct Rate {
+struct Rates {
     low: Q,
-    high: Q,
+    /// Zero if the bounds are crossed, so that the lower one wins.
+    range: Q,
     /// Negated steepness.
-    slope: Q,
+    slope: i64,
+    /// The rate at distance zero.
+    at_consensus: Q,
+    sigmoid: Sigmoid,
+    /// The cells of a batch that are not at distance zero, and their exponents.
+    positions: [u8; BATCH],
+    exponents: [i64; BATCH],
 }
 
-impl Rate {
-    fn new(parameters: &Hyperparameters) -> Self {
-        let steepness = i64::from(parameters.alpha_sigmoid_steepness) << 32;
-        Self {
-            low: Q::proportion(parameters.alpha_low),
-            high: Q::proportion(parameters.alpha_high),
-            slope: Q::from_raw(steepness / -100),
-        }
+impl Rates {
+    fn new(parameters: &Hyperparameters, mut sigmoid: Sigmoid) -> Self {
+        let low = proportion(parameters.alpha_low);
+        let range = proportion(parameters.alpha_high).saturating_sub(low);
+        let slope = (i64::from(parameters.alpha_sigmoid_steepness) << 32) / -100;
+        let share = sigmoid.of(&[exponent(slope, 0)]).first().copied().unwrap_or(0);
+        let at_consensus = low.wrapping_add(mul(share, range));
+        let (positions, exponents) = ([0; BATCH], [0; BATCH]);
+        Self { low, range, slope, at_consensus, sigmoid, positions, exponents }
     }
 
-    /// Argument of the exponential: buying is measured against consensus, selling against the
-    /// weight.
-    fn exponent(&self, weight: Q, bond: Q, consensus: Q) -> Q {
-        let distance = if weight >= bond { weight.sub(consensus) } else { bond.sub(weight) };
-        self.slope.mul(distance.clamp(Q::ZERO, Q::ONE).sub(Q::HALF))
-    }
-
-    fn alpha(&self, power: Q) -> Q {
-        let sigmoid = reciprocal(Q::ONE.add(power));
-        // The bounds may be the wrong way round, and then the lower one has the last word.
-        self.low.add(sigmoid.mul(self.high.sub(self.low))).min(self.high).max(self.low)
-    }
-}
-
-/// Which entries of a row the specification's search finds: it moves forward only, so an entry
-/// behind one with a larger uid is passed over.
-#[derive(Default)]
-struct Cursor {
-    next: u32,
-}
-
-impl Cursor {
-    fn sees(&mut self, uid: u16) -> bool {
-        let uid = u32::from(uid);
-        let seen = uid >= self.next;
-        self.next = self.next.max(uid.saturating_add(1));
-        seen
-    }
-}
-
-/// A prior bond, and the same as the search of the specification finds it.
-#[derive(Clone, Copy, Default)]
-struct PriorBond {
-    bond: Q,
-    seen: Q,
-}
-
-/// Prior bonds of one row by uid.
-struct PriorRow(Vec<PriorBond>);
-
-impl PriorRow {
-    fn new(n: usize) -> Self {
-        Self(vec![PriorBond::default(); n])
-    }
-
-    fn load(&mut self, row: Row<'_>) {
-        let mut cursor = Cursor::default();
-        for (uid, bond) in row.entries() {
-            let seen = if cursor.sees(uid) { bond } else { Q::ZERO };
-            if let Some(slot) = self.0.get_mut(usize::from(uid)) {
-                *slot = PriorBond { bond, seen };
+    /// Replaces each distance by its rate. Zero is the most common distance, and skips the sigmoid.
+    #[inline(always)]
+    fn replace_distances(&mut self, cells: &mut [Q]) {
+        let Self { low, range, slope, at_consensus, .. } = *self;
+        for batch in cells.chunks_mut(BATCH) {
+            let (mut count, mut at) = (0_usize, 0_u8);
+            for distance in batch.iter() {
+                let slot = count % BATCH;
+                if let Some(position) = self.positions.get_mut(slot)
+                    && let Some(exponent) = self.exponents.get_mut(slot)
+                {
+                    (*position, *exponent) = (at, distance.cast_signed());
+                }
+                count = count.wrapping_add(usize::from(*distance > 0));
+                at = at.wrapping_add(1);
+            }
+            let exponents = self.exponents.get_mut(..count).unwrap_or_default();
+            for value in exponents.iter_mut() {
+                *value = exponent(slope, *value);
+            }
+            batch.fill(at_consensus);
+            for (at, share) in self.positions.iter().zip(self.sigmoid.of(exponents)) {
+                if let Some(cell) = batch.get_mut(usize::from(*at)) {
+                    *cell = low.wrapping_add(mul(*share, range));
+                }
             }
         }
     }
+}
 
-    /// Takes back what [`PriorRow::load`] did with the same row.
-    fn unload(&mut self, row: Row<'_>) {
-        for uid in row.uids {
-            if let Some(slot) = self.0.get_mut(usize::from(*uid)) {
-                *slot = PriorBond::default();
-            }
-        }
-    }
-
-    fn get(&self, uid: u16) -> PriorBond {
-        self.0.get(usize::from(uid)).copied().unwrap_or_default()
-    }
+/// `slope * (distance - 1/2)`, rounded toward minus infinity.
+#[inline(always)]
+fn exponent(slope: i64, distance: i64) -> i64 {
+    let offset = distance.wrapping_sub(HALF.cast_signed());
+    // The offset is within ±2^31, so neither partial product overflows.
+    let fraction = i64::from(low(slope.cast_unsigned())).wrapping_mul(offset) >> 32;
+    (slope >> 32).wrapping_mul(offset).wrapping_add(fraction)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    const RATE: Rate = Rate { low: Q::ZERO, high: Q::ONE, slope: Q::ONE };
-
-    fn exponent(weight: i64, bond: i64, consensus: i64) -> i64 {
-        RATE.exponent(Q::from_raw(weight), Q::from_raw(bond), Q::from_raw(consensus)).raw()
-    }
-
-    const HALF: i64 = 1 << 31;
+    use crate::yuma::fixed::mul_signed;
+    use crate::yuma::matrix::Columns;
 
     #[test]
     fn a_weight_equal_to_the_bond_counts_as_buying() {
-        assert_eq!(exponent(HALF + 10, HALF + 10, 3), 7);
-        assert_eq!(exponent(5, HALF + 10, 3), 5);
-        assert_eq!(exponent(5, 4, HALF), -HALF);
+        assert_eq!(distance(10, 10, 3), 7);
+        assert_eq!(distance(4, 10, 3), 6);
+        assert_eq!(distance(5, 4, HALF), 0);
     }
 
     #[test]
-    fn crossed_bounds_give_the_lower_one() {
-        let crossed = Rate { low: Q::HALF, high: Q::ZERO, slope: Q::ZERO };
-        assert_eq!(crossed.alpha(Q::ONE), Q::HALF);
-        assert_eq!(RATE.alpha(Q::ONE), Q::HALF);
+    fn exponents_equal_the_wide_product() {
+        for steepness in [i16::MIN, -1_000, -1, 0, 1, 99, 200, i16::MAX] {
+            let slope = (i64::from(steepness) << 32) / -100;
+            for distance in [0, 1, (1 << 31) - 1, 1 << 31, (1 << 32) - 1, 1 << 32] {
+                assert_eq!(exponent(slope, distance), mul_signed(slope, distance - (1 << 31)));
+            }
+        }
     }
 
     #[test]
-    fn the_cursor_passes_over_entries_behind_a_larger_uid() {
-        let mut cursor = Cursor::default();
-        assert_eq!(
-            [5, 3, 7, 6, 65_535, 0].map(|uid| cursor.sees(uid)),
-            [true, false, true, false, true, false]
-        );
-    }
-
-    #[test]
-    fn an_unloaded_row_leaves_nothing_behind() {
-        let mut lookup = PriorRow::new(3);
-        let values = [Q::ONE, Q::HALF];
-        let row = Row { uids: &[2, 1], values: &values };
-        lookup.load(row);
-        assert_eq!((lookup.get(1).bond, lookup.get(1).seen), (Q::HALF, Q::ZERO));
-        assert_eq!((lookup.get(2).bond, lookup.get(2).seen), (Q::ONE, Q::ONE));
-        lookup.unload(row);
-        assert!(
-            (0..3).all(|uid| lookup.get(uid).bond == Q::ZERO && lookup.get(uid).seen == Q::ZERO)
-        );
+    fn the_search_misses_entries_after_a_larger_uid() {
+        let row = Row { uid: 0, columns: Columns::All, values: &mut [], prior: &[] };
+        let entries = [2, 1, 4, 3, 5, 0].map(|uid| (uid, 1));
+        assert_eq!(search_forward(&row, &[9; 6], entries.iter()), [0, 0, 9, 0, 9, 9]);
     }
 }

@@ -23,17 +23,23 @@ mod emission;
 mod fixed;
 mod input;
 mod liquid;
+mod mask;
 mod matrix;
 mod median;
+mod sigmoid;
+mod simd;
 mod stake;
 mod weights;
 
 pub use input::{EpochInput, Hyperparameters, SparseRow, YumaError};
+pub use simd::InstructionSet;
 
+use fearless_simd::{Level, dispatch};
 use ganglion_types::ConsensusMode;
 
 use bonds::{Bonds, Shares};
-use fixed::Q;
+use fixed::{Q, proportion};
+use matrix::Matrix;
 use weights::Judgement;
 
 /// What one epoch decides. Vectors have one element per uid.
@@ -99,24 +105,49 @@ pub fn run_with_mode(
     mode: ConsensusMode,
     stored: &[u16],
 ) -> Result<EpochOutput, YumaError> {
-    input.validate()?;
+    run_at(Level::new(), input, mode, stored)
+}
+
+impl InstructionSet {
+    /// [`run_with_mode`] using these instructions.
+    ///
+    /// # Errors
+    /// As [`run`].
+    pub fn run(
+        self,
+        input: &EpochInput<'_>,
+        mode: ConsensusMode,
+        stored: &[u16],
+    ) -> Result<EpochOutput, YumaError> {
+        run_at(self.level, input, mode, stored)
+    }
+}
+
+fn run_at(
+    level: Level,
+    input: &EpochInput<'_>,
+    mode: ConsensusMode,
+    stored: &[u16],
+) -> Result<EpochOutput, YumaError> {
+    dispatch!(level, _ => input.validate())?;
     let stake = stake::normalised(input)?;
     let active = stake::activity(input);
     let new_validator_permit = stake::permits(input, &stake);
     let active_stake = stake::active_stake(input, &stake, &active);
 
-    let masked = weights::masked(input);
-    let kappa = Q::proportion(input.parameters.kappa);
-    let consensus = median::consensus(&masked, &active_stake, kappa);
-    let Judgement { trust, incentive } = weights::judge(&masked, &consensus, &active_stake);
+    let mut matrix = dispatch!(level, _ => Matrix::new(input));
+    let matrix = &mut matrix;
+    let mut rows = dispatch!(level, _ => Matrix::load(matrix, input));
+    let kappa = proportion(input.parameters.kappa);
+    let consensus = dispatch!(level, simd => median::consensus(simd, &rows, &active_stake, kappa));
+    let penalty = proportion(input.parameters.bonds_penalty);
+    let Judgement { trust, incentive } =
+        dispatch!(level, _ => weights::clip(&mut rows, &consensus, &active_stake, penalty));
 
-    let penalty = Q::proportion(input.parameters.bonds_penalty);
-    let bond_weights = weights::for_bonds(masked, &consensus, penalty);
     let previous = liquid::previous_consensus(input, mode, stored);
     let selected = previous.as_ref().unwrap_or(&consensus);
     let shares = Shares { active_stake: &active_stake, consensus: selected, incentive: &incentive };
-    let Bonds { stored, dividends } =
-        bonds::update(input, bond_weights, &shares, &new_validator_permit)?;
+    let Bonds { stored, dividends } = dispatch!(level, simd => bonds::update(simd, input, &mut rows, &shares, &new_validator_permit))?;
 
     let paid = emission::pay(&incentive, &dividends, &active_stake, &stake, input.rao_emission);
     Ok(EpochOutput {
@@ -139,9 +170,9 @@ pub fn run_with_mode(
 }
 
 fn to_u16(values: &[Q]) -> Vec<u16> {
-    values.iter().map(|value| value.to_u16()).collect()
+    values.iter().map(|value| fixed::to_u16(*value)).collect()
 }
 
 fn raw(values: &[Q]) -> Vec<i64> {
-    values.iter().map(|value| value.raw()).collect()
+    values.iter().map(|value| value.cast_signed()).collect()
 }

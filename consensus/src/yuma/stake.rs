@@ -36,13 +36,17 @@ const STAKE_MAX: u128 = u128::MAX >> 1;
 
 /// `part / whole` in steps of 2^-32, rounded down; zero if both are.
 ///
-/// Long division by bits, because the shifted dividend needs up to 159 of them.
+/// The shifted dividend needs up to 159 bits. Unless the divisor can be shifted instead, as it can
+/// for whole stakes, this takes a long division.
 fn share(part: u128, whole: u128) -> Q {
-    let Some(quotient) = part.checked_div(whole) else {
-        return Q::ZERO;
-    };
-    let mut quotient = i64::try_from(quotient).unwrap_or(1);
-    let mut remainder = part.checked_rem(whole).unwrap_or(0);
+    if part == 0 {
+        return 0;
+    }
+    if whole.trailing_zeros() >= 32 {
+        let quotient = part.checked_div(whole >> 32).unwrap_or(0);
+        return u64::try_from(quotient).unwrap_or(0);
+    }
+    let (mut quotient, mut remainder) = if part < whole { (0, part) } else { (1, 0) };
     for _ in 0..32 {
         // The remainder is below the divisor and that below 2^127, so doubling fits.
         remainder <<= 1;
@@ -52,16 +56,20 @@ fn share(part: u128, whole: u128) -> Q {
             quotient |= 1;
         }
     }
-    Q::from_raw(quotient)
+    quotient
 }
 
 /// Permits for the next epoch: the largest stakes, higher uids first among equals, and the owner.
 pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
-    let mut permits: Vec<bool> = stake.iter().map(|stake| *stake != Q::ZERO).collect();
-    let surplus = input.n.saturating_sub(input.parameters.max_allowed_validators);
-    let mut ascending: Vec<(Q, usize)> = stake.iter().copied().zip(0..).collect();
-    ascending.sort_unstable();
-    for (_, uid) in ascending.iter().take(usize::from(surplus)) {
+    let mut permits: Vec<bool> = stake.iter().map(|stake| *stake != 0).collect();
+    // Uids without stake rank lowest and have no permit to lose.
+    let mut ranked: Vec<(Q, usize)> =
+        stake.iter().copied().zip(0..).filter(|(stake, _)| *stake > 0).collect();
+    let surplus = ranked.len().saturating_sub(input.parameters.max_allowed_validators.into());
+    if 0 < surplus && surplus < ranked.len() {
+        ranked.select_nth_unstable(surplus);
+    }
+    for (_, uid) in ranked.iter().take(surplus) {
         if let Some(permit) = permits.get_mut(*uid) {
             *permit = false;
         }
@@ -80,7 +88,7 @@ pub(super) fn active_stake(input: &EpochInput<'_>, stake: &[Q], active: &[bool])
         .iter()
         .zip(active)
         .zip(votes)
-        .map(|((stake, active), votes)| if *active && votes { *stake } else { Q::ZERO })
+        .map(|((stake, active), votes)| if *active && votes { *stake } else { 0 })
         .collect();
     normalise(&mut voting);
     voting
@@ -89,13 +97,14 @@ pub(super) fn active_stake(input: &EpochInput<'_>, stake: &[Q], active: &[bool])
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::yuma::fixed::ONE;
 
     #[test]
     fn shares_are_exact_where_the_dividend_needs_more_than_128_bits() {
-        assert_eq!(share(0, 0), Q::ZERO);
-        assert_eq!(share(STAKE_MAX, STAKE_MAX), Q::ONE);
-        assert_eq!(share(STAKE_MAX >> 1, STAKE_MAX), Q::from_raw((1 << 31) - 1));
-        assert_eq!(share(1, 3), Q::from_raw(1_431_655_765));
-        assert_eq!(share(2 << 64, 3 << 64), Q::from_raw(2_863_311_530));
+        assert_eq!(share(0, 0), 0);
+        assert_eq!(share(STAKE_MAX, STAKE_MAX), ONE);
+        assert_eq!(share(STAKE_MAX >> 1, STAKE_MAX), (1 << 31) - 1);
+        assert_eq!(share(1, 3), 1_431_655_765);
+        assert_eq!(share(2 << 64, 3 << 64), 2_863_311_530);
     }
 }

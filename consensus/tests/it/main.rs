@@ -12,6 +12,7 @@ mod reference;
 mod sizes;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;
+mod yuma_layouts;
 mod yuma_reference;
 mod yuma_state;
 mod yuma_vectors;

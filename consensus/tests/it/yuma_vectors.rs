@@ -5,7 +5,8 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 
 use flate2::read::GzDecoder;
-use ganglion_consensus::yuma::{self, EpochOutput, SparseRow};
+use ganglion_consensus::yuma::{EpochOutput, InstructionSet, SparseRow};
+use ganglion_types::ConsensusMode;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -111,9 +112,10 @@ fn totals(mut check: impl FnMut(&str, usize, &State, &Expected)) -> (usize, usiz
 #[test]
 fn every_public_vector_is_exact() {
     let read = totals(|id, step, state, expected| {
-        let output = yuma::run(&state.input()).unwrap();
-        let difference = expected.difference(&output);
-        assert_eq!(difference, None, "case {id}, step {step}");
+        for set in InstructionSet::available() {
+            let output = set.run(&state.input(), ConsensusMode::Current, &[]).unwrap();
+            assert_eq!(expected.difference(&output), None, "case {id}, step {step}, {set}");
+        }
     });
     assert_eq!(read, (6, 412, 982));
 }

@@ -24,6 +24,7 @@ const LAYERS: &[Layer] = &[
             "arc-malachitebft-core-consensus",
             "arc-malachitebft-core-types",
             "ed25519-dalek",
+            "fearless_simd",
             "prost",
             "thiserror",
         ],

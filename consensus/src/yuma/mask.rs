@@ -1,0 +1,47 @@
+//! Decides which stored entries count (`docs/spec/yuma.md`, "Weights" and "Prior bonds").
+
+use ganglion_types::injected::{self, Bug};
+
+use super::input::EpochInput;
+
+/// An entry counts if its uid was registered early enough and is not excluded.
+#[derive(Debug)]
+pub(super) struct Mask<'a> {
+    /// Block of registration by uid.
+    pub(super) registrations: &'a [u64],
+    pub(super) registered_before: u64,
+    pub(super) excluded: Option<u16>,
+}
+
+impl<'a> Mask<'a> {
+    /// A weight counts if its target was registered before the weights were set, and not after
+    /// they were committed to. Only the owner may weigh itself or do without a permit.
+    pub(super) fn for_weights(input: &EpochInput<'a>, uid: u16) -> Self {
+        let at = usize::from(uid);
+        let owner = input.is_owner(uid);
+        let permitted = owner || input.validator_permit.get(at) == Some(&true);
+        let updated = input.last_update.get(at).copied().filter(|_| permitted).unwrap_or(0);
+        let committed = input.commit_blocks.and_then(|blocks| blocks.get(at));
+        Self {
+            registrations: input.block_at_registration,
+            registered_before: committed.unwrap_or(&u64::MAX).saturating_add(1).min(updated),
+            excluded: (!owner).then_some(uid),
+        }
+    }
+
+    /// A bond counts unless its target was registered since the previous epoch.
+    pub(super) fn for_bonds(input: &EpochInput<'a>) -> Self {
+        let registered_before = match input.last_mechanism_step_block {
+            _ if injected::is(Bug::BondsInherited) => u64::MAX,
+            0 => input.current_block.saturating_sub(u64::from(input.parameters.tempo)),
+            block => block.saturating_add(1),
+        };
+        Self { registrations: input.block_at_registration, registered_before, excluded: None }
+    }
+
+    pub(super) fn keeps(&self, uid: u16) -> bool {
+        let registered = self.registrations.get(usize::from(uid));
+        registered.is_some_and(|block| *block < self.registered_before)
+            && self.excluded != Some(uid)
+    }
+}
