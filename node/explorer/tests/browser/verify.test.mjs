@@ -53,7 +53,7 @@ describe("verifying proofs", () => {
     await field.fill(checkpoint);
     await page.getByRole("heading", { name: "Valid for your checkpoint" }).waitFor();
     await field.fill(altered(checkpoint));
-    await page.getByRole("heading", { name: "Proof refused checkpoint" }).waitFor();
+    await page.getByRole("heading", { name: "Proof refused (checkpoint)" }).waitFor();
     await audit(page);
   });
 
@@ -64,8 +64,8 @@ describe("verifying proofs", () => {
     assert.deepEqual(await verifyFile(page, "good.json", proof), VALID);
 
     const forged = structuredClone(proof);
-    forged.claim.row = altered(forged.claim.row);
-    assert.deepEqual(await verifyFile(page, "row.json", forged), refused("merkle"));
+    forged.claim.merkle = altered(forged.claim.merkle);
+    assert.deepEqual(await verifyFile(page, "forged.json", forged), refused("merkle"));
     assert.equal(await figure(page, "Paid").count(), 0);
   });
 

@@ -33,6 +33,13 @@ async function watch(context, base) {
   return problems;
 }
 
+async function describeFailure(t, context, problems) {
+  for (const page of context.pages()) {
+    t.diagnostic(`${page.url()} showed: ${await page.locator("body").innerText()}`.replaceAll(/\s+/g, " "));
+  }
+  for (const problem of problems) t.diagnostic(problem);
+}
+
 async function addressOf(t, node) {
   if (!BUNDLE) return node.url;
   const proxy = await startProxy(node.url);
@@ -50,6 +57,7 @@ export async function visit(t, target, { theme = "light", width = 1440, expected
   defer(t, () => context.close());
   context.setDefaultTimeout(TIMEOUT_MS);
   const problems = await watch(context, base);
+  defer(t, () => t.passed === false && describeFailure(t, context, problems));
   defer(t, () => {
     const unexpected = problems.filter((problem) => !expected?.test(problem));
     assert.deepEqual(unexpected, []);
