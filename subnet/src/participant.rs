@@ -40,6 +40,7 @@ use crate::exchange::reconciliation::Differences;
 use crate::input::{AskId, Channel, Input, JobId};
 use crate::round::commit_reveal::SealedRows;
 use crate::round::scores::Scores;
+use crate::round::seed_chain::SeedChains;
 use crate::round::tasks::Round;
 use crate::schedule::{Now, Schedule};
 
@@ -53,7 +54,8 @@ pub struct Config {
     pub key: Option<SigningKey>,
     /// The subnet.
     pub manifest: Arc<Manifest>,
-    /// Starts of its task-seed chains, by index; a validator uses the one whose tail it registered.
+    /// Starts of its numbered task-seed chains. A validator uses the one whose tail it registered, and
+    /// later chains that it derives from `key`. If this is empty, it sets no tasks and registers no chain.
     pub seed_chains: Vec<Digest>,
     /// Oldest epoch the store can give to peers.
     pub oldest: Epoch,
@@ -90,6 +92,7 @@ pub struct Participant {
     pub(crate) round: Round,
     pub(crate) scores: Scores,
     pub(crate) sealed: SealedRows,
+    pub(crate) seed_chains: SeedChains,
     /// The rule that our last row of weights broke, so that it was not published.
     pub(crate) unfit: Option<&'static str>,
     pub(crate) waiting_evidence: Waiting,
@@ -149,6 +152,7 @@ impl Participant {
             round: Round::new(),
             scores,
             sealed: sealed.unwrap_or_default(),
+            seed_chains: SeedChains::default(),
             unfit: None,
             waiting_evidence: Waiting::new(),
             close: Close::new(closing, &mut recovered),
@@ -349,7 +353,10 @@ impl Participant {
             Timer::Commit => self.on_commit_timer(),
             Timer::Batches => self.send_answers(),
             Timer::Score => self.score_round(),
-            Timer::Weights => self.publish_weights(),
+            Timer::Weights => {
+                self.publish_weights();
+                self.maintain_seed_chain(true);
+            }
             Timer::Deadline => self.on_deadline(),
             Timer::Grace => self.on_grace(),
             Timer::Resend => self.on_resend(),

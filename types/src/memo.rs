@@ -14,6 +14,8 @@ use crate::{Digest, seed};
 pub const ENTRIES: usize = 200_000;
 /// Elements kept of a chain at once: those of its first epochs.
 const ELEMENTS: u64 = 1_024;
+/// Chains whose checkpoints are kept; a full table is emptied.
+const CHAINS: usize = 1_024;
 
 /// What is signed, and by which public key.
 type Statement = (Digest, Digest);
@@ -25,6 +27,7 @@ struct Memory {
     keys: BTreeMap<[u8; 32], bool>,
     elements: BTreeMap<(Digest, u64), Digest>,
     distances: BTreeMap<(Digest, Digest), Option<u64>>,
+    chains: BTreeMap<Digest, seed::Chain>,
 }
 
 thread_local! {
@@ -124,6 +127,16 @@ pub(crate) fn element(start: &Digest, distance: u64, walk: impl Fn(u64) -> Diges
         wanted
     };
     remember(|memory| &mut memory.elements, (*start, distance), whole)
+}
+
+pub(crate) fn chain(start: &Digest, walk: impl FnOnce() -> seed::Chain) -> seed::Chain {
+    MEMORY.with_borrow_mut(|memory| {
+        let Some(Memory { chains, .. }) = memory else { return walk() };
+        if chains.len() >= CHAINS {
+            chains.clear();
+        }
+        chains.entry(*start).or_insert_with(walk).clone()
+    })
 }
 
 /// How far an element is from the tail of a chain; `None` if it is not in it.

@@ -10,15 +10,89 @@
 //! can verify it afterwards.
 
 use std::collections::VecDeque;
+use std::fmt;
+use std::sync::Arc;
+
+use ed25519_dalek::SigningKey;
 
 use crate::Digest;
-use crate::ids::{CutId, Epoch};
+use crate::ids::{CutId, Epoch, SubnetId};
 use crate::sign::tagged_hash;
 
 /// Steps one check may take: a longer absence needs a new tail.
 pub const GAP_MAX: u64 = 1_000;
 /// Elements of a chain after its tail: at 10 s per epoch about a week, at 20 min over two years.
 pub const CHAIN_LENGTH: u64 = 65_536;
+/// Epochs of a renewal period. Its chain lasts for two periods, which leaves one to replace it.
+pub const PERIOD: u64 = CHAIN_LENGTH / 2;
+/// Steps between two checkpoints of a [`Chain`].
+const SPACING: u64 = 256;
+
+/// The start of the chain that a node registers by itself in the epochs from `period` × [`PERIOD`] on.
+///
+/// The element of epoch `e` is always `e - period × PERIOD` steps before the tail, whenever the chain
+/// was registered. No element therefore serves two epochs or two subnets.
+#[must_use]
+pub fn period_start(hotkey: &SigningKey, subnet: &SubnetId, period: u64) -> Digest {
+    let secret = blake3::derive_key("ganglion/1 task-seed period", hotkey.as_bytes());
+    tagged_hash("ganglion/seed-period", &[&secret, subnet.as_bytes(), &period.to_be_bytes()])
+}
+
+/// Every 256th element of a chain (8 KiB), from which any other is at most 255 hashes away.
+#[derive(Clone)]
+pub struct Chain {
+    /// Ordered from the tail to the start.
+    checkpoints: Arc<[Digest]>,
+}
+
+impl Chain {
+    /// Walks the chain once, which takes about 10 ms.
+    #[must_use]
+    pub fn new(start: &Digest) -> Self {
+        #[cfg(feature = "simulation")]
+        return crate::memo::chain(start, || Self::walked(start));
+        #[cfg(not(feature = "simulation"))]
+        Self::walked(start)
+    }
+
+    fn walked(start: &Digest) -> Self {
+        let (mut checkpoints, mut element) = (vec![*start], *start);
+        for _ in 0..CHAIN_LENGTH / SPACING {
+            element = walk(element, SPACING);
+            checkpoints.push(element);
+        }
+        checkpoints.reverse();
+        Self { checkpoints: checkpoints.into() }
+    }
+
+    /// The element `distance` steps before the tail; `None` past the start.
+    #[must_use]
+    pub fn element(&self, distance: u64) -> Option<Digest> {
+        let index = distance.div_ceil(SPACING);
+        let checkpoint = self.checkpoints.get(usize::try_from(index).ok()?)?;
+        Some(walk(*checkpoint, index.checked_mul(SPACING)?.checked_sub(distance)?))
+    }
+
+    /// The number of steps from `element` to the tail; `None` if it is not in this chain.
+    #[must_use]
+    pub fn distance(&self, element: &Digest) -> Option<u64> {
+        let mut element = *element;
+        for steps in 0..SPACING {
+            if let Some(index) = self.checkpoints.iter().position(|one| *one == element) {
+                let distance = u64::try_from(index).ok()?.checked_mul(SPACING)?.checked_add(steps);
+                return distance.filter(|distance| *distance <= CHAIN_LENGTH);
+            }
+            element = step(&element);
+        }
+        None
+    }
+}
+
+impl fmt::Debug for Chain {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Chain(secret hidden)")
+    }
+}
 
 /// One step towards the tail.
 #[must_use]
@@ -114,6 +188,30 @@ mod tests {
         assert_eq!(before(&start, &at(CHAIN_LENGTH - 1), 2), None);
         assert_eq!(before(&start, &at(7), GAP_MAX + 1), None);
         assert_eq!(before(&Digest::new([4; 32]), &at(7), 1), None);
+    }
+
+    #[test]
+    fn checkpoints_give_the_same_elements_as_a_walk() {
+        let start = Digest::new([3; 32]);
+        let chain = Chain::new(&start);
+        let walked = std::iter::successors(Some(start), |one| Some(step(one)));
+        for (distance, element) in (0..=CHAIN_LENGTH).rev().zip(walked) {
+            if [0, 1, 255, 256, 257, 40_000, CHAIN_LENGTH - 1, CHAIN_LENGTH].contains(&distance) {
+                assert_eq!(chain.element(distance), Some(element));
+                assert_eq!(chain.distance(&element), Some(distance));
+            }
+        }
+        assert_eq!([CHAIN_LENGTH + 1, u64::MAX].map(|at| chain.element(at)), [None, None]);
+        assert_eq!(chain.distance(&step(&chain.element(0).unwrap())), None);
+        assert_eq!(Chain::new(&step(&start)).distance(&start), None);
+    }
+
+    #[test]
+    fn period_chains_differ_by_key_subnet_and_period() {
+        let start = |key, subnet, period| {
+            period_start(&SigningKey::from_bytes(&[key; 32]), &SubnetId::new([subnet; 32]), period)
+        };
+        assert!(![start(2, 1, 0), start(1, 2, 0), start(1, 1, 1)].contains(&start(1, 1, 0)));
     }
 
     #[test]

@@ -1,12 +1,13 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
 //! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner`, `weights` and `withdrawal`; [`tasks`] and [`scores`] keep their state.
+//! `miner`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
 
 pub mod commit_reveal;
 pub mod event;
 mod miner;
 pub mod scores;
+pub(crate) mod seed_chain;
 pub mod tasks;
 mod validator;
 mod weights;
@@ -29,6 +30,8 @@ impl Participant {
         let at = |part: u64| self.window.saturating_add(part);
         let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
         let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
+        // Without a permit there is no round whose seed must stay secret.
+        self.maintain_seed_chain(!permit);
         match role {
             Role::Miner => {
                 self.set_timer(Timer::Commit, commit);

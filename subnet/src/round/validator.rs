@@ -1,6 +1,6 @@
 //! A validator's steps in a round: it creates tasks, collects the answers and scores them.
 
-use ganglion_types::{Body, Digest, Hotkey, OutputBatch, Payload, TaskBatch, seed};
+use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::event::{Absence, RoundEvent, VoidReason};
 use super::scores::SILENT_EPOCHS;
@@ -12,8 +12,8 @@ use crate::participant::{LOCAL_SCORES, Participant};
 impl Participant {
     pub(super) fn make_tasks(&mut self) {
         let Some(element) = self.seed_element() else {
-            let note = "no task-seed chain of this hotkey continues from the last revealed element: no tasks or weights until you start a new chain with `ganglion serve`";
-            let reason = "its task-seed chain is used up; begin another with `ganglion serve`";
+            let note = "no task-seed chain of this hotkey continues from the last revealed element: no tasks or weights until a cut includes the new chain, which the node registers by itself";
+            let reason = "its task-seed chain is being renewed";
             self.report_round(RoundEvent::NoTasks(reason));
             return self.report(Report::Odd(note.into()));
         };
@@ -21,15 +21,6 @@ impl Participant {
         let job = self.new_job();
         let count = self.config.manifest.task.batch_size;
         self.send(Effect::Work(Job::MakeTasks { job, seed, round: ROUND, count }));
-    }
-
-    /// The element of our task-seed chain for the closing epoch, counted from the one shown last, in
-    /// whichever of our chains that is.
-    pub(super) fn seed_element(&self) -> Option<Digest> {
-        let (_, member) = self.own_entry()?;
-        let steps = self.closing().get().checked_sub(member.seed_epoch.get())?;
-        let mut chains = self.config.seed_chains.iter();
-        chains.find_map(|start| seed::before(start, &member.seed, steps))
     }
 
     pub(crate) fn on_tasks_made(&mut self, job: JobId, inputs: Vec<Payload>) {

@@ -30,7 +30,7 @@ impl Participant {
             if row.is_empty() || self.is_fit(&row, &rules) { row } else { Vec::new() }
         };
         if entries.is_empty() {
-            return self.renew_seed_chain(task_preimage);
+            return;
         }
         if self.state.hyperparameters().commit_reveal_weights_enabled {
             return self.commit_to(entries, task_preimage);

@@ -6,11 +6,9 @@
 //! a minority that keeps signing would be the only active stake, and would decide alone.
 
 use ganglion_consensus::ledger::{RowRules, State};
-use ganglion_types::{Body, Digest, Operation, RegistryOp, Role, Uid, seed};
+use ganglion_types::{Role, Uid};
 
 use super::scores::fitted;
-use crate::input::Channel;
-use crate::participant::Participant;
 
 /// Epochs by which the weights of a validator that signs as often as it may can lag, beyond
 /// `weights_rate_limit`: one for commit-reveal, and one for a missed cut.
@@ -18,8 +16,6 @@ const WEIGHTS_LAG: u64 = 2;
 /// Silent epochs after which more than half of the stake is enough to withdraw, in place of two
 /// thirds. With the default `activity_cutoff` that is just before the abstainers become inactive.
 const MAJORITY_AFTER: u64 = 18;
-/// Epochs without weights after which a validator renews its task-seed chain.
-const RENEW_AFTER: u64 = seed::GAP_MAX / 2;
 
 /// The vector with which `signer` withdraws its weights; empty if it should only abstain.
 pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> Vec<(u16, u16)> {
@@ -59,24 +55,4 @@ fn vacant_row(state: &State, signer: Uid) -> Option<Vec<(u16, u16)>> {
     let vacant = (0..rules.count).rev().filter(|uid| state.participant(Uid::new(*uid)).is_none());
     let row = fitted(vacant.take(needed).map(|uid| (uid, u16::MAX)).collect(), &rules);
     rules.admit(&row).is_ok().then_some(row)
-}
-
-impl Participant {
-    /// Keeps the task-seed chain usable while no weights reveal its elements. After [`seed::GAP_MAX`]
-    /// such epochs, the validator could not score miners that return. `element` is this epoch's.
-    pub(super) fn renew_seed_chain(&mut self, element: Digest) {
-        let Some((_, member)) = self.own_entry() else { return };
-        if self.closing().get().saturating_sub(member.seed_epoch.get()) < RENEW_AFTER {
-            return;
-        }
-        let op = RegistryOp {
-            signer: *member.hotkey.as_bytes(),
-            nonce: member.nonce,
-            valid_until: self.closing(),
-            operation: Operation::Serve { role: Role::Validator, seed_tail: Some(element) },
-        };
-        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
-            self.pool_own(item, "renewal of the task-seed chain");
-        }
-    }
 }

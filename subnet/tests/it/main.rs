@@ -16,6 +16,7 @@ mod registry;
 mod revision;
 mod rotation;
 mod rounds;
+mod seed_chain;
 mod silence;
 mod silent_miners;
 mod syncing;

@@ -98,8 +98,8 @@ impl KeyPair {
         Coldkey::new(self.public())
     }
 
-    /// Where the `index`-th task-seed chain of this hotkey starts; `index` rises when a chain is
-    /// used up or its owner wants a new tail.
+    /// Where the `index`-th task-seed chain of this hotkey starts; an operator registers one of
+    /// these, and the node renews it with [`seed::period_start`].
     #[must_use]
     pub fn seed_chain_start(&self, index: u32) -> Digest {
         Digest::new(seed_chain_secret(&self.seed(), index))

@@ -60,7 +60,7 @@ Examples:
     #[command(after_help = "\
 A validator reveals one element of this chain per epoch, going backwards from the tail, so its tasks
 cannot be predicted but can be verified later. The chain depends only on the hotkey and the index.
-Increase the index when a chain is used up, after 65,536 epochs.")]
+A running validator replaces the chain by itself before it runs out.")]
     SeedTail(SeedTailArgs),
     /// Print a key's secret seed, to back it up or to use it as an ed25519 key in Substrate's tools
     #[command(after_help = "With --json, the seed is printed as a JSON string.")]

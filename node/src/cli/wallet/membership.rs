@@ -14,12 +14,11 @@ use crate::keys::KeyPair;
 /// Change a hotkey's role, or give a validator a new task-seed chain.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A task-seed chain lasts 65,536 epochs; the next one has the next index. A validator that becomes a
+A running validator renews its task-seed chain by itself. A validator that becomes a
 miner keeps its stake, which no longer counts, and loses its permit, weights and bonds.
 Restart its node with the worker that the new role needs.
 
 Examples:
-  ganglion serve --hotkey v1 --seed-index 1
   ganglion serve --hotkey m1 --role validator
   ganglion serve --hotkey v1 --role miner --dry-run")]
 pub(crate) struct ServeArgs {

@@ -61,8 +61,8 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         );
         if is_validator {
             text.push_str(&format!(
-                " The validator also needs a new task-seed chain: `ganglion serve --hotkey {} --role \
-                 validator`.",
+                " That node registers a new task-seed chain by itself. A 0.1.0 node needs `ganglion \
+                 serve --hotkey {} --role validator`.",
                 args.to
             ));
         }

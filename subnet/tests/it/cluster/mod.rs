@@ -114,6 +114,8 @@ pub(crate) struct Cluster {
     pub(crate) behaviours: BTreeMap<usize, Behaviour>,
     /// What the next process to start finds instead of its state, as if a disk or a bug had changed it.
     pub(crate) plant: Option<fn(State) -> State>,
+    /// The state that every disk starts from, if it is not the genesis.
+    origin: Option<State>,
     /// The process with a plant does not know its last cut either.
     pub(crate) forgetful: bool,
     /// Nobody tells stages.
@@ -238,6 +240,7 @@ impl Cluster {
             liar: None,
             behaviours: behaviours.iter().copied().collect(),
             plant: None,
+            origin: None,
             forgetful: false,
             deaf_to_stages: false,
             unproposed: false,
@@ -307,7 +310,8 @@ impl Cluster {
     /// Starts a process on what its disk holds.
     pub(crate) fn start(&mut self, at: usize) {
         let host = self.nodes[at].kept.take().unwrap();
-        let mut state = State::genesis(Arc::clone(&self.manifest)).unwrap();
+        let genesis = || State::genesis(Arc::clone(&self.manifest)).unwrap();
+        let mut state = self.origin.clone().unwrap_or_else(genesis);
         let mut last = None;
         for bundle in host.bundles.values() {
             let (cut, certificate) = (bundle.cut.clone(), bundle.certificate.clone());
@@ -386,6 +390,19 @@ impl Cluster {
         self.kill(at);
         self.lose_disk(at);
         self.start(at);
+    }
+
+    /// Restarts every node at this state, with nothing on its disk but its score averages.
+    pub(crate) fn restart_at(&mut self, state: State) {
+        self.origin = Some(state);
+        for at in 0..self.nodes.len() {
+            self.kill(at);
+            let mut local = std::mem::take(&mut self.disk(at).local);
+            local.remove(LOCAL_SEALED);
+            *self.disk(at) = TestHost { local, ..TestHost::fresh() };
+        }
+        self.queue.clear();
+        (0..self.nodes.len()).for_each(|at| self.start(at));
     }
 
     /// Gives a stopped node a new disk.

@@ -1,0 +1,158 @@
+//! Finds a validator's task seed and renews its chain (`docs/spec/tasks.md`, "Renewal").
+//!
+//! Everything follows from the hotkey and the ledger's last revealed element, so a restart or a lost
+//! operation needs no handling of its own.
+
+use ganglion_consensus::ledger::Participant as Member;
+use ganglion_types::seed::{self, CHAIN_LENGTH, Chain, GAP_MAX, PERIOD};
+use ganglion_types::{Body, Digest, Item, Operation, RegistryOp, Role};
+
+use crate::effect::Report;
+use crate::input::Channel;
+use crate::participant::Participant;
+
+/// Elements left at which a numbered chain is replaced. Until then release 0.1.0 can take over the key.
+const RENEW_WITHIN: u64 = 8_192;
+/// Elements left from which a renewal is reported as overdue.
+const WARN_WITHIN: u64 = RENEW_WITHIN / 2;
+/// Epochs between two such reports.
+const WARN_EVERY: u64 = 256;
+/// Epochs without a revealed element after which one is published, well within [`GAP_MAX`].
+const REFRESH_AFTER: u64 = GAP_MAX / 2;
+
+/// Checkpoints of at most two chains.
+#[derive(Debug, Default)]
+pub(crate) struct SeedChains {
+    /// The last revealed element that was looked up, and the result.
+    registered: Option<(Digest, Option<Position>)>,
+    /// The newest period's chain that was needed.
+    newest: Option<(u64, Chain)>,
+}
+
+/// The location of an element in one of the hotkey's chains.
+#[derive(Clone, Debug)]
+struct Position {
+    chain: Chain,
+    /// `None` for a numbered chain.
+    period: Option<u64>,
+    /// Steps to the tail.
+    distance: u64,
+}
+
+impl Position {
+    fn find(element: &Digest, (period, chain): (Option<u64>, Chain)) -> Option<Self> {
+        Some(Self { distance: chain.distance(element)?, chain, period })
+    }
+
+    const fn elements_left(&self) -> u64 {
+        CHAIN_LENGTH.saturating_sub(self.distance)
+    }
+
+    /// Whether the chain should be replaced in `epoch`, to which this position belongs.
+    fn is_due(&self, member: &Member, epoch: u64) -> bool {
+        if let Some(period) = self.period {
+            return period < epoch / PERIOD;
+        }
+        // `ganglion serve` registers chain 0 by default, even if its elements are public by now.
+        let is_from_serve = epoch.saturating_sub(self.distance) > member.registered_at.get();
+        self.elements_left() <= RENEW_WITHIN || (is_from_serve && self.distance < GAP_MAX)
+    }
+}
+
+impl Participant {
+    /// The element of our task-seed chain for the closing epoch.
+    pub(super) fn seed_element(&mut self) -> Option<Digest> {
+        let position = self.seed_position()?;
+        position.chain.element(position.distance)
+    }
+
+    /// Signs a `serve` if the chain needs one. `may_reveal` is false while this epoch's seed is in use.
+    pub(crate) fn maintain_seed_chain(&mut self, may_reveal: bool) {
+        let Some(member) = self.own_entry().map(|(_, member)| *member) else { return };
+        if member.role != Role::Validator || !self.may_sign() || self.config.seed_chains.is_empty()
+        {
+            return;
+        }
+        let epoch = self.closing().get();
+        let position = self.seed_position();
+        if let Some(left) = position.as_ref().map(Position::elements_left)
+            && !may_reveal
+            && left <= WARN_WITHIN
+            && left.is_multiple_of(WARN_EVERY)
+        {
+            self.report(Report::Odd(format!(
+                "the task-seed chain ends in {left} epochs and no cut has included its renewal: \
+                 check that other validators receive this node's operations"
+            )));
+        }
+        let is_stale = epoch.saturating_sub(member.seed_epoch.get()) >= REFRESH_AFTER;
+        let tail = match position.filter(|position| !position.is_due(&member, epoch)) {
+            Some(position) if is_stale && may_reveal => position.chain.element(position.distance),
+            Some(_) => return,
+            None => self.newest_chain().and_then(|chain| chain.element(epoch % PERIOD)),
+        };
+        // An operator's command keeps its nonce.
+        if tail.is_none() || self.pool.iter().any(|item| has_next_nonce(item, &member)) {
+            return;
+        }
+        let op = RegistryOp {
+            signer: *member.hotkey.as_bytes(),
+            nonce: member.nonce,
+            // In a later cut, the tail would shift the chain against the epochs.
+            valid_until: self.closing(),
+            operation: Operation::Serve { role: Role::Validator, seed_tail: tail },
+        };
+        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
+            self.pool_own(item, "renewal of the task-seed chain");
+        }
+    }
+
+    /// The position of the closing epoch's element; `None` if the ledger would admit none of ours.
+    fn seed_position(&mut self) -> Option<Position> {
+        let member = *self.own_entry()?.1;
+        let steps = self.closing().get().checked_sub(member.seed_epoch.get())?;
+        if steps > GAP_MAX || self.config.seed_chains.is_empty() {
+            return None;
+        }
+        let revealed = match self.seed_chains.registered.take() {
+            Some((element, position)) if element == member.seed => position,
+            last => self.locate(&member, last.and_then(|(_, position)| position)),
+        };
+        self.seed_chains.registered = Some((member.seed, revealed.clone()));
+        let revealed = revealed?;
+        let distance = revealed.distance.checked_add(steps).filter(|at| *at <= CHAIN_LENGTH)?;
+        Some(Position { distance, ..revealed })
+    }
+
+    /// Searches for the last revealed element: in the cached chains, then in those that must be walked.
+    fn locate(&self, member: &Member, last: Option<Position>) -> Option<Position> {
+        let key = self.config.key.as_ref()?;
+        let last = last.map(|last| (last.period, last.chain));
+        let newest = self.seed_chains.newest.clone().map(|(period, chain)| (Some(period), chain));
+        let period = member.seed_epoch.get() / PERIOD;
+        let periods = [Some(period), period.checked_sub(1)].into_iter().flatten();
+        let periods =
+            periods.map(|period| (Some(period), seed::period_start(key, &self.subnet, period)));
+        let mut numbered = self.config.seed_chains.iter().map(|start| (None, *start));
+        let starts = numbered.next().into_iter().chain(periods).chain(numbered);
+        let walked = starts.map(|(period, start)| (period, Chain::new(&start)));
+        let mut chains = last.into_iter().chain(newest).chain(walked);
+        chains.find_map(|chain| Position::find(&member.seed, chain))
+    }
+
+    /// The chain of the closing epoch's period.
+    fn newest_chain(&mut self) -> Option<&Chain> {
+        let period = self.closing().get() / PERIOD;
+        if self.seed_chains.newest.as_ref().is_none_or(|(cached, _)| *cached != period) {
+            let start = seed::period_start(self.config.key.as_ref()?, &self.subnet, period);
+            self.seed_chains.newest = Some((period, Chain::new(&start)));
+        }
+        self.seed_chains.newest.as_ref().map(|(_, chain)| chain)
+    }
+}
+
+fn has_next_nonce(item: &Item, member: &Member) -> bool {
+    let Body::RegistryOp(op) = item.body() else { return false };
+    matches!(op.operation, Operation::Serve { .. } | Operation::Deregister)
+        && (op.signer, op.nonce) == (*member.hotkey.as_bytes(), member.nonce)
+}
