@@ -32,6 +32,7 @@ mod random;
 pub mod report;
 mod show;
 pub mod simulation;
+pub mod size;
 mod spoil;
 mod trace;
 mod untimely;

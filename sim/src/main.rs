@@ -1,4 +1,4 @@
-//! The command line: runs a range of seeds, or traces one.
+//! The command line: runs a range of seeds, traces one, or measures a large subnet.
 #![allow(clippy::print_stdout, reason = "a command line: its output is its purpose")]
 
 use std::num::NonZero;
@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{remember, run};
+use ganglion_sim::{remember, run, size};
 
 #[cfg(feature = "planted-bugs")]
 mod bugs;
@@ -23,7 +23,10 @@ const HUNT: Range<u64> = 0..2000;
 /// Simulate subnets with faults, from seeds. Exits with 1 if an invariant is violated
 #[derive(Clone, Debug, Parser)]
 #[command(name = "ganglion-sim", version, max_term_width = 100)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
     /// Run every seed from A up to but excluding B, twice each
     #[arg(long, value_name = "A..B", value_parser = range, required_unless_present_any = ["seed", "planted"])]
     seeds: Option<Range<u64>>,
@@ -60,6 +63,18 @@ struct Arguments {
     known: bool,
 }
 
+#[derive(Clone, Debug, clap::Subcommand)]
+enum Command {
+    /// Measure the traffic, signature checks and certificate latency of a subnet without faults
+    Size {
+        #[command(flatten)]
+        options: size::Options,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
+}
+
 impl Arguments {
     fn seeds(&self) -> Range<u64> {
         let one = self.seed.map(|seed| seed..seed.saturating_add(1));
@@ -85,13 +100,27 @@ fn range(text: &str) -> Result<Range<u64>, String> {
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    if let Some(name) = &arguments.planted {
+    if let Some(Command::Size { options, json }) = &arguments.command {
+        measure(options, *json)
+    } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {
         trace(&arguments, seed)
     } else {
         many::simulate(&arguments)
     }
+}
+
+fn measure(options: &size::Options, json: bool) -> ExitCode {
+    match size::measure(options) {
+        Ok(report) if json => println!("{}", serde_json::json!(report)),
+        Ok(report) => print!("{report}"),
+        Err(error) => {
+            eprintln!("the measurement failed: {error}");
+            return ExitCode::FAILURE;
+        }
+    }
+    ExitCode::SUCCESS
 }
 
 #[cfg(feature = "planted-bugs")]
@@ -144,12 +173,16 @@ mod tests {
             "sim --seeds 0..9 --jobs 0",
             "sim --seeds 0..9 --known",
             "sim --seeds 0..9 --format 3",
+            "sim size --validators 0",
+            "sim size --copies 0.5",
+            "sim --seeds 0..9 size",
         ] {
             assert!(parse(wrong).is_err(), "{wrong}");
         }
         assert_eq!(parse("sim --seeds 3..9").unwrap().seeds(), 3..9);
         assert_eq!(parse("sim --seed 3 --trace --mode amnesia").unwrap().seeds(), 3..4);
         assert!(parse("sim --seed 3 --format 2").unwrap().plan(3).bundles.is_some());
+        assert!(parse("sim size --miners 24 --json").unwrap().command.is_some());
         assert_eq!(parse("sim --planted all").unwrap().seeds(), HUNT);
     }
 }

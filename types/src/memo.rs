@@ -32,6 +32,14 @@ struct Memory {
 
 thread_local! {
     static MEMORY: RefCell<Option<Memory>> = const { RefCell::new(None) };
+    static CHECKS: RefCell<Option<Vec<Signature>>> = const { RefCell::new(None) };
+}
+
+/// Runs `work` and returns every signature that it asked to verify, whether cached or not.
+pub fn record_checks<T>(work: impl FnOnce() -> T) -> (T, Vec<Signature>) {
+    CHECKS.set(Some(Vec::new()));
+    let result = work();
+    (result, CHECKS.take().unwrap_or_default())
 }
 
 /// From now on this thread remembers.
@@ -96,6 +104,7 @@ pub(crate) fn verdict(
     signature: &Signature,
     holds: impl FnOnce() -> bool,
 ) -> bool {
+    CHECKS.with_borrow_mut(|checks| checks.iter_mut().for_each(|checks| checks.push(*signature)));
     let statement = (Digest::new(*hash), Digest::new(*signer));
     let made = MEMORY.with_borrow(|memory| memory.as_ref()?.signatures.get(&statement).copied());
     made == Some(*signature)

@@ -1,0 +1,99 @@
+//! The manifest, nodes and connections of a measured subnet.
+
+use std::collections::BTreeSet;
+
+use ed25519_dalek::SigningKey;
+use ganglion_types::sign::{self, tagged_hash};
+use ganglion_types::{
+    Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec,
+    seed,
+};
+
+use super::Options;
+use crate::node::Node;
+use crate::random::Random;
+use crate::simulation::GENESIS;
+
+/// Random peers that a node dials. It ends up with twice as many, the default discovery target.
+const DIALED: usize = 24;
+
+impl Options {
+    /// Nodes are numbered in this order: validators, miners, observers.
+    pub(super) fn nodes(&self) -> usize {
+        usize::from(self.validators + self.miners + self.observers)
+    }
+
+    /// `None` for an observer.
+    pub(super) fn role(&self, at: usize) -> Option<Role> {
+        match at.checked_sub(self.validators.into()) {
+            None => Some(Role::Validator),
+            Some(miner) => (miner < self.miners.into()).then_some(Role::Miner),
+        }
+    }
+}
+
+fn secret(purpose: &str, at: usize) -> Digest {
+    tagged_hash(purpose, &[&(at as u64).to_be_bytes()])
+}
+
+fn key(purpose: &str, at: usize) -> SigningKey {
+    SigningKey::from_bytes(secret(purpose, at).as_bytes())
+}
+
+pub(super) fn node(at: usize) -> Node {
+    Node::new(key("hotkey", at), vec![secret("chain", at)])
+}
+
+pub(super) fn manifest(options: &Options) -> Manifest {
+    let participants = (0..options.nodes()).filter_map(|at| {
+        let role = options.role(at)?;
+        let is_validator = role == Role::Validator;
+        Some(GenesisParticipant {
+            hotkey: sign::hotkey_of(&key("hotkey", at)),
+            coldkey: Coldkey::new(key("coldkey", at).verifying_key().to_bytes()),
+            role,
+            stake: Rao::new(if is_validator { 100 * Rao::PER_UNIT } else { 0 }),
+            seed_tail: is_validator.then(|| seed::element(&secret("chain", at), 0)).flatten(),
+        })
+    });
+    let usual = Hyperparameters::default();
+    Manifest {
+        name: "size".into(),
+        salt: u128::from(options.seed).to_be_bytes(),
+        genesis_time: GENESIS,
+        epoch_ms: options.epoch_ms,
+        phases: Phases::default(),
+        task: TaskSpec {
+            task_type: "bytes".into(),
+            scorer: "bytes".into(),
+            batch_size: options.tasks,
+            max_input_bytes: Some(options.task_bytes),
+            max_output_bytes: Some(options.answer_bytes),
+            ..TaskSpec::default()
+        },
+        hyperparameters: Hyperparameters {
+            max_validators: usual.max_validators.max(options.validators),
+            max_allowed_uids: usual.max_allowed_uids.max(options.validators + options.miners),
+            ..usual
+        },
+        participants: participants.collect(),
+        accounts: Vec::new(),
+        owner: None,
+        parent: None,
+        registry: None,
+    }
+}
+
+/// Each node's peers: its transfer partners (`docs/spec/network.md`, section 9) and some at random.
+pub(super) fn peers(options: &Options, random: &mut Random) -> Vec<BTreeSet<usize>> {
+    let mut peers = vec![BTreeSet::new(); options.nodes()];
+    for at in 0..options.nodes() {
+        let partners = if options.role(at).is_some() { options.validators.into() } else { 0 };
+        let dialed = (0..DIALED).map(|_| random.index(options.nodes()));
+        for other in dialed.chain(0..partners).filter(|other| *other != at) {
+            peers[at].insert(other);
+            peers[other].insert(at);
+        }
+    }
+    peers
+}

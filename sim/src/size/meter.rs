@@ -1,0 +1,93 @@
+//! Counters for each node and epoch.
+
+use std::collections::BTreeMap;
+
+use foldhash::HashSet;
+use ganglion_subnet::Channel;
+use ganglion_types::{Signature, proto};
+
+/// Bytes around a gossip message: its topic, and the gossipsub, Yamux and Noise frames.
+const GOSSIP_FRAMING: u64 = 128;
+/// Bytes around a request or a response: the negotiation of its stream, and the same frames.
+const STREAM_FRAMING: u64 = 200;
+
+/// What bytes are spent on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Traffic {
+    Gossip(&'static str),
+    Direct(&'static str),
+}
+
+impl Traffic {
+    pub(super) const BUNDLES: Self = Self::Direct("bundles");
+
+    pub(super) const fn of_channel(channel: Channel) -> Self {
+        Self::Gossip(match channel {
+            Channel::Tasks => "tasks",
+            Channel::Outputs => "outputs",
+            Channel::Weights => "weights",
+            Channel::Ops => "ops",
+            Channel::Agreement => "agreement",
+        })
+    }
+
+    pub(super) const fn of_request(request: &proto::Request) -> Self {
+        use proto::request::Request;
+        Self::Direct(match request.request {
+            Some(Request::Differences(_)) => "differences",
+            Some(Request::Trade(_)) => "trades",
+            Some(Request::Push(_)) => "pushes",
+            Some(Request::Status(_)) => "status",
+            Some(Request::Epochs(_)) => "epochs",
+            _ => "fetches",
+        })
+    }
+
+    /// Bytes on the wire for a message of this length.
+    pub(super) const fn framed(self, length: usize) -> u64 {
+        length as u64
+            + if matches!(self, Self::Gossip(_)) { GOSSIP_FRAMING } else { STREAM_FRAMING }
+    }
+}
+
+/// The cost of one epoch at one node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cost {
+    /// Gossip is counted once here.
+    pub(super) received: BTreeMap<Traffic, u64>,
+    /// Without the gossip that is forwarded.
+    pub(super) sent: BTreeMap<Traffic, u64>,
+    pub(super) checks: u64,
+    /// Checks of a signature that this node had checked before.
+    pub(super) repeated_checks: u64,
+    /// From the node's deadline to its certificate.
+    pub(super) latency_ms: Option<u64>,
+    /// Answers that it scored.
+    pub(super) answers: u64,
+}
+
+/// The costs of all nodes.
+#[derive(Debug)]
+pub(super) struct Meter {
+    /// By node, and by the epoch that it was closing.
+    pub(super) costs: Vec<BTreeMap<u64, Cost>>,
+    checked: Vec<HashSet<[u8; 64]>>,
+}
+
+impl Meter {
+    pub(super) fn new(nodes: usize) -> Self {
+        Self { costs: vec![BTreeMap::new(); nodes], checked: vec![HashSet::default(); nodes] }
+    }
+
+    pub(super) fn cost(&mut self, at: usize, epoch: u64) -> &mut Cost {
+        self.costs[at].entry(epoch).or_default()
+    }
+
+    pub(super) fn count_checks(&mut self, at: usize, epoch: u64, signatures: &[Signature]) {
+        let repeated =
+            signatures.iter().filter(|one| !self.checked[at].insert(*one.as_bytes())).count();
+        let cost = self.cost(at, epoch);
+        cost.checks += signatures.len() as u64;
+        cost.repeated_checks += repeated as u64;
+    }
+}
