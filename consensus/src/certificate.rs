@@ -3,6 +3,8 @@
 //! Voting weight is uncapped stake. A quorum is strictly more than 2/3 of it, compared without
 //! division (`3 * held > 2 * total`), so there is no rounding rule to disagree on.
 
+mod verified;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,6 +15,7 @@ use ganglion_types::{
     Certificate, Digest, Epoch, Hotkey, PolkaCertificate, RoundCertificate, Signature, SubnetId,
     VoteType, limits,
 };
+pub(crate) use verified::Verified;
 
 /// The stake of a committee is below this: the BFT core multiplies stakes by three in 64 bits.
 pub const COMMITTEE_STAKE_MAX: u64 = 1 << 62;
@@ -271,14 +274,20 @@ pub fn verify_round_certificate(
     subnet: &SubnetId,
     committee: &Committee,
 ) -> Result<(), CertificateError> {
+    Verified::default().round_certificate(certificate, subnet, committee)
+}
+
+fn check_round_stake(
+    certificate: &RoundCertificate,
+    committee: &Committee,
+) -> Result<(), CertificateError> {
     let held = tally(committee, certificate.votes.iter().map(|vote| &vote.signer))?;
     let enough =
         if certificate.skip { committee.exceeds_third(held) } else { committee.is_quorum(held) };
     if !enough {
         return Err(CertificateError::TooLittleStake { held, total: committee.total_stake() });
     }
-    let bad = certificate.votes.iter().find(|vote| !vote.verify(subnet));
-    bad.map_or(Ok(()), |vote| Err(CertificateError::BadSignature { signer: vote.signer }))
+    Ok(())
 }
 
 /// Whether more than 2/3 of `committee` signed `hash`.

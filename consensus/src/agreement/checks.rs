@@ -126,7 +126,7 @@ impl Running {
 
     /// A message in this node's own name that this engine did not make.
     fn own_key(&mut self, signer: Hotkey, holds: bool) -> Ignored {
-        self.handler.verified = self.handler.verified.saturating_add(1);
+        self.handler.verified.count = self.handler.verified.count.saturating_add(1);
         if holds { Ignored::OwnKey } else { Ignored::BadSignature(signer) }
     }
 

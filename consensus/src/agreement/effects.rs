@@ -21,9 +21,7 @@ use super::context::{Ballot, Ctx, Mark, Motion, SharedCut};
 use super::convert::{self, SignedProposal, SignedVote};
 use super::output::{Decision, EngineError, Equivocation, Ignored, Output, Timer, TimerKind};
 use super::wal;
-use crate::certificate::{
-    CertificateError, Committee, verify_certificate, verify_polka, verify_round_certificate,
-};
+use crate::certificate::{CertificateError, Committee, Verified};
 
 /// Rounds after this one last a while, even if nothing can be decided in them.
 const QUICK_ROUNDS: u32 = 20;
@@ -82,7 +80,7 @@ pub(super) struct Handler {
     pub(super) proposals: BTreeMap<Round, BTreeSet<(Option<Round>, CutId)>>,
     /// Members whose votes were seen in this epoch.
     pub(super) heard: BTreeSet<Hotkey>,
-    pub(super) verified: u64,
+    pub(super) verified: Verified,
 }
 
 impl Handler {
@@ -118,7 +116,7 @@ impl Handler {
             proposal: None,
             proposals: BTreeMap::new(),
             heard: BTreeSet::new(),
-            verified: 0,
+            verified: Verified::default(),
         }
     }
 
@@ -318,10 +316,9 @@ impl Handler {
                 (motion.proposer.0, convert::motion_hash(&self.subnet, motion))
             }
         };
-        self.count_verified(1);
         let is_vote = matches!(message.message, ConsensusMsg::Vote(_));
         let holds = (is_vote && injected::is(Bug::VoteUnverified))
-            || sign::verify(signer.as_bytes(), &hash, &message.signature.0);
+            || self.verified.verify(signer.as_bytes(), &hash, &message.signature.0);
         if !holds {
             self.refused = Some(Ignored::BadSignature(signer));
         }
@@ -329,21 +326,16 @@ impl Handler {
         holds
     }
 
-    fn count_verified(&mut self, signatures: usize) {
-        let signatures = u64::try_from(signatures).unwrap_or(u64::MAX);
-        self.verified = self.verified.saturating_add(signatures);
-    }
-
     fn verify_polka(&mut self, polka: &bft::PolkaCertificate<Ctx>) -> Option<()> {
         let ours = convert::polka_out(polka);
-        self.count_verified(ours.signatures.len());
-        self.keep_reason(verify_polka(&ours, &self.subnet, &self.committee))
+        let checked = self.verified.polka(&ours, &self.subnet, &self.committee);
+        self.keep_reason(checked)
     }
 
     fn verify_round(&mut self, certificate: &bft::RoundCertificate<Ctx>) -> Option<()> {
         let ours = convert::round_certificate_out(certificate);
-        self.count_verified(ours.votes.len());
-        self.keep_reason(verify_round_certificate(&ours, &self.subnet, &self.committee))
+        let checked = self.verified.round_certificate(&ours, &self.subnet, &self.committee);
+        self.keep_reason(checked)
     }
 
     fn keep_reason(&mut self, checked: Result<(), CertificateError>) -> Option<()> {
@@ -429,8 +421,7 @@ impl Handler {
     fn decide(&mut self, certificate: &bft::CommitCertificate<Ctx>) {
         let certificate = convert::certificate_out(self.epoch, certificate);
         // Every vote in it was verified on arrival, so this holds; it is what the node hands on.
-        self.count_verified(certificate.signatures.len());
-        let checked = verify_certificate(&certificate, &self.subnet, self.epoch, &self.committee);
+        let checked = self.verified.certificate(&certificate, &self.subnet, &self.committee);
         if let Err(error) = checked {
             let detail = format!("the locally built certificate is invalid: {error}");
             self.fault.get_or_insert(EngineError::Broken { detail });

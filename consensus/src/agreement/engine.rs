@@ -90,7 +90,7 @@ impl Engine {
             return Err(EngineError::Stopped);
         }
         if let Some(before) = &self.running {
-            self.verified = self.verified.saturating_add(before.handler.verified);
+            self.verified = self.verified.saturating_add(before.handler.verified.count);
         }
         let mut running = Running::new(&self.config, self.hotkey, start);
         let outputs = running.begin(log);
@@ -149,6 +149,14 @@ impl Engine {
         };
         let received = running.receive(message, self.hotkey);
         self.stop_on_error(received)
+    }
+
+    /// Notes that the caller has verified the signature of this vote or proposal, so that
+    /// [`Engine::receive`] need not. Other messages are ignored.
+    pub fn trust_signature(&mut self, message: &AgreementMessage) {
+        if let Some(running) = &mut self.running {
+            running.handler.verified.trust(&self.config.subnet, message);
+        }
     }
 
     /// Decides the epoch with a cut and certificate fetched from a peer.
@@ -217,7 +225,7 @@ impl Engine {
     /// Signatures handed to verification since the engine was made.
     #[must_use]
     pub fn signatures_verified(&self) -> u64 {
-        let now = self.running.as_ref().map_or(0, |running| running.handler.verified);
+        let now = self.running.as_ref().map_or(0, |running| running.handler.verified.count);
         self.verified.saturating_add(now)
     }
 

@@ -18,7 +18,6 @@ use super::output::{
     Decision, EngineError, Ignored, Output, Received, Step, Timeouts, Timer, TimerKind, Watermark,
 };
 use super::wal;
-use crate::certificate::verify_certificate;
 
 /// Messages of later epochs are never given to the core, so its queue for them stays empty.
 const QUEUED_HEIGHTS: usize = 1;
@@ -282,15 +281,11 @@ impl Running {
         if let Err(reason) = self.check_open(certificate.epoch) {
             return Received::Ignored(reason);
         }
-        let epoch = self.handler.epoch;
-        let subnet = &self.handler.subnet;
         if !self.handler.extends(&cut) || certificate.cut != cut.id() {
             return Received::Ignored(Ignored::OtherCut);
         }
-        let verified = u64::try_from(certificate.signatures.len()).unwrap_or(u64::MAX);
-        let checked = verify_certificate(&certificate, subnet, epoch, &self.handler.committee);
-        self.handler.verified = self.handler.verified.saturating_add(verified);
-        if let Err(error) = checked {
+        let Handler { verified, subnet, committee, .. } = &mut self.handler;
+        if let Err(error) = verified.certificate(&certificate, subnet, committee) {
             return Received::Ignored(Ignored::BadCertificate(error));
         }
         let evidence = MisbehaviorEvidence {

@@ -415,6 +415,9 @@ impl Participant {
             if self.close.gossiped.contains(&digest) {
                 continue;
             }
+            if let Some(engine) = &mut self.close.engine {
+                engine.trust_signature(&message);
+            }
             // Checked when it came; what the engine finds wrong with it beyond that is nothing new.
             let _ = self.give_engine(message.as_ref().clone());
         }

@@ -18,8 +18,8 @@ fn four_participants_certify_fixed_weights_epoch_after_epoch() {
     assert!(report.rounds.iter().all(|round| *round == 0), "{:?}", report.rounds);
     // Proposal, prevote, precommit at 20-120 ms each, build and check at 5-60 ms each.
     assert!(mean(&report.latencies_ms) < 400, "{}", mean(&report.latencies_ms));
-    // Prevotes and precommits of three others, one proposal, the certificate: at most 11 per node.
-    assert!(report.verified <= 50 * 4 * 11, "{}", report.verified);
+    // Prevotes and precommits of three others, one proposal, the own precommit: at most 8 per node.
+    assert!(report.verified <= 50 * 4 * 8, "{}", report.verified);
 }
 
 #[test]
