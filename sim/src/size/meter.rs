@@ -20,6 +20,7 @@ pub(super) enum Traffic {
 
 impl Traffic {
     pub(super) const BUNDLES: Self = Self::Direct("bundles");
+    pub(super) const REPUBLISHED: Self = Self::Direct("republished");
 
     pub(super) const fn of_channel(channel: Channel) -> Self {
         Self::Gossip(match channel {

@@ -51,6 +51,8 @@ pub(super) struct Network<'a> {
     /// Requests that a node has yet to answer: the sender, its id and the kind.
     asked: BTreeMap<AnswerToken, (usize, AskId, Traffic)>,
     tokens: u64,
+    /// Hashes of all gossip.
+    published: BTreeSet<[u8; 32]>,
     /// Nodes that have yet to certify the last epoch.
     unfinished: usize,
 }
@@ -79,6 +81,7 @@ impl<'a> Network<'a> {
             agenda: Agenda::new(BROKEN_MS),
             asked: BTreeMap::new(),
             tokens: 0,
+            published: BTreeSet::new(),
         })
     }
 
@@ -210,6 +213,9 @@ impl<'a> Network<'a> {
     /// Sends a message to the node's peers, from where it reaches the others in a second hop. No
     /// further copy makes up for a lost one.
     fn publish(&mut self, from: usize, channel: Channel, bytes: &Arc<[u8]>) {
+        if !self.published.insert(*blake3::hash(bytes).as_bytes()) {
+            return self.republish(from, channel, bytes);
+        }
         let traffic = Traffic::of_channel(channel);
         let size = traffic.framed(bytes.len());
         let peers = self.peers[from].len() as u64;
@@ -221,6 +227,16 @@ impl<'a> Network<'a> {
             if let Some(after) = self.hop() {
                 let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
                 self.agenda.push(self.now, after + relayed, (to, event));
+            }
+        }
+    }
+
+    /// A message that gossip has carried before goes no further than the node's peers.
+    fn republish(&mut self, from: usize, channel: Channel, bytes: &Arc<[u8]>) {
+        for to in self.peers[from].clone() {
+            if let Some(after) = self.transmit((from, to), Traffic::REPUBLISHED, bytes.len()) {
+                let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
+                self.agenda.push(self.now, after, (to, event));
             }
         }
     }

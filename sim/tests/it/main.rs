@@ -3,6 +3,7 @@
 #[cfg(feature = "planted-bugs")]
 mod injected;
 mod seeds;
+mod size;
 
 /// Whether this is the binary that takes minutes.
 const SLOW: bool = false;
