@@ -45,6 +45,8 @@ pub struct RoleCost {
     pub repeated_checks: Figure,
     /// Mean bytes received and sent, by gossip topic or kind of request.
     pub bytes_by_kind: BTreeMap<&'static str, [u64; 2]>,
+    /// The same for the node and epoch with the most traffic.
+    pub busiest_by_kind: BTreeMap<&'static str, [u64; 2]>,
 }
 
 /// A quantity over all nodes of a role and all epochs.
@@ -105,21 +107,27 @@ fn total(cost: &Cost, copies: f64) -> [u64; 2] {
     bytes(cost, copies).fold([0, 0], |sum, (_, one)| [sum[0] + one[0], sum[1] + one[1]])
 }
 
+fn mean_by_kind(costs: &[&Cost], copies: f64) -> BTreeMap<&'static str, [u64; 2]> {
+    let mut by_kind = BTreeMap::new();
+    for (name, one) in costs.iter().flat_map(|cost| bytes(cost, copies)) {
+        let sum: &mut [u64; 2] = by_kind.entry(name).or_default();
+        *sum = [sum[0] + one[0], sum[1] + one[1]];
+    }
+    by_kind.values_mut().flatten().for_each(|sum| *sum /= costs.len() as u64);
+    by_kind
+}
+
 impl RoleCost {
     fn new(role: &'static str, costs: &[&Cost], copies: f64) -> Self {
-        let mut bytes_by_kind = BTreeMap::new();
-        for (name, one) in costs.iter().flat_map(|cost| bytes(cost, copies)) {
-            let sum: &mut [u64; 2] = bytes_by_kind.entry(name).or_default();
-            *sum = [sum[0] + one[0], sum[1] + one[1]];
-        }
-        bytes_by_kind.values_mut().flatten().for_each(|sum| *sum /= costs.len() as u64);
+        let busiest = costs.iter().max_by_key(|cost| total(cost, copies).iter().sum::<u64>());
         Self {
             role,
             received_bytes: Figure::of(costs, |cost| total(cost, copies)[0]),
             sent_bytes: Figure::of(costs, |cost| total(cost, copies)[1]),
             signature_checks: Figure::of(costs, |cost| cost.checks),
             repeated_checks: Figure::of(costs, |cost| cost.repeated_checks),
-            bytes_by_kind,
+            bytes_by_kind: mean_by_kind(costs, copies),
+            busiest_by_kind: mean_by_kind(busiest.copied().as_slice(), copies),
         }
     }
 }
