@@ -160,8 +160,14 @@ impl Differences {
     }
 
     /// The peers to ask now: those asked longest ago first, and not those who owe an answer for less
-    /// than `patience`.
-    fn next_peers(&self, connected: &BTreeSet<Hotkey>, now: u64, patience: u64) -> Vec<Hotkey> {
+    /// than `patience`. Ties go to the key nearest to `own`, or all nodes would ask the same peers at once.
+    fn next_peers(
+        &self,
+        own: &Hotkey,
+        connected: &BTreeSet<Hotkey>,
+        now: u64,
+        patience: u64,
+    ) -> Vec<Hotkey> {
         let mut ready: Vec<(u64, Hotkey)> = Vec::new();
         for peer in connected {
             match self.asked.get(peer) {
@@ -170,7 +176,7 @@ impl Differences {
                 Some((at, _)) => ready.push((*at, *peer)),
             }
         }
-        ready.sort_unstable();
+        ready.sort_by_cached_key(|(at, peer)| (*at, xor_distance(own, peer)));
         ready.into_iter().take(PEERS).map(|(_, peer)| peer).collect()
     }
 
@@ -186,6 +192,12 @@ impl Differences {
             self.refused.insert(id);
         }
     }
+}
+
+fn xor_distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
+    let mut distance = *one.as_bytes();
+    distance.iter_mut().zip(other.as_bytes()).for_each(|(byte, other)| *byte ^= other);
+    distance
 }
 
 /// What one side of a trade gives, within its bounds.
@@ -274,7 +286,8 @@ impl Participant {
     fn exchange(&mut self) {
         let now = self.now.mono;
         let patience = self.schedule.epoch.checked_div(10).unwrap_or(0);
-        let peers = self.differences.next_peers(&self.connected, now, patience);
+        let own = self.me.unwrap_or_default();
+        let peers = self.differences.next_peers(&own, &self.connected, now, patience);
         if peers.is_empty() {
             return;
         }
@@ -500,8 +513,11 @@ impl Participant {
         let bytes = item.to_bytes();
         let channel = intake::channel_of(item.kind()).ok_or(Rejection::WrongKind)?;
         intake::check_form(&item, bytes.len(), &self.subnet, channel)?;
+        // Round items are large, and gossiping one sends it to every peer. Unless it comes from its
+        // author, gossip has most likely carried it to them already.
+        let is_news = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();
         self.check_item(Some(from), item)?;
-        if came == Came::Unasked {
+        if came == Came::Unasked && is_news {
             self.send(Effect::Forward(channel, bytes));
         }
         Ok(())
@@ -621,7 +637,7 @@ mod tests {
         let mut notes = Differences::default();
         let peers: BTreeSet<Hotkey> = (1..=5).map(|byte| Hotkey::new([byte; 32])).collect();
         let mut ask = |now: u64, answers: &[u8]| -> Vec<u8> {
-            let asked = notes.next_peers(&peers, now, 1_000);
+            let asked = notes.next_peers(&Hotkey::default(), &peers, now, 1_000);
             for peer in &asked {
                 notes.asked.insert(*peer, (now, false));
             }
@@ -636,6 +652,13 @@ mod tests {
         assert_eq!(ask(400, &[]), [0_u8; 0]);
         assert_eq!(ask(1_100, &[]), [2]);
         assert_eq!(ask(1_300, &[]), [1, 3, 4]);
+    }
+
+    #[test]
+    fn nodes_with_the_same_peers_begin_with_different_ones() {
+        let all: BTreeSet<Hotkey> = (0..64).map(|byte| Hotkey::new([byte; 32])).collect();
+        let asked = all.iter().flat_map(|own| Differences::default().next_peers(own, &all, 0, 0));
+        assert_eq!(asked.collect::<BTreeSet<_>>(), all);
     }
 
     #[test]

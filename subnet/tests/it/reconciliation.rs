@@ -190,3 +190,26 @@ fn a_copy_with_a_false_signature_does_not_keep_out_the_true_item() {
     let told = proto::Differences { status, sections };
     assert_eq!(wants(&mut node, &mut now, &told), ids);
 }
+
+#[test]
+fn a_traded_round_item_is_gossiped_only_if_its_author_sent_it() {
+    let chain = Chain::new(4, 5, 1);
+    let (miner, other) = (chain.manifest.participants[4].hotkey, Hotkey::new([2; 32]));
+    let (epoch, root) = (ganglion_types::Epoch::new(1), ganglion_types::Digest::ZERO);
+    let commit =
+        ganglion_types::OutputCommit { signer: miner, mechid: 0, epoch, seq: 0, round: 0, root };
+    let item =
+        Item::sign(chain.manifest.subnet_id(), Body::OutputCommit(commit), &crate::chain::key(4));
+    let forwarded = [miner, other].map(|from| {
+        let (mut node, now) =
+            (chain.newcomer(), Now { mono: 10, wall: chain.manifest.genesis_time });
+        let _ = node.step(now, Input::Started);
+        let trade =
+            proto::TradeRequest { epoch: 1, items: vec![item.to_proto()], ..Default::default() };
+        let request = proto::Request { request: Some(proto::request::Request::Trade(trade)) };
+        let effects = node.step(now, Input::Request { from, token: AnswerToken(1), request });
+        assert_eq!(node.signatures_checked(), 1);
+        effects.iter().any(|effect| matches!(effect, Effect::Forward(..)))
+    });
+    assert_eq!(forwarded, [true, false]);
+}
