@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 
 import { launchChromium } from "./support/chromium.mjs";
 import { APPEARANCES, contextOptions, pickSubjects, untilLoaded, VIEWS } from "./support/views.mjs";
+import { waitFor } from "./support/wait.mjs";
 
 const [address = "", output] = process.argv.slice(2);
 if (!/^https?:\/\//.test(address) || !URL.canParse(address) || !output) {
@@ -20,6 +21,19 @@ async function get(path) {
   return response.json();
 }
 
+/** Also waits for the parts that load without a notice, such as sparklines. */
+async function openComplete(context, url) {
+  const page = await context.newPage();
+  const pending = new Set();
+  page.on("request", (request) => request.resourceType() === "fetch" && pending.add(request));
+  for (const event of ["requestfinished", "requestfailed"])
+    page.on(event, (request) => pending.delete(request));
+  await page.goto(url);
+  await untilLoaded(page);
+  await waitFor("the node's answers", () => pending.size === 0);
+  return page;
+}
+
 const subjects = await pickSubjects(get);
 const browser = await launchChromium();
 try {
@@ -27,9 +41,7 @@ try {
     const context = await browser.newContext(contextOptions(appearance));
     for (const view of VIEWS) {
       const path = join(directory, `${view.name}-${appearance.theme}-${appearance.width}.png`);
-      const page = await context.newPage();
-      await page.goto(`${base}#${view.route(subjects)}`, { waitUntil: "networkidle" });
-      await untilLoaded(page);
+      const page = await openComplete(context, `${base}#${view.route(subjects)}`);
       await page.screenshot({ path, fullPage: true });
       await page.close();
       console.log(path);
