@@ -42,7 +42,9 @@ const browser = await launchChromium();
 try {
   console.log("View | First visit, CPU ms | Second visit\n--- | --- | ---");
   for (const { name, route } of VIEWS) {
-    console.log(`${name} | ${await open(browser, route(subjects))} | ${await open(browser, route(subjects))}`);
+    console.log(
+      `${name} | ${await open(browser, route(subjects))} | ${await open(browser, route(subjects))}`,
+    );
   }
 } finally {
   await browser.close();
