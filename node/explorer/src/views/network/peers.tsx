@@ -65,7 +65,7 @@ const COLUMNS: Column<Peer>[] = [
   },
   {
     key: "rtt",
-    label: "Latency",
+    label: "Ping",
     help: "Round-trip time",
     numeric: true,
     ascending: true,
