@@ -275,7 +275,7 @@ pub struct EpochSummary {
     pub round: u32,
     /// Number of signers of the certificate stored on this node.
     pub signers: usize,
-    /// Stake of those signers when it was decided.
+    /// Current stake of those signers. `/v1/epochs/{epoch}/signers` has their stake in the epoch.
     pub signed_rao: Amount,
     /// Lists cited.
     pub lists: usize,

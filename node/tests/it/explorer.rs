@@ -7,7 +7,7 @@ use std::time::Duration;
 use ganglion::api::Explanation;
 use ganglion::api::about::{NodeInfo, SubnetInfo};
 use ganglion::api::history::{ParticipantHistory, Payouts, RecentHistory, Signers};
-use ganglion::api::types::{Amount, EpochDetail, EpochSummary, Metagraph, Status};
+use ganglion::api::types::{Amount, EpochDetail, Metagraph, Status};
 use ganglion::config::Explorer;
 use ganglion::http::WorkerHealth;
 use ganglion_types::{Operation, Rao};
@@ -152,8 +152,6 @@ fn signers_have_the_stake_of_their_epoch() {
         assert_eq!((signers.total_rao, signers.signed_rao), (total, total));
         assert_eq!(signers.quorum_rao.0, total.0 * 2 / 3 + 1);
         assert!(signers.members.iter().all(|member| member.signed && member.uid.is_some()));
-        let listed: Vec<EpochSummary> = read(&world, &format!("/v1/epochs?from={epoch}&limit=1"));
-        assert_eq!(listed[0].signed_rao, total, "epoch {epoch}");
     }
 }
 

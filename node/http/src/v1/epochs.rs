@@ -17,7 +17,7 @@ use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
 use crate::epochs::{CountedRow, Decided, bundle, counted_rows, first_stored, load, load_summary};
-use crate::{ApiError, App, Shared, committees};
+use crate::{ApiError, App, Shared};
 
 const LIMIT_MAX: u64 = 100;
 const LIMIT_DEFAULT: u64 = 20;
@@ -67,7 +67,7 @@ pub(crate) async fn list(
         let mut summaries = Vec::new();
         for epoch in epochs {
             if let Some(decided) = load_summary(&reader, &now.state, Epoch::new(epoch))? {
-                summaries.push(summary(app, &now, &decided)?);
+                summaries.push(summary(&now, &decided));
             }
         }
         Ok(Json(summaries))
@@ -89,7 +89,7 @@ pub(crate) async fn show(
     app.read(move |app| {
         let now = app.now();
         let whole = whole(app, &now, epoch)?;
-        Ok(Json(detail(&now, summary(app, &now, &whole.decided)?, &whole)))
+        Ok(Json(detail(&now, summary(&now, &whole.decided), &whole)))
     })
     .await
 }
@@ -144,18 +144,17 @@ pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteE
     Ok(CompleteEpoch { decided, items: bundle.items, weights, items_kept: true })
 }
 
-fn summary(app: &App, now: &Snapshot, decided: &Decided) -> Result<EpochSummary, ApiError> {
+fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
     let Decided { cut, id, certificate, result } = decided;
     let epoch = cut.epoch;
     let signers: Vec<_> =
         certificate.iter().flat_map(|one| one.signatures.iter().map(|signed| signed.0)).collect();
-    let committee = committees::of_epoch(app, &app.reader()?, epoch)?;
-    let stake_of = |hotkey| match &committee {
-        Some(committee) => committee.stake_of(hotkey),
-        None => now.state.participant(now.state.uid_of(hotkey)?).map(|one| one.stake.get()),
+    let stake_of = |hotkey| {
+        let uid = now.state.uid_of(hotkey)?;
+        now.state.participant(uid).map(|one| one.stake.get())
     };
     let signed = signers.iter().filter_map(stake_of).fold(0, u64::saturating_add);
-    Ok(EpochSummary {
+    EpochSummary {
         epoch: epoch.get(),
         cut: id.to_hex(),
         prev: cut.prev.to_hex(),
@@ -171,7 +170,7 @@ fn summary(app: &App, now: &Snapshot, decided: &Decided) -> Result<EpochSummary,
         slashed_rao: Amount(result.header.slashed.get()),
         latency_ms: now.latencies.get(&epoch).copied(),
         missed: now.missed.contains(&epoch),
-    })
+    }
 }
 
 fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> EpochDetail {
