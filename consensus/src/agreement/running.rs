@@ -370,14 +370,11 @@ impl Running {
         }
         self.dirty = self.dirty || !records.is_empty();
         let mut outputs: Vec<Output> = records.into_iter().map(Output::Log).collect();
-        let promises = rest.iter().any(|output| {
-            matches!(
-                output,
-                Output::Send(_)
-                    | Output::Resend(_)
-                    | Output::RoundStarted { .. }
-                    | Output::Decided(_)
-            )
+        // A restart begins in round 0 anyway, and a decision becomes durable with its certificate.
+        let promises = rest.iter().any(|output| match output {
+            Output::Send(_) | Output::Resend(_) => true,
+            Output::RoundStarted { round, .. } => round.get() > 0,
+            _ => false,
         });
         let watermark = self.watermark();
         let news = self.dirty || self.synced != Some(watermark);

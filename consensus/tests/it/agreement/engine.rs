@@ -146,7 +146,7 @@ fn records_come_first_then_the_sync_then_the_messages() {
     let (_, mut engine, outputs) = follower();
     let watermark =
         |step, locked, valid| Watermark { epoch: EPOCH, round: ZERO, step, locked, valid };
-    assert!(outputs.contains(&Output::Sync(watermark(Step::Propose, None, None))));
+    assert!(!outputs.iter().any(|output| matches!(output, Output::Sync(_))), "nothing is sent yet");
 
     let cut = cut(1);
     let outputs = accepted(&mut engine, proposed(proposal(order()[0], 0, None, cut.clone())));
