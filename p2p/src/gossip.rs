@@ -79,7 +79,9 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         // The default of 5 s would leave a fresh node without a mesh for so long.
         .heartbeat_initial_delay(Duration::from_millis(100))
         .history_length(HISTORY)
-        .history_gossip(4)
+        // Authors reach most peers directly and anti-entropy finds the rest, so few advertisements do.
+        .history_gossip(2)
+        .gossip_lazy(2)
         // A mesh of 6 reaches 64 peers in two or three hops; subnets of up to 6 form a full one.
         .mesh_n(6)
         .mesh_n_low(4)

@@ -97,6 +97,8 @@ pub struct Differences {
     refused: BTreeSet<Id>,
     /// The ids that each section held when it was summed last, and their sum.
     sums: [Option<(Vec<Id>, Digest)>; limits::SECTIONS],
+    /// Whether all answers since the last exchange showed no difference; `None` before the first one.
+    agreed: Option<bool>,
 }
 
 impl Differences {
@@ -112,8 +114,8 @@ impl Differences {
     pub(crate) fn epoch_passed(&mut self) {
         let (gossiped, traded) = (self.gossiped / 2, self.traded / 2);
         let asked = std::mem::take(&mut self.asked);
-        *self =
-            Self { turn: self.turn, asked, next: self.next, gossiped, traded, ..Self::default() };
+        let (turn, next, agreed) = (self.turn, self.next, self.agreed);
+        *self = Self { turn, asked, next, gossiped, traded, agreed, ..Self::default() };
     }
 
     /// A round passed: what was noted about messages that no longer matter makes room for others. What was
@@ -267,6 +269,7 @@ impl Participant {
 
     /// This node said something: soon see whether it has reached others.
     pub(crate) fn said_something(&mut self) {
+        self.differences.agreed = Some(false);
         let at = self.now.mono.saturating_add((self.schedule.epoch / 100).max(20));
         if at < self.differences.next {
             self.exchange_at(at);
@@ -287,7 +290,11 @@ impl Participant {
         let now = self.now.mono;
         let patience = self.schedule.epoch.checked_div(10).unwrap_or(0);
         let own = self.me.unwrap_or_default();
-        let peers = self.differences.next_peers(&own, &self.connected, now, patience);
+        let mut peers = self.differences.next_peers(&own, &self.connected, now, patience);
+        // While nothing differs, one peer is enough to notice when that changes.
+        if self.differences.agreed.take() == Some(true) && now < self.deadline {
+            peers.truncate(1);
+        }
         if peers.is_empty() {
             return;
         }
@@ -403,7 +410,9 @@ impl Participant {
     ) {
         let Some(status) = &answer.status else { return };
         self.on_status(from, status);
-        if status.epoch != self.head().0.get() {
+        let is_same_epoch = status.epoch == self.head().0.get();
+        *self.differences.agreed.get_or_insert(true) &= is_same_epoch && answer.sections.is_empty();
+        if !is_same_epoch {
             return;
         }
         let mut told: BTreeMap<Section, BTreeSet<Id>> = BTreeMap::new();
