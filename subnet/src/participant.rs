@@ -389,6 +389,25 @@ impl Participant {
         self.replay_early();
     }
 
+    /// Drops the agreement state of the epoch that was just applied, and starts that of the next.
+    fn begin_height(&mut self) {
+        let closing = self.closing();
+        self.send(Effect::CancelEngineTimers);
+        for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
+            self.send(Effect::CancelTimer(timer));
+        }
+        // A node that was mute needs the new height to regain its watermark, whatever its role.
+        let was_signing = self.may_sign();
+        self.epoch_passed(closing);
+        let needs_log = !was_signing || !self.may_sign() || self.keeps_log();
+        if needs_log && !self.is_unsure() {
+            self.send(Effect::ResetLog(closing));
+        }
+        self.close = Close::new(closing, &mut Recovered::default());
+        self.fetch.clear();
+        self.differences.epoch_passed();
+    }
+
     /// Stores a decided epoch and opens the next one. `executed` is our own execution of the cut.
     pub(crate) fn commit_epoch(
         &mut self,
@@ -447,21 +466,7 @@ impl Participant {
         {
             self.committee = committee;
         }
-        let closing = self.closing();
-        self.send(Effect::CancelEngineTimers);
-        for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
-            self.send(Effect::CancelTimer(timer));
-        }
-        // A node that was mute needs the new height to regain its watermark, whatever its role.
-        let was_signing = self.may_sign();
-        self.epoch_passed(closing);
-        let needs_log = !was_signing || !self.may_sign() || self.keeps_log();
-        if needs_log && !self.is_unsure() {
-            self.send(Effect::ResetLog(closing));
-        }
-        self.close = Close::new(closing, &mut Recovered::default());
-        self.fetch.clear();
-        self.differences.epoch_passed();
+        self.begin_height();
         self.pool.settle(&settled, &self.state);
         self.retry_evidence();
         // What a peer claims never keeps a node that keeps up from going on.

@@ -37,8 +37,6 @@ const TOKENS: usize = 8_192;
 const SYNC_LOG: Duration = Duration::from_secs(5);
 /// Answers read from the store at once; further ones wait. Each is at most 8 MiB, the largest epoch.
 const BUILT_AT_ONCE: usize = 4;
-/// Receipts remembered.
-const RECEIPTS: usize = 4_096;
 
 /// Carries out the participant's effects using the store, network, worker and view.
 #[derive(Debug)]
@@ -565,10 +563,7 @@ impl NodeHost {
             for receipt in receipts {
                 view.receipts.insert(receipt.item, (epoch, receipt.outcome.to_string()));
             }
-            while view.receipts.len() > RECEIPTS {
-                let oldest = view.receipts.values().map(|(epoch, _)| *epoch).min();
-                view.receipts.retain(|_, (epoch, _)| Some(*epoch) != oldest);
-            }
+            crate::receipts::trim(&mut view.receipts);
         });
     }
 

@@ -12,6 +12,7 @@ pub mod driver;
 pub mod host;
 pub mod jobs;
 pub mod node;
+mod receipts;
 mod signatures;
 pub mod snapshots;
 mod task_server;

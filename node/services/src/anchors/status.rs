@@ -144,8 +144,8 @@ impl AnchorStatus {
         (self.done, self.certified, self.rank) = (outbox.done().get(), outbox.tip().get(), rank);
         self.queued = outbox.queued().map(|(first, last)| (first.get(), last.get()));
         self.under_way = outbox.flights().iter().map(FlightSeen::of).collect();
-        let history: Vec<FlightSeen> = outbox.history().map(FlightSeen::of).collect();
-        self.settled = history.into_iter().rev().take(SHOWN).collect();
+        let history: Vec<_> = outbox.history().collect();
+        self.settled = history.into_iter().rev().take(SHOWN).map(FlightSeen::of).collect();
         self.parked = outbox.parked().map(|(_, reason)| reason.to_string());
         self.held = outbox.needs_funds();
         self.spent = outbox.spent().to_string();
