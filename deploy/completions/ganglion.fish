@@ -313,6 +313,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l max-connectio
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand init" -l force -d 'Replace node.toml and the manifest of an existing directory; its store is kept'
@@ -356,6 +357,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l max-connection
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand run" -l init -d 'Create the data directory if it is missing, for example on a new container volume'
@@ -1004,6 +1006,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from list" -l json -d 'Print JSON for scripts'
@@ -1047,6 +1050,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from export" -l force -d 'Replace the file if it exists'
@@ -1089,6 +1093,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_s
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand snapshot; and __fish_seen_subcommand_from import" -l json -d 'Print JSON for scripts'
@@ -1189,6 +1194,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l max-connect
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand doctor" -l offline -d 'Skip the checks that contact other machines'
@@ -1263,6 +1269,7 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l metrics-uids -d 'Maximum number of uids with per-uid metrics [default: 256]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l checkpoint -d 'Trusted cut for joining from a peer\'s snapshot' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l archive -d 'Whether to keep the items of every epoch: true or false [default: false]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l history-epochs -d 'Epochs whose results are kept: auto, all or a number [default: auto]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l snapshot-every -d 'Epochs between state snapshots; 0 disables them [default: 128]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand config; and __fish_seen_subcommand_from show" -l json -d 'Print JSON for scripts'

@@ -125,6 +125,10 @@ pub(super) fn http_request(bytes: &[u8]) {
     let Some(request) = parse(bytes) else { return };
     let Server { runtime, router, .. } = &*SERVER;
     let head = request.method() == "HEAD";
+    // The event stream has no end to wait for.
+    if request.uri().path() == "/v1/events" {
+        return;
+    }
     let (status, kind, body) = runtime.block_on(async {
         let answer = router.clone().oneshot(request).await.expect("the router never fails");
         let (status, kind) = (answer.status(), answer.headers().get(header::CONTENT_TYPE).cloned());

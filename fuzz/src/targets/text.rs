@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use arbitrary::Unstructured;
-use ganglion::api::{Explanation, Ledger, types as api};
+use ganglion::api::{Explanation, Ledger, about, history, types as api};
 use ganglion::audit::Dump;
 use ganglion::history::{HistoryFile, Local};
 use ganglion::home::Home;
@@ -152,6 +152,12 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
+    let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
+    let _ = serde_json::from_slice::<about::SubnetInfo>(bytes);
+    let _ = serde_json::from_slice::<history::ParticipantHistory>(bytes);
+    let _ = serde_json::from_slice::<history::RecentHistory>(bytes);
+    let _ = serde_json::from_slice::<history::Payouts>(bytes);
+    let _ = serde_json::from_slice::<history::Signers>(bytes);
 }
 
 /// A history that is not as its hotkey signed it is refused, and one that is gives what was written.
