@@ -90,7 +90,6 @@ class Run:
     usage: dict[str, Usage]
     decision_ms: float
     missed: int
-    void: int
 
 
 def measure(nodes: Nodes, first: int, last: int) -> Run:
@@ -121,12 +120,10 @@ def measure(nodes: Nodes, first: int, last: int) -> Run:
     validators = nodes["validator"]
     path = f"/v1/epochs?from={first + 1}&limit={epochs}"
     latencies = [one["latency_ms"] for node in validators for one in node.get(path)]
-    rounds = [one for node in validators for one in node.get("/v1/rounds")["rounds"]]
     return Run(
         usage,
         median(latency for latency in latencies if latency is not None),
         max(node.get("/v1/status")["missed"] for node in everyone),
-        sum(bool(one["validator"] and one["validator"]["void"]) for one in rounds),
     )
 
 
@@ -135,7 +132,7 @@ def show(run: Run) -> None:
         [role, *(f"{figure:.1f}" for figure in vars(usage).values())]
         for role, usage in run.usage.items()
     ]
-    print(f"deadline to certificate {run.decision_ms} ms, missed {run.missed}, void {run.void}\n")
+    print(f"deadline to certificate {run.decision_ms} ms, epochs missed {run.missed}\n")
     table(["Role", "CPU ms per epoch", "KiB in", "KiB out", "Gossip copies", "Peak MiB"], rows)
 
 
@@ -157,8 +154,11 @@ def processes(setup: Setup) -> None:
     """16 validators and 84 miners for 10 epochs of 60 s."""
     with testnet(setup.binary, LARGE, genesis_in=60) as nodes:
         run = measure(nodes, 1, 10)
+        rounds = [one for node in nodes["validator"] for one in node.get("/v1/rounds")["rounds"]]
+    void = sum(bool(one["validator"] and one["validator"]["void"]) for one in rounds)
+    print(f"void rounds {void} of {len(rounds)}, ", end="")
     show(run)
-    if run.missed or run.void:
+    if run.missed or void:
         raise BenchError("an epoch was missed or a round was void")
 
 
