@@ -101,10 +101,12 @@ def age(setup: Setup) -> None:
 
 
 def explorer(setup: Setup) -> None:
-    """CPU time of each explorer view at 256 uids and 10,000 epochs. Needs Chromium and `npm ci`."""
+    """CPU time of each explorer view at 256 uids and 10,000 epochs. Needs Chromium and 22 GB."""
     package = Path(__file__).resolve().parents[2] / "node/explorer"
     history = setup.history(64, 192, 10_000)
     with copy_of(history) as data, started(setup.binary, data, 10_000) as (node, _):
+        # A generated history has no anchors, so the node begins by making them.
+        wait_for("an idle node", node.is_idle, 300)
         arguments = [f"http://127.0.0.1:{node.port}", str(node.pid)]
         subprocess.run(["npm", "run", "--silent", "cost", *arguments], cwd=package, check=True)
 

@@ -103,6 +103,12 @@ class Node:
         """Reads the process's CPU clock, which has nanosecond resolution and leaves out workers."""
         return time.clock_gettime(~self.pid << 3 | 2)
 
+    def is_idle(self) -> bool:
+        """Watches the node for a second."""
+        before = self.cpu_seconds()
+        time.sleep(1)
+        return self.cpu_seconds() - before < 0.02
+
     def memory_mib(self, field: str = "VmRSS") -> float:
         lines = Path(f"/proc/{self.pid}/status").read_text().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith(field)) / 1024

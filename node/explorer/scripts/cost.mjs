@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 import { launchChromium } from "../tests/browser/support/chromium.mjs";
-import { pickSubjects, untilLoaded, VIEWS } from "../tests/browser/support/views.mjs";
+import { openComplete, pickSubjects, VIEWS } from "../tests/browser/support/views.mjs";
 
 const [address = "", pid = ""] = process.argv.slice(2);
 if (!URL.canParse(address) || !/^\d+$/.test(pid)) {
@@ -28,10 +28,8 @@ function threadTimes() {
 
 async function open(browser, route) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-  const page = await context.newPage();
   const before = threadTimes();
-  await page.goto(`${base}#${route}`, { waitUntil: "networkidle" });
-  await untilLoaded(page);
+  await openComplete(context, `${base}#${route}`);
   const used = [...threadTimes()].map(([thread, time]) => time - (before.get(thread) ?? 0));
   await context.close();
   return (used.reduce((sum, time) => sum + time, 0) / 1e6).toFixed(0);

@@ -3,8 +3,7 @@
 import { join, resolve } from "node:path";
 
 import { launchChromium } from "./support/chromium.mjs";
-import { APPEARANCES, contextOptions, pickSubjects, untilLoaded, VIEWS } from "./support/views.mjs";
-import { waitFor } from "./support/wait.mjs";
+import { APPEARANCES, contextOptions, openComplete, pickSubjects, VIEWS } from "./support/views.mjs";
 
 const [address = "", output] = process.argv.slice(2);
 if (!/^https?:\/\//.test(address) || !URL.canParse(address) || !output) {
@@ -19,19 +18,6 @@ async function get(path) {
   const response = await fetch(base + path);
   if (!response.ok) throw new Error(`GET ${base}${path} answered ${response.status}`);
   return response.json();
-}
-
-/** Also waits for the parts that load without a notice, such as sparklines. */
-async function openComplete(context, url) {
-  const page = await context.newPage();
-  const pending = new Set();
-  page.on("request", (request) => request.resourceType() === "fetch" && pending.add(request));
-  for (const event of ["requestfinished", "requestfailed"])
-    page.on(event, (request) => pending.delete(request));
-  await page.goto(url);
-  await untilLoaded(page);
-  await waitFor("the node's answers", () => pending.size === 0);
-  return page;
 }
 
 const subjects = await pickSubjects(get);

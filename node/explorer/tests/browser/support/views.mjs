@@ -1,5 +1,7 @@
 // The explorer's views and appearances, for the tests and the screenshots.
 
+import { waitFor } from "./wait.mjs";
+
 export const APPEARANCES = ["light", "dark"].flatMap((theme) =>
   [1440, 390].map((width) => ({ theme, width })),
 );
@@ -48,4 +50,17 @@ export function untilLoaded(page) {
   return page.waitForFunction(
     () => document.querySelector("main h1") !== null && document.querySelector("main .loading") === null,
   );
+}
+
+/** Also waits for the parts that load without a notice, such as sparklines. */
+export async function openComplete(context, url) {
+  const page = await context.newPage();
+  const pending = new Set();
+  page.on("request", (request) => request.resourceType() === "fetch" && pending.add(request));
+  for (const event of ["requestfinished", "requestfailed"])
+    page.on(event, (request) => pending.delete(request));
+  await page.goto(url);
+  await untilLoaded(page);
+  await waitFor("the node's answers", () => pending.size === 0);
+  return page;
 }
