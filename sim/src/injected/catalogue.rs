@@ -144,7 +144,7 @@ const fn restart(bug: Bug) -> Origin {
         Bug::NumbersFromZero => from("persist/src/restart.rs", OWN, 1),
         Bug::SealedLost => from("persist/src/restart.rs", OWN, 2),
         Bug::CommitMadeAnew => {
-            from("subnet/src/round/weights.rs", "this repository, 4ff3214: so it was before", 614)
+            from("subnet/src/round/weights.rs", "this repository, 4ff3214: so it was before", 336)
         }
         Bug::FirstHeightNotResumed => {
             from("subnet/src/participant.rs", "this repository, 92d3e49: so it was before", 6)
