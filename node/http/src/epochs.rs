@@ -108,7 +108,7 @@ pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError
     first_stored(1, last.next().get(), is_stored)
 }
 
-/// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was mended from
+/// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was repaired from
 /// one, holds the later epochs only, and genesis.
 pub(super) fn first_stored(
     from: u64,
