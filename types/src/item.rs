@@ -6,7 +6,7 @@ use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Epoch, ItemId, Signature, SubnetId};
 use crate::{
     Evidence, InclusionList, OutputBatch, OutputCommit, PROTOCOL_VERSION, PeerRecord, Receipt,
-    RegistryOp, TaskBatch, WeightCommit, WeightReveal, Weights, limits, proto, sign,
+    RegistryOp, TaskBatch, TaskSeed, WeightCommit, WeightReveal, Weights, limits, proto, sign,
 };
 
 /// What an item is about. The numbers are the wire's.
@@ -38,11 +38,13 @@ pub enum Kind {
     Proposal,
     /// A signed answer to a task from outside.
     Receipt,
+    /// The seed of a validator's tasks, for cross-marking.
+    TaskSeed,
 }
 
 impl Kind {
     /// Every kind, in the order of their numbers.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Weights,
         Self::WeightCommit,
         Self::WeightReveal,
@@ -56,6 +58,7 @@ impl Kind {
         Self::Vote,
         Self::Proposal,
         Self::Receipt,
+        Self::TaskSeed,
     ];
 
     /// The number on the wire.
@@ -75,6 +78,7 @@ impl Kind {
             Self::Vote => 21,
             Self::Proposal => 22,
             Self::Receipt => 23,
+            Self::TaskSeed => 24,
         }
     }
 
@@ -101,6 +105,7 @@ impl Kind {
             Self::Vote => "vote",
             Self::Proposal => "proposal",
             Self::Receipt => "receipt",
+            Self::TaskSeed => "task_seed",
         }
     }
 
@@ -133,6 +138,7 @@ pub enum Body {
     PeerRecord(PeerRecord),
     InclusionList(InclusionList),
     Receipt(Receipt),
+    TaskSeed(TaskSeed),
 }
 
 impl Body {
@@ -151,6 +157,7 @@ impl Body {
             Self::PeerRecord(_) => Kind::PeerRecord,
             Self::InclusionList(_) => Kind::InclusionList,
             Self::Receipt(_) => Kind::Receipt,
+            Self::TaskSeed(_) => Kind::TaskSeed,
         }
     }
 
@@ -170,6 +177,7 @@ impl Body {
             Self::PeerRecord(body) => body.signer.as_bytes(),
             Self::InclusionList(body) => body.signer.as_bytes(),
             Self::Receipt(body) => body.signer.as_bytes(),
+            Self::TaskSeed(body) => body.signer.as_bytes(),
         }
     }
 
@@ -184,6 +192,7 @@ impl Body {
             Self::OutputCommit(body) => Some(body.epoch),
             Self::OutputBatch(body) => Some(body.epoch),
             Self::InclusionList(body) => Some(body.epoch),
+            Self::TaskSeed(body) => Some(body.epoch),
             Self::WeightReveal(_)
             | Self::RegistryOp(_)
             | Self::Evidence(_)
@@ -205,6 +214,7 @@ impl Body {
             Self::PeerRecord(body) => body.to_bytes(),
             Self::InclusionList(body) => body.to_bytes(),
             Self::Receipt(body) => body.to_bytes(),
+            Self::TaskSeed(body) => body.to_bytes(),
         }
     }
 
@@ -226,6 +236,7 @@ impl Body {
             Kind::PeerRecord => Self::PeerRecord(Canonical::from_bytes(bytes, limit)?),
             Kind::InclusionList => Self::InclusionList(Canonical::from_bytes(bytes, limit)?),
             Kind::Receipt => Self::Receipt(Canonical::from_bytes(bytes, limit)?),
+            Kind::TaskSeed => Self::TaskSeed(Canonical::from_bytes(bytes, limit)?),
             Kind::Vote | Kind::Proposal => {
                 return Err(DecodeError::field("kind", "is never sent as an item"));
             }

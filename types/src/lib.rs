@@ -23,6 +23,7 @@
 
 pub mod agreement;
 pub mod amount;
+pub mod average;
 pub mod bundle;
 pub mod codec;
 pub mod cut;
@@ -33,6 +34,7 @@ pub mod item;
 pub mod limits;
 pub mod list;
 pub mod manifest;
+pub mod marking;
 #[cfg(feature = "simulation")]
 pub mod memo;
 pub mod merkle;
@@ -75,6 +77,7 @@ pub use list::{InclusionList, ListBody};
 pub use manifest::{
     ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec, Timing,
 };
+pub use marking::{Marking, Sheet, TaskSeed};
 pub use merkle::MerkleProof;
 pub use op::{Operation, RegistryOp};
 pub use parameters::{Change, Parameter, ParameterClass, Parameters};

@@ -1,11 +1,11 @@
 //! The subnet parameters that a revision may change, each identified by a number and stored as a
 //! 64-bit value.
 //!
-//! The number is the field number in the published `Hyperparameters`; 100 is the epoch length and 101
-//! to 108 are the phases (`docs/spec/manifest.md`).
+//! The number is the field number in the published `Hyperparameters`; 100 is the epoch length, 101
+//! to 108 are the phases, and 110 to 116 are `[marking]` (`docs/spec/manifest.md`).
 
 use crate::manifest::{ConsensusMode, Hyperparameters, Manifest, Timing, Violation};
-use crate::{Rao, proto};
+use crate::{Marking, Rao, proto};
 
 /// One parameter's new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -152,6 +152,16 @@ impl Word for u16 {
     }
 }
 
+impl Word for u32 {
+    fn to_word(self) -> u64 {
+        self.into()
+    }
+
+    fn from_word(word: u64) -> Option<Self> {
+        word.try_into().ok()
+    }
+}
+
 impl Word for i16 {
     /// Never negative in a manifest that holds to the rules.
     fn to_word(self) -> u64 {
@@ -217,6 +227,26 @@ macro_rules! parameter {
     };
 }
 
+/// A field of `[marking]`. Setting one adds the table to a subnet that has none.
+macro_rules! marking {
+    ($number:literal, $field:ident) => {
+        Parameter {
+            number: $number,
+            name: concat!("marking.", stringify!($field)),
+            class: ParameterClass::Committee,
+            read: |all| all.hyperparameters.marking.unwrap_or(Marking::OFF).$field.to_word(),
+            write: |all, word| {
+                let mut marking = all.hyperparameters.marking.unwrap_or(Marking::OFF);
+                let is_set = marking.$field.put(word);
+                if is_set {
+                    all.hyperparameters.marking = Some(marking);
+                }
+                is_set
+            },
+        }
+    };
+}
+
 impl Parameter {
     /// Every parameter, rising by number.
     pub const ALL: &[Self] = &[
@@ -275,6 +305,13 @@ impl Parameter {
         parameter!(106, "phases.propose", Committee, timing.phases.propose),
         parameter!(107, "phases.vote", Committee, timing.phases.vote),
         parameter!(108, "phases.delta", Committee, timing.phases.delta),
+        marking!(110, marks),
+        marking!(111, tolerance),
+        marking!(112, slack),
+        marking!(113, least_agreement),
+        marking!(114, warm_up),
+        marking!(115, enforce),
+        marking!(116, service_factors),
     ];
 
     /// The parameter of a number.

@@ -118,6 +118,8 @@ pub struct WeightReveal {
     pub salt: Digest,
     /// Element of the participant's task-seed chain for the commit's epoch.
     pub task_preimage: Digest,
+    /// With cross-marking, the bytes of a [`Sheet`](crate::Sheet); `entries` is then empty.
+    pub sheet: Vec<u8>,
 }
 
 impl WeightReveal {
@@ -144,6 +146,7 @@ impl Canonical for WeightReveal {
             score_root: self.score_root.as_bytes().to_vec(),
             salt: self.salt.as_bytes().to_vec(),
             task_preimage: self.task_preimage.as_bytes().to_vec(),
+            sheet: self.sheet.clone(),
         }
     }
 
@@ -158,6 +161,7 @@ impl Canonical for WeightReveal {
             score_root: codec::hash32("score_root", &proto.score_root, Digest::new)?,
             salt: codec::hash32("salt", &proto.salt, Digest::new)?,
             task_preimage: codec::hash32("task_preimage", &proto.task_preimage, Digest::new)?,
+            sheet: proto.sheet,
         })
     }
 }
@@ -314,6 +318,7 @@ mod tests {
             score_root: score_root(Vec::new()),
             salt: salt(&key, &SUBNET, SCOPE, 4),
             task_preimage: Digest::new([8; 32]),
+            sheet: Vec::new(),
         }
     }
 

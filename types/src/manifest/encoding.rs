@@ -4,7 +4,7 @@ use super::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey};
 use crate::registry::RegistrySource;
-use crate::{PROTOCOL_VERSION, Rao, TaskParams, proto};
+use crate::{Marking, PROTOCOL_VERSION, Rao, TaskParams, proto};
 
 impl Canonical for Manifest {
     type Proto = proto::Manifest;
@@ -207,6 +207,7 @@ impl Hyperparameters {
                 .liquid_alpha_consensus_mode
                 .map(ConsensusMode::number),
             registry_max_uids: self.registry_max_uids.map(u32::from),
+            marking: self.marking.as_ref().map(Marking::to_proto),
         }
     }
 
@@ -258,6 +259,7 @@ impl Hyperparameters {
             revision_delay: proto.revision_delay,
             liquid_alpha_consensus_mode: proto.liquid_alpha_consensus_mode.map(mode).transpose()?,
             registry_max_uids: proto.registry_max_uids.map(max_uids).transpose()?,
+            marking: proto.marking.map(Marking::from_proto).transpose()?,
         })
     }
 }

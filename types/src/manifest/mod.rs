@@ -5,6 +5,7 @@
 
 mod consensus_mode;
 mod encoding;
+mod marking_rules;
 mod rules;
 
 pub use consensus_mode::{ConsensusMode, UnknownConsensusMode};
@@ -14,7 +15,7 @@ use crate::codec::{Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey, SubnetId};
 use crate::registry::RegistrySource;
 use crate::sign::tagged_hash;
-use crate::{Rao, TaskParams, limits};
+use crate::{Marking, Rao, TaskParams, limits};
 
 /// What a participant does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -237,9 +238,17 @@ pub struct Hyperparameters {
     pub liquid_alpha_consensus_mode: Option<ConsensusMode>,
     /// `registry.max_uids` of the manifest file: see [`Self::registry_limit`]. It cannot be revised.
     pub registry_max_uids: Option<u16>,
+    /// The table `[marking]`; see [`Self::active_marking`].
+    pub marking: Option<Marking>,
 }
 
 impl Hyperparameters {
+    /// The parameters of cross-marking, if it is on.
+    #[must_use]
+    pub fn active_marking(&self) -> Option<Marking> {
+        self.marking.filter(|marking| marking.marks > 0)
+    }
+
     /// The most members that a snapshot of an external registry may have.
     #[must_use]
     pub fn registry_limit(&self) -> usize {
@@ -283,6 +292,7 @@ impl Default for Hyperparameters {
             revision_delay: 10,
             liquid_alpha_consensus_mode: None,
             registry_max_uids: None,
+            marking: None,
         }
     }
 }

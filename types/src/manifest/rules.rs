@@ -49,6 +49,7 @@ impl Manifest {
         self.check_spans(found);
         self.check_registration(found);
         self.check_stake(found);
+        self.check_marking(found);
     }
     fn check_head(&self, found: &mut Vec<Violation>) {
         let printable = |c: char| c.is_ascii_graphic() || c == ' ';
@@ -389,7 +390,7 @@ impl Manifest {
     }
 }
 
-fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {
+pub(super) fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {
     found.push(Violation { field: field.into(), rule: rule.into(), cure: hint.into() });
 }
 

@@ -24,6 +24,7 @@ use ganglion_types::{
 
 use crate::vectors::{self, Line};
 
+mod marking;
 mod proofs;
 mod rpc;
 mod workloads;
@@ -114,6 +115,7 @@ fn bodies() -> Vec<Body> {
         score_root: digest(2),
         salt: salt(&key(1), &SUBNET, scope, seq),
         task_preimage: digest(3),
+        sheet: Vec::new(),
     };
     let commitment = reveal.commitment(&SUBNET);
     let entries = ROW.to_vec();
@@ -323,6 +325,7 @@ fn lines() -> Vec<Line> {
     extended.hyperparameters.registry_max_uids = Some(2_500);
     let id = Digest::new(*extended.subnet_id().as_bytes());
     lines.push(line("manifest/consensus_mode_and_max_uids", &extended, Some(id)));
+    lines.extend(marking::lines());
     lines
 }
 

@@ -1,0 +1,90 @@
+//! The table `[marking]` of a manifest.
+
+use crate::codec::{self, Canonical, DecodeError};
+use crate::proto;
+
+/// The parameters of cross-marking. Fractions are in millionths.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Marking {
+    /// Other validators' tasks that each validator scores in an epoch; 0 is off.
+    pub marks: u16,
+    /// How far agreement may be below the standard.
+    pub tolerance: u32,
+    /// How far coverage may be below the standard.
+    pub slack: u32,
+    /// The lowest standard of agreement.
+    pub least_agreement: u32,
+    /// Epochs in which a new validator's factor is 1.
+    pub warm_up: u16,
+    /// Whether factors are applied, or only published.
+    pub enforce: bool,
+    /// Whether sheets may carry service factors.
+    pub service_factors: bool,
+}
+
+impl Marking {
+    /// The values that a subnet without the table reads as.
+    pub const OFF: Self = Self {
+        marks: 0,
+        tolerance: 150_000,
+        slack: 250_000,
+        least_agreement: 100_000,
+        warm_up: 64,
+        enforce: false,
+        service_factors: false,
+    };
+
+    /// The most validator permits of a subnet with marking. The ledger keeps sums for every pair.
+    pub const VALIDATORS_MAX: u16 = 128;
+
+    /// The defaults for batches of this size.
+    #[must_use]
+    pub fn for_batch(batch_size: u32) -> Self {
+        Self { marks: Self::marks_max(batch_size).min(16), ..Self::OFF }
+    }
+
+    /// The most marks: a validator scores at most a quarter more than without marking.
+    #[must_use]
+    pub fn marks_max(batch_size: u32) -> u16 {
+        u16::try_from(batch_size / 4).unwrap_or(u16::MAX)
+    }
+
+    /// The most uids whose sheet fits into a reveal.
+    #[must_use]
+    pub fn uids_max(&self, batch_size: u32) -> usize {
+        // Beside its scores, a column has a uid, three tags and a service factor.
+        const COLUMN_EXTRA: usize = 9;
+        const COLUMNS_BYTES: usize = super::SHEET_BYTES - 256;
+        let lines = usize::try_from(batch_size.saturating_add(self.marks.into()));
+        let column = lines.unwrap_or(usize::MAX).saturating_add(COLUMN_EXTRA);
+        COLUMNS_BYTES.checked_div(column).unwrap_or(0)
+    }
+}
+
+impl Canonical for Marking {
+    type Proto = proto::Marking;
+
+    fn to_proto(&self) -> proto::Marking {
+        proto::Marking {
+            marks: self.marks.into(),
+            tolerance: self.tolerance,
+            slack: self.slack,
+            least_agreement: self.least_agreement,
+            warm_up: self.warm_up.into(),
+            enforce: self.enforce,
+            service_factors: self.service_factors,
+        }
+    }
+
+    fn from_proto(proto: proto::Marking) -> Result<Self, DecodeError> {
+        Ok(Self {
+            marks: codec::u16_field("marks", proto.marks)?,
+            tolerance: proto.tolerance,
+            slack: proto.slack,
+            least_agreement: proto.least_agreement,
+            warm_up: codec::u16_field("warm_up", proto.warm_up)?,
+            enforce: proto.enforce,
+            service_factors: proto.service_factors,
+        })
+    }
+}
