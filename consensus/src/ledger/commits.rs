@@ -29,6 +29,8 @@ pub struct Commit {
     pub seed: Digest,
     /// Epoch that `seed` belongs to, before that of the commit.
     pub seed_epoch: Epoch,
+    /// The parameter `marking.marks` in the commit's epoch. Above 0, the reveal must carry a sheet.
+    pub marks: u16,
 }
 
 impl State {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use ganglion_types::{Coldkey, Rao, Uid, limits};
 
+use super::marking::{self, Assessment};
 use super::result::{EpochResult, ResultHeader, ResultRow};
 use super::split::split;
 use super::stake::sum;
@@ -41,7 +42,8 @@ pub struct Share {
     pub uid: Uid,
     /// Incentive in steps of 2^-32.
     pub mining: u64,
-    /// Dividends, or the stake that stands for them, in steps of 2^-32.
+    /// Dividends, or the stake that stands for them, in steps of 2^-32, after the factors of
+    /// cross-marking.
     pub validating: u64,
     /// Whether `validating` is 0 because the uid signed two statements about weights with one number,
     /// or did not show a row that it had committed to.
@@ -64,7 +66,9 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
     let shared = budget.get().saturating_sub(owner_part);
     let mut output = run(state, shared)?;
 
-    let payout = claims(state, &output, forfeits);
+    let assessments = marking::assess(state);
+    let mut payout = claims(state, &output, forfeits);
+    marking::withhold(&mut payout, &assessments);
     let claimed: Vec<u64> =
         payout.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
     let reached = state.supply().saturating_add(u128::from(budget.get()));
@@ -97,7 +101,9 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
     let rows: Vec<ResultRow> = state
         .participants()
         .zip(&payments)
-        .filter_map(|((uid, one), payment)| result_row(uid, one, payment, &output))
+        .filter_map(|((uid, one), payment)| {
+            result_row(uid, one, payment, &output, assessments.get(&uid).copied())
+        })
         .collect();
     pay(state, &header, payments);
 
@@ -206,6 +212,7 @@ fn result_row(
     one: &Participant,
     payment: &Payment,
     output: &EpochOutput,
+    marking: Option<Assessment>,
 ) -> Option<ResultRow> {
     let at = uid.index();
     Some(ResultRow {
@@ -224,6 +231,7 @@ fn result_row(
         server_emission: *output.server_emission.get(at)?,
         validator_emission: *output.validator_emission.get(at)?,
         emission: *output.emission.get(at)?,
+        marking,
     })
 }
 

@@ -33,6 +33,7 @@ mod external;
 mod fixture;
 mod former;
 mod hotkey_changes;
+mod marking;
 mod preflight;
 mod receipt;
 mod result;
@@ -56,6 +57,7 @@ pub use execute::{
 pub use external::External;
 pub use former::Former;
 pub use hotkey_changes::HotkeyChanges;
+pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
 pub use receipt::{Failure, Outcome, Receipt};
 pub use result::{EpochResult, ResultHeader, ResultRow};

@@ -3,6 +3,8 @@
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid, merkle, proto};
 use prost::Message as _;
 
+use super::marking::Assessment;
+
 /// The result of one epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EpochResult {
@@ -62,6 +64,8 @@ pub struct ResultRow {
     pub validator_emission: u64,
     /// As above, for both.
     pub emission: u64,
+    /// With cross-marking, a committee member's factor and its reasons.
+    pub marking: Option<Assessment>,
 }
 
 impl EpochResult {
@@ -136,6 +140,7 @@ impl ResultRow {
             validator_emission: self.validator_emission,
             emission: self.emission,
             delegated: self.delegated.get(),
+            marking: self.marking.map(Assessment::to_proto),
         }
     }
 
@@ -166,6 +171,8 @@ impl ResultRow {
             validator_emission: proto.validator_emission,
             emission: proto.emission,
             delegated: Rao::new(proto.delegated),
+            // An invalid one is dropped here, and so fails the comparison of the bytes.
+            marking: proto.marking.and_then(Assessment::from_proto),
         };
         (row.to_bytes() == bytes).then_some(row)
     }
@@ -192,6 +199,7 @@ mod tests {
             server_emission: u64::MAX,
             validator_emission: 10,
             emission: 11,
+            marking: None,
         }
     }
 

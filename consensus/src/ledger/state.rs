@@ -14,6 +14,7 @@ use super::commits::{Commit, CommitKey};
 use super::committee::{Member, committee_root};
 use super::external::External;
 use super::former::Former;
+use super::marking::MarkingRecord;
 use super::result::EpochResult;
 use super::revision::Revision;
 use crate::yuma::SparseRow;
@@ -191,6 +192,7 @@ pub struct State {
     pub(super) task_params: Option<TaskParams>,
     pub(super) revisions: BTreeMap<u64, Revision>,
     pub(super) external: Option<External>,
+    pub(super) marking: BTreeMap<Uid, MarkingRecord>,
     /// Derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
 }
@@ -259,6 +261,7 @@ impl State {
             task_params: manifest.task.params.clone(),
             revisions: BTreeMap::new(),
             external: None,
+            marking: BTreeMap::new(),
             uids: index(&slots),
             slots,
             manifest,
@@ -537,6 +540,7 @@ impl State {
     /// Clears all that was said by and about a uid: its rows and its columns.
     pub(super) fn forget(&mut self, uid: Uid) {
         self.silence(uid);
+        self.forget_marking(uid);
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
             *value = 0;
         }

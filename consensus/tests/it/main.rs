@@ -6,9 +6,12 @@ mod commit_reveal;
 mod fixture;
 mod frozen;
 mod ledger;
+mod marking;
 mod participation;
 #[path = "../reference/mod.rs"]
 mod reference;
+#[path = "../fixture/sheets.rs"]
+mod sheets;
 mod sizes;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;

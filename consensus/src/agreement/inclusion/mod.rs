@@ -180,7 +180,8 @@ pub const fn per_list(kind: Kind) -> usize {
         | Kind::InclusionList
         | Kind::Vote
         | Kind::Proposal
-        | Kind::Receipt => 0,
+        | Kind::Receipt
+        | Kind::TaskSeed => 0,
     }
 }
 

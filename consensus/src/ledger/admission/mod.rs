@@ -2,7 +2,8 @@
 //! previous cut (`docs/spec/operations.md`). An item's arrival time and sender are irrelevant.
 
 use ganglion_types::{
-    Body, Change, Coldkey, CutId, Digest, Epoch, Hotkey, Item, Kind, Rao, Role, SubnetId, Uid, seed,
+    Body, Change, Coldkey, CutId, DecodeError, Digest, Epoch, Hotkey, Item, Kind, Rao, Role,
+    SubnetId, Uid, seed,
 };
 
 use super::receipt::again;
@@ -405,6 +406,12 @@ pub enum Inadmissible {
         /// The subnet's limit.
         limit: usize,
     },
+    /// A reveal whose sheet is invalid, missing, or not expected.
+    #[error("invalid sheet: {reason}")]
+    Sheet {
+        /// The rule that it breaks.
+        reason: DecodeError,
+    },
 }
 
 impl Inadmissible {
@@ -461,6 +468,7 @@ impl Inadmissible {
             Self::LittleWork { .. } => "little_work",
             Self::NoTaskParams => "no_task_params",
             Self::RegistrySize { .. } => "registry_size",
+            Self::Sheet { .. } => "sheet",
         }
     }
 

@@ -1,6 +1,6 @@
 //! Admissibility of weight reveals.
 
-use ganglion_types::{WeightReveal, seed};
+use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 
 use super::super::commits::CommitKey;
 use super::super::state::State;
@@ -20,10 +20,39 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
     if reveal.commitment(state.subnet()) != commit.commitment {
         return Err(Inadmissible::Commitment { expected: commit.commitment });
     }
-    RowRules::since(state, uid, epoch).admit(&reveal.entries)?;
+    if commit.marks > 0 {
+        admit_sheet(state, reveal, commit.marks)
+            .map_err(|reason| Inadmissible::Sheet { reason })?;
+    } else if reveal.sheet.is_empty() {
+        RowRules::since(state, uid, epoch).admit(&reveal.entries)?;
+    } else {
+        let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
+        return Err(Inadmissible::Sheet { reason });
+    }
     // The chain is the one that the signer had then: it may have begun another since.
     if !seed::leads_to(&reveal.task_preimage, epoch, &commit.seed, commit.seed_epoch) {
         return Err(wrong_preimage(commit.seed_epoch, epoch));
+    }
+    Ok(())
+}
+
+fn admit_sheet(state: &State, reveal: &WeightReveal, marks: u16) -> Result<(), DecodeError> {
+    if !reveal.entries.is_empty() {
+        return Err(DecodeError::field(
+            "uids",
+            "must be empty, because the sheet gives the weights",
+        ));
+    }
+    if Sheet::root(&reveal.sheet) != reveal.score_root {
+        return Err(DecodeError::field("score_root", "must be the hash of the sheet"));
+    }
+    let sheet = Sheet::decode(&reveal.sheet)?;
+    let batch_size = usize::try_from(state.manifest().task.batch_size).unwrap_or(usize::MAX);
+    if sheet.own.is_some_and(|own| own.iter().len() != batch_size) {
+        return Err(DecodeError::field("own", "must have one line per task of a batch"));
+    }
+    if sheet.marks.iter().flat_map(|marks| marks.lines.iter()).count() > marks.into() {
+        return Err(DecodeError::field("marks", "must have at most marking.marks lines"));
     }
     Ok(())
 }

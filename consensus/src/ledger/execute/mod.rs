@@ -14,11 +14,12 @@ use ganglion_types::{
 use super::admission::{Inadmissible, Registration, admissible};
 use super::epoch::{self, Payout};
 use super::external::Observed;
+use super::marking::{self, Revealed};
 use super::receipt::{Failure, Outcome, Receipt};
 use super::result::EpochResult;
 use super::stake::Supply;
 use super::state::{RECENT_CUTS, State};
-use crate::yuma::YumaError;
+use crate::yuma::{SparseRow, YumaError};
 
 mod churn;
 mod evidence;
@@ -117,6 +118,9 @@ pub struct Executed {
     pub result: EpochResult,
     /// The numbers behind the payments.
     pub payout: Payout,
+    /// In a subnet with a marking table, the committee's weight vectors that Yuma ran on, ascending
+    /// by uid. Sheets do not contain them, and operations later in the epoch can change the state's.
+    pub weights: Vec<(Uid, SparseRow)>,
     /// One per item, rising by id.
     pub receipts: Vec<Receipt>,
     /// For the cut.
@@ -155,6 +159,8 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.set_weights(&inputs.weights);
     run.commit(&inputs.commits);
     run.expire();
+    run.compare_sheets(state);
+    let weights = run.state.derived_weights();
     let mut closed = epoch::close(&mut run.state, &run.forfeits).map_err(ExecuteError::Yuma)?;
     run.execute_operations(&inputs);
     run.follow(state, &inputs);
@@ -186,6 +192,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
         state: run.state,
         result: closed.result,
         payout: closed.payout,
+        weights,
         receipts: receipts.collect(),
         roots,
     })
@@ -312,6 +319,8 @@ struct Execution {
     receipts: BTreeMap<ItemId, Outcome>,
     /// Validators that are paid nothing for validating this epoch.
     forfeits: BTreeSet<Uid>,
+    /// The sheets of the epoch before, by validator.
+    sheets: BTreeMap<Uid, Revealed>,
     /// Registrations taken in this epoch, whatever paid for them.
     registered: u16,
     /// Those paid for by work.
@@ -332,6 +341,7 @@ impl Execution {
             epoch,
             receipts: BTreeMap::new(),
             forfeits: BTreeSet::new(),
+            sheets: BTreeMap::new(),
             registered: 0,
             worked: 0,
             displaced: Rao::ZERO,
@@ -355,6 +365,15 @@ impl Execution {
             self.operate(Signer::Hotkey(*hotkey), operations);
         }
         self.register(&inputs.registrations);
+    }
+
+    /// Updates the sums of cross-marking, or deletes them once it is off and no sheet is outstanding.
+    fn compare_sheets(&mut self, before: &State) {
+        if self.state.hyperparameters().active_marking().is_some() {
+            marking::compare(&mut self.state, before, &self.sheets);
+        } else if self.state.commits.values().all(|commit| commit.marks == 0) {
+            self.state.marking.clear();
+        }
     }
 
     /// Takes the snapshot of another chain's registry that `before`'s committee agrees on, if there is one.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::{Epoch, Uid, WeightReveal};
+use ganglion_types::{Epoch, Sheet, Uid, WeightReveal};
 
 use super::super::commits::CommitKey;
+use super::super::marking::Revealed;
 use super::super::receipt::Outcome;
 use super::{Execution, Statements};
 
@@ -29,16 +30,27 @@ impl Execution {
             return Outcome::Failed(failure);
         }
         // It was open before this cut, so evidence in this cut has closed it.
-        if self.state.commits.remove(&key).is_none() {
-            return Outcome::Equivocated;
-        }
+        let Some(commit) = self.state.commits.remove(&key) else { return Outcome::Equivocated };
         let row = self.state.participant(key.uid).map_or(key.epoch, |one| one.last_update);
         if key.epoch < row {
             return Outcome::Outdated { row };
         }
+        let derived = (commit.marks > 0).then(|| self.open_sheet(key, reveal, commit.marks));
+        let (entries, preimage) =
+            (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
         // Who came with the commit's cut or later cannot have been meant.
-        let (entries, preimage) = (&reveal.entries, reveal.task_preimage);
         self.set_row(key.uid, key.epoch, entries, preimage, |one| one.registered_at < key.epoch);
         Outcome::Applied
+    }
+
+    /// Returns the weights that a sheet gives, and keeps it for comparison unless it is late.
+    fn open_sheet(&mut self, key: CommitKey, reveal: &WeightReveal, marks: u16) -> Vec<(u16, u16)> {
+        // The reveal is admissible, so its sheet decodes.
+        let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();
+        let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet);
+        if key.epoch.next() == self.epoch {
+            self.sheets.insert(key.uid, Revealed { sheet, element: reveal.task_preimage, marks });
+        }
+        weights
     }
 }

@@ -26,7 +26,8 @@ impl Execution {
             let WeightCommit { signer: hotkey, commitment, seq, .. } = *one;
             let chain = self.state.participant(*uid).map(|one| (one.seed, one.seed_epoch));
             let (seed, seed_epoch) = chain.unwrap_or((Digest::ZERO, Epoch::GENESIS));
-            let commit = Commit { hotkey, commitment, seq, seed, seed_epoch };
+            let marks = self.state.hyperparameters().marking.map_or(0, |marking| marking.marks);
+            let commit = Commit { hotkey, commitment, seq, seed, seed_epoch, marks };
             self.state.commits.insert(key, commit);
             self.receipts.insert(id, Outcome::Applied);
         }

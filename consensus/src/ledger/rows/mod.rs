@@ -17,11 +17,13 @@ use ganglion_types::{
 use super::commits::{Commit, CommitKey};
 use super::external::External;
 use super::former::Former;
+use super::marking::MarkingRecord;
 use super::revision::Revision;
 use super::state::{Account, Chain, Participant, State};
 use crate::yuma::SparseRow;
 
 mod keys;
+mod marking;
 mod read;
 mod sparse;
 mod values;
@@ -62,11 +64,13 @@ pub enum Table {
     Revisions,
     /// One row with an empty key: [`External`]; none before the first snapshot, and then no stage.
     External,
+    /// By uid: [`MarkingRecord`]. It is no stage while it has no rows.
+    Marking,
 }
 
 impl Table {
     /// All tables in the order of their stages.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Chain,
         Self::Accounts,
         Self::Participants,
@@ -81,6 +85,7 @@ impl Table {
         Self::Parameters,
         Self::Revisions,
         Self::External,
+        Self::Marking,
     ];
 
     /// The number that rows are stored under.
@@ -101,6 +106,7 @@ impl Table {
             Self::Parameters => 12,
             Self::Revisions => 13,
             Self::External => 14,
+            Self::Marking => 15,
         }
     }
 
@@ -110,9 +116,13 @@ impl Table {
         Self::ALL.into_iter().find(|table| table.number() == number)
     }
 
-    /// Whether it is a stage: each is, but for that of another chain's registry where there is none.
-    pub(super) fn is_staged(self, external: bool) -> bool {
-        self != Self::External || external
+    /// The tables whose digests are the leaves of the state root. Those after [`Table::Revisions`] are
+    /// left out from the end while they have no rows, so subnets that do not use them keep their roots.
+    #[must_use]
+    pub fn staged(has_rows: impl Fn(Self) -> bool) -> Vec<Self> {
+        let mut tables = Self::ALL.to_vec();
+        while tables.pop_if(|last| *last > Self::Revisions && !has_rows(*last)).is_some() {}
+        tables
     }
 
     /// Name for people and logs.
@@ -133,6 +143,7 @@ impl Table {
             Self::Parameters => "parameters",
             Self::Revisions => "revisions",
             Self::External => "external",
+            Self::Marking => "marking",
         }
     }
 
@@ -145,7 +156,7 @@ impl Table {
             Self::Parameters if key == TASK_PARAMS => Some("task params".into()),
             Self::Chain | Self::Parameters | Self::External => show::<()>(key),
             Self::Accounts => show::<Coldkey>(key),
-            Self::Participants | Self::Weights | Self::Bonds => show::<Uid>(key),
+            Self::Participants | Self::Weights | Self::Bonds | Self::Marking => show::<Uid>(key),
             Self::Commits => show::<CommitKey>(key),
             Self::Delegations | Self::Leaving => show::<(Uid, Coldkey)>(key),
             Self::Entering => show::<(Hotkey, Coldkey)>(key),
@@ -226,6 +237,7 @@ enum Cell<'a> {
     TaskParams(&'a TaskParams),
     Revision(&'a Revision),
     External(&'a External),
+    Marking(&'a MarkingRecord),
 }
 
 impl Cell<'_> {
@@ -243,6 +255,7 @@ impl Cell<'_> {
             Self::TaskParams(value) => value.to_bytes(),
             Self::Revision(value) => value.to_bytes(),
             Self::External(value) => value.to_bytes(),
+            Self::Marking(value) => value.to_bytes(),
         }
     }
 }
@@ -324,7 +337,12 @@ impl State {
                 let row = self.external.iter();
                 Box::new(row.map(|value| (().to_key(), Cell::External(value))))
             }
+            Table::Marking => rows_of(&self.marking, Cell::Marking),
         }
+    }
+
+    pub(super) fn staged_tables(&self) -> Vec<Table> {
+        Table::staged(|table| self.table(table).next().is_some())
     }
 
     /// The whole state as rows: by table number and key, the value being canonical protobuf.
@@ -343,8 +361,7 @@ impl State {
             let leaves = self.table(table).map(|(key, value)| leaf(&key, &value.to_bytes()));
             (table.name(), merkle::root(leaves))
         };
-        let staged = |table: &Table| table.is_staged(self.external.is_some());
-        Table::ALL.into_iter().filter(staged).map(digest).collect()
+        self.staged_tables().into_iter().map(digest).collect()
     }
 
     /// The state root of a cut. The id of that cut is not in it.

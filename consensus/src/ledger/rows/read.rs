@@ -10,6 +10,7 @@ use ganglion_types::{
 use super::super::commits::{Commit, CommitKey};
 use super::super::external::External;
 use super::super::former::Former;
+use super::super::marking::MarkingRecord;
 use super::super::revision::Revision;
 use super::super::state::{Account, Chain, Participant, State, index};
 use super::keys::{CONSENSUS, Key, TASK_PARAMS};
@@ -38,6 +39,7 @@ struct Reader {
     task_params: Option<TaskParams>,
     revisions: BTreeMap<u64, Revision>,
     external: BTreeMap<(), External>,
+    marking: BTreeMap<Uid, MarkingRecord>,
 }
 
 fn put<K: Key, V: Value>(
@@ -74,6 +76,7 @@ impl Reader {
             Table::Parameters => put(&mut self.parameters, key, bytes),
             Table::Revisions => put(&mut self.revisions, key, bytes),
             Table::External => put(&mut self.external, key, bytes),
+            Table::Marking => put(&mut self.marking, key, bytes),
         }
     }
 
@@ -100,6 +103,7 @@ impl Reader {
             task_params: self.task_params,
             revisions: self.revisions,
             external: self.external.remove(&()),
+            marking: self.marking,
             uids: index(&slots),
             slots,
             manifest,
@@ -137,6 +141,7 @@ impl State {
         self.check_stake()?;
         self.check_task_params()?;
         self.check_consensus()?;
+        self.check_marking()?;
         if self.external.is_some() && !self.follows() {
             return Err(bad(Table::External, &(), "is in a subnet that keeps its own registry"));
         }
@@ -177,6 +182,16 @@ impl State {
             _ => return Ok(()),
         };
         Err(StateError::Row { table: Table::Chain, key: CONSENSUS.to_vec(), rule })
+    }
+
+    fn check_marking(&self) -> Result<(), StateError> {
+        for (uid, record) in &self.marking {
+            let mut named = record.averages.keys().chain(record.pairs.keys()).chain([uid]);
+            if named.any(|uid| self.participant(*uid).is_none()) {
+                return Err(bad(Table::Marking, uid, "names a vacant uid"));
+            }
+        }
+        Ok(())
     }
 
     fn check_participants(&self) -> Result<(), StateError> {

@@ -133,6 +133,7 @@ impl Value for Commit {
             seq: self.seq,
             seed: self.seed.as_bytes().to_vec(),
             seed_epoch: self.seed_epoch.get(),
+            marks: self.marks.into(),
         }
     }
 
@@ -143,6 +144,7 @@ impl Value for Commit {
             seq: proto.seq,
             seed: Digest::from_slice(&proto.seed)?,
             seed_epoch: Epoch::new(proto.seed_epoch),
+            marks: proto.marks.try_into().ok()?,
         })
     }
 }

@@ -7,6 +7,7 @@ use ganglion_types::{Canonical, CommitteeMembers, Cut, EpochLink, EpochProof, me
 
 use crate::fixture::{Subnet, coldkey, model};
 use crate::ledger::decide;
+use crate::sheets::{ENFORCED, Judge, MarkedSubnet, copying, honest};
 use crate::vectors::{self, Line};
 
 mod scenario;
@@ -24,7 +25,7 @@ fn rows(steps: &[Step]) -> Vec<Line> {
         Line::new(format!("row/{}", table.name()), leaf, digest.as_bytes())
     };
     // The run is one of a subnet with its own registry.
-    let tables = Table::ALL.into_iter().filter(|table| *table != Table::External);
+    let tables = Table::ALL.into_iter().filter(|table| *table < Table::External);
     tables.map(longest).collect()
 }
 
@@ -116,6 +117,29 @@ fn task_params() -> Vec<Line> {
     ]
 }
 
+/// The rows of a subnet with cross-marking and a copier, and its roots in each epoch.
+fn marking() -> Vec<Line> {
+    let mut run = MarkedSubnet::new(&[24, 22, 20, 18, 16], 9, |_| ());
+    // A stricter judge that disagrees a little, so that offset and trimming matter.
+    let strict: Judge = |seed, task, miner| {
+        honest(seed, task, miner).saturating_sub(30 + honest(seed, task + 99, miner) / 50)
+    };
+    let mut lines = Vec::new();
+    for epoch in 1..=ENFORCED + 1 {
+        let executed = run.run_to(epoch, &[honest, honest, honest, strict, copying]);
+        let (row, roots) = (executed.result.rows[3].to_bytes(), executed.roots);
+        let name = |part| format!("marking/{epoch}/{part}");
+        lines.push(Line::new(name("result"), row, roots.result_root.as_bytes()));
+        lines.push(Line::new(name("state"), Vec::new(), roots.state_root.as_bytes()));
+    }
+    for table in [Table::Commits, Table::Marking] {
+        let mut rows = run.state.rows().into_iter();
+        let (_, value) = rows.find(|((number, _), _)| *number == table.number()).unwrap();
+        lines.push(Line::new(format!("marking/row/{}", table.name()), value, &[]));
+    }
+    lines
+}
+
 fn lines() -> Vec<Line> {
     let (genesis, steps) = scenario::run();
     let mut lines = rows(&steps);
@@ -125,6 +149,7 @@ fn lines() -> Vec<Line> {
     lines.push(Line::new("genesis/cut", genesis.to_bytes(), genesis.id().as_bytes()));
     lines.extend(epochs(&steps));
     lines.extend(task_params());
+    lines.extend(marking());
     lines
 }
 

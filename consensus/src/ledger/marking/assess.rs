@@ -1,0 +1,173 @@
+//! Derives each validator's factor from the pair sums, and applies the factors to the dividends.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use ganglion_types::{Epoch, Marking, Uid};
+
+use super::super::epoch::Share;
+use super::super::split::split;
+use super::super::state::State;
+use super::{Assessment, MarkingStatus, Measure, PairSums, WHOLE, fraction, total};
+
+const MILLION: u32 = 1_000_000;
+/// The lowest standard of coverage, in millionths.
+const LEAST_COVERAGE: u32 = 800_000;
+
+/// Assesses every committee member; empty if marking is off. Inactive ones are included because
+/// their bonds can still earn.
+pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
+    let Some(rules) = state.hyperparameters().active_marking() else { return BTreeMap::new() };
+    let committee = Committee { state, active: state.active_members().collect() };
+    let agreement = committee.measures(
+        |uid| committee.medians(uid, PairSums::agreement),
+        (rules.least_agreement, rules.tolerance),
+    );
+    let coverage = committee.measures(
+        |uid| {
+            let (as_author, as_marker) = committee.medians(uid, PairSums::coverage);
+            let share = as_author.unwrap_or(WHOLE);
+            (Some(scaled(share, committee.completion(uid).into(), WHOLE.into())), as_marker)
+        },
+        (LEAST_COVERAGE, rules.slack),
+    );
+    let factor = |uid: &Uid| Some(agreement.get(uid)?.factor().min(coverage.get(uid)?.factor()));
+    let failing = committee.active.iter().filter(|(uid, _)| factor(uid) == Some(0));
+    let is_suspended =
+        total(failing.map(|(_, stake)| *stake)).saturating_mul(2) >= committee.stake();
+    let assessment = |uid: Uid| {
+        let status = committee.status(uid, &rules, is_suspended);
+        let counts = matches!(status, MarkingStatus::Observed | MarkingStatus::Enforced);
+        Some(Assessment {
+            status,
+            factor: if counts { factor(&uid)? } else { WHOLE },
+            completion: committee.completion(uid),
+            agreement: *agreement.get(&uid)?,
+            coverage: *coverage.get(&uid)?,
+        })
+    };
+    agreement.keys().filter_map(|uid| Some((*uid, assessment(*uid)?))).collect()
+}
+
+/// Multiplies each share for validating by its factor, and scales all back to their former sum.
+pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<Uid, Assessment>) {
+    if assessments.values().all(|one| one.applied_factor() == WHOLE) {
+        return;
+    }
+    let factor =
+        |share: &Share| assessments.get(&share.uid).map_or(WHOLE, Assessment::applied_factor);
+    // Shares are at most 2^32.
+    let claims: Vec<u64> =
+        shares.iter().map(|share| share.validating.saturating_mul(factor(share).into())).collect();
+    if claims.iter().all(|claim| *claim == 0) {
+        return;
+    }
+    let all = u64::try_from(total(shares.iter().map(|share| share.validating))).unwrap_or(u64::MAX);
+    for (share, part) in shares.iter_mut().zip(split(all, &claims)) {
+        share.validating = part;
+    }
+}
+
+/// A validator's values as author and as marker.
+type Sides = (Option<u16>, Option<u16>);
+
+struct Committee<'a> {
+    state: &'a State,
+    /// The stake of each active member.
+    active: BTreeMap<Uid, u64>,
+}
+
+impl Committee<'_> {
+    fn stake(&self) -> u128 {
+        total(self.active.values().copied())
+    }
+
+    fn completion(&self, uid: Uid) -> u16 {
+        self.state.marking_record(uid).map_or(WHOLE, |record| record.completion)
+    }
+
+    fn medians(&self, uid: Uid, value: fn(&PairSums) -> Option<u16>) -> Sides {
+        let pair = |author, marker| value(self.state.marking_record(author)?.pairs.get(&marker)?);
+        let over_partners = |value: &dyn Fn(Uid) -> Option<u16>| {
+            // A partner without comparisons counts in the validator's favour.
+            let rank = |partner| value(partner).map_or(u32::MAX, u32::from);
+            let partners = self.active.iter().filter(|(partner, _)| **partner != uid);
+            let ranked = partners.map(|(partner, stake)| (rank(*partner), *stake));
+            u16::try_from(median(ranked.collect())?).ok()
+        };
+        (over_partners(&|marker| pair(uid, marker)), over_partners(&|author| pair(author, uid)))
+    }
+
+    /// One measure for each member. `least` and `tolerance` are in millionths.
+    fn measures(
+        &self,
+        sides: impl Fn(Uid) -> Sides,
+        (least, tolerance): (u32, u32),
+    ) -> BTreeMap<Uid, Measure> {
+        let members = self.state.participants().filter(|(_, one)| one.is_member());
+        let mut measures: BTreeMap<Uid, Measure> = members
+            .map(|(uid, _)| {
+                let (as_author, as_marker) = sides(uid);
+                (uid, Measure { as_author, as_marker, standard: 0, floor: 0 })
+            })
+            .collect();
+        let standing = |uid| measures.get(uid).and_then(Measure::standing).unwrap_or(0);
+        let standings = self.active.iter().map(|(uid, stake)| (standing(uid), *stake));
+        let least = fraction(least.into(), MILLION.into()).unwrap_or(0);
+        let standard = median(standings.collect()).unwrap_or(0).max(least);
+        let floor = scaled(standard, MILLION.saturating_sub(tolerance), MILLION);
+        for measure in measures.values_mut() {
+            (measure.standard, measure.floor) = (standard, floor);
+        }
+        measures
+    }
+
+    fn status(&self, uid: Uid, rules: &Marking, suspended: bool) -> MarkingStatus {
+        let stake = self.active.get(&uid).copied().unwrap_or(0);
+        let since = self.state.marking_record(uid).map(|record| record.since);
+        let since = since.filter(|since| *since != Epoch::GENESIS);
+        let age =
+            since.map_or(0, |since| self.state.next_epoch().get().saturating_sub(since.get()));
+        if age < rules.warm_up.into() {
+            MarkingStatus::WarmingUp
+        } else if stake > 0 && u128::from(stake).saturating_mul(3) >= self.stake() {
+            MarkingStatus::Exempt
+        } else if suspended {
+            MarkingStatus::Suspended
+        } else if rules.enforce {
+            MarkingStatus::Enforced
+        } else {
+            MarkingStatus::Observed
+        }
+    }
+}
+
+/// `value * part / whole`, where `part` is at most `whole`.
+fn scaled(value: u16, part: u32, whole: u32) -> u16 {
+    let scaled = u64::from(value).saturating_mul(part.into()).checked_div(whole.into());
+    scaled.and_then(|scaled| scaled.try_into().ok()).unwrap_or(0)
+}
+
+/// The highest value that at least half of the stake reaches; `None` without any entry.
+fn median<T: Copy + Ord>(mut entries: Vec<(T, u64)>) -> Option<T> {
+    entries.sort_unstable_by_key(|(value, _)| Reverse(*value));
+    let all = total(entries.iter().map(|(_, stake)| *stake));
+    let mut reached = 0_u128;
+    entries.into_iter().find_map(|(value, stake)| {
+        reached = reached.saturating_add(stake.into());
+        (reached.saturating_mul(2) >= all).then_some(value)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_median_is_by_stake_and_a_tie_takes_the_higher_value() {
+        assert_eq!(median::<u16>(vec![]), None);
+        assert_eq!(median(vec![(1, 5), (9, 5)]), Some(9));
+        assert_eq!(median(vec![(1, 6), (9, 2), (7, 3)]), Some(1));
+        assert_eq!(median(vec![(1, 4), (9, 2), (7, 3)]), Some(7));
+    }
+}

@@ -1,0 +1,83 @@
+//! Cross-marking in the ledger (`docs/spec/marking.md`, "The ledger").
+//!
+//! ```text
+//! sheet ─► record: averages ─► weights ─► Yuma ─► dividends ─┐
+//!    └───► compare: pair sums ─► assess: factors ────────────┴─► withhold
+//! ```
+
+mod assess;
+mod assessment;
+mod compare;
+mod record;
+
+use ganglion_types::Uid;
+use ganglion_types::marking::{Sample, Selection};
+
+pub(super) use assess::{assess, withhold};
+pub use assessment::{Assessment, MarkingStatus, Measure};
+pub(super) use compare::{Revealed, compare};
+pub use record::{MarkingRecord, PairSums};
+
+use super::state::State;
+use crate::yuma::SparseRow;
+
+/// A fraction of 1.
+const WHOLE: u16 = u16::MAX;
+
+/// `part / whole` as a fraction of at most 1; `None` if `whole` is 0.
+fn fraction(part: u128, whole: u128) -> Option<u16> {
+    let scaled = part.saturating_mul(WHOLE.into()).checked_div(whole)?;
+    Some(u16::try_from(scaled).unwrap_or(WHOLE))
+}
+
+fn total(values: impl Iterator<Item = u64>) -> u128 {
+    values.fold(0, |sum, value| sum.saturating_add(value.into()))
+}
+
+impl State {
+    /// What cross-marking keeps about a validator.
+    #[must_use]
+    pub fn marking_record(&self, uid: Uid) -> Option<&MarkingRecord> {
+        self.marking.get(&uid)
+    }
+
+    /// The tasks that `marker` marks; empty if marking is off.
+    #[must_use]
+    pub fn tasks_to_mark(&self, marker: Uid, sample: &Sample) -> Vec<Selection> {
+        let marks = self.hyperparameters().marking.map_or(0, |marking| marking.marks);
+        self.select_marks(marker, sample, marks)
+    }
+
+    fn select_marks(&self, marker: Uid, sample: &Sample, marks: u16) -> Vec<Selection> {
+        let others = self.active_members().map(|(uid, _)| uid).filter(|uid| *uid != marker);
+        sample.select(others, marks, self.manifest.task.batch_size)
+    }
+
+    /// Uid and stake of the committee members whose weights count in the next epoch.
+    fn active_members(&self) -> impl Iterator<Item = (Uid, u64)> {
+        let (cutoff, epoch) = (self.hyperparameters().activity_cutoff, self.next_epoch().get());
+        self.participants()
+            .filter(move |(_, one)| {
+                one.is_member() && one.last_update.get().saturating_add(cutoff) >= epoch
+            })
+            .map(|(uid, one)| (uid, one.stake.get()))
+    }
+
+    /// The committee's weight vectors if any can stem from a sheet, which outlasts `marks = 0`.
+    pub(super) fn derived_weights(&self) -> Vec<(Uid, SparseRow)> {
+        if self.hyperparameters().marking.is_none() {
+            return Vec::new();
+        }
+        let members = self.participants().filter(|(_, one)| one.is_member());
+        members.map(|(uid, _)| (uid, self.weights(uid).to_vec())).collect()
+    }
+
+    /// Removes all that marking keeps about a uid.
+    pub(super) fn forget_marking(&mut self, uid: Uid) {
+        self.marking.remove(&uid);
+        for record in self.marking.values_mut() {
+            record.averages.remove(&uid);
+            record.pairs.remove(&uid);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! The rows of state table 15, and how a sheet updates a validator's averages.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
+use ganglion_types::{Epoch, Role, Sheet, Uid, average};
+
+use super::super::state::State;
+use super::{WHOLE, fraction};
+use crate::yuma::SparseRow;
+
+/// Millionths in one step of a sheet's score.
+const SCORE_STEP: u64 = 4_000;
+/// Marks with which a new pair is credited, so that one lost seed does not decide its coverage.
+const PRIOR_MARKS: u64 = 8;
+
+/// What cross-marking keeps about one validator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MarkingRecord {
+    /// The epoch of the first comparison in which it was active; genesis before that.
+    pub since: Epoch,
+    /// The moving average of the share of its own tasks that it scored, of 65535.
+    pub completion: u16,
+    /// Its moving average of each miner's score, in billionths. Zeros are not kept.
+    pub averages: BTreeMap<Uid, u32>,
+    /// Comparisons of its lines with the marks of each marker.
+    pub pairs: BTreeMap<Uid, PairSums>,
+}
+
+impl Default for MarkingRecord {
+    fn default() -> Self {
+        let (averages, pairs) = Default::default();
+        Self { since: Epoch::GENESIS, completion: WHOLE, averages, pairs }
+    }
+}
+
+/// The decaying sums of one author and one marker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PairSums {
+    /// Marks that should have been compared, in units of 1/65535.
+    pub due: u64,
+    /// Marks that were compared, in the same unit.
+    pub done: u64,
+    /// Distance of the marks from the author's lines of the same tasks, in 1/256 of a score step.
+    pub miss: u64,
+    /// Their distance from the author's lines of other tasks, in the same unit.
+    pub chance: u64,
+}
+
+impl Default for PairSums {
+    fn default() -> Self {
+        let prior = PRIOR_MARKS.saturating_mul(WHOLE.into());
+        Self { due: prior, done: prior, miss: 0, chance: 0 }
+    }
+}
+
+impl PairSums {
+    /// `1 − miss / chance`, at least 0; `None` while no comparison has shown any difference.
+    #[must_use]
+    pub fn agreement(&self) -> Option<u16> {
+        let matched = self.chance.saturating_sub(self.miss);
+        fraction(matched.into(), self.chance.max(self.miss).into())
+    }
+
+    /// `done / due`.
+    #[must_use]
+    pub fn coverage(&self) -> Option<u16> {
+        fraction(self.done.into(), self.due.into())
+    }
+}
+
+impl State {
+    /// Folds a validator's sheet of `epoch` into its averages, and returns its weight vector.
+    pub(in crate::ledger) fn apply_sheet(
+        &mut self,
+        validator: Uid,
+        epoch: Epoch,
+        sheet: &Sheet,
+    ) -> SparseRow {
+        if sheet.own.is_none() && !sheet.reset {
+            return self.weights(validator).to_vec();
+        }
+        let task = &self.manifest.task;
+        let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
+        let service = if has_service { sheet.service.as_slice() } else { &[] };
+        let scores = mean_scores(sheet, service, task.batch_size);
+        let before = self.marking.get(&validator).filter(|_| !sheet.reset);
+        let averages: BTreeMap<Uid, u32> = self
+            .participants()
+            .filter(|(_, one)| one.role == Role::Miner && one.registered_at < epoch)
+            .filter_map(|(uid, _)| {
+                let old = before.and_then(|record| record.averages.get(&uid).copied());
+                let score = scores.get(&uid).copied().unwrap_or(0);
+                let new = average::fold(old.unwrap_or(0).into(), score, task.alpha);
+                Some((uid, u32::try_from(new).ok().filter(|new| *new > 0)?))
+            })
+            .collect();
+        let entries = averages.iter().map(|(uid, value)| (uid.get(), u64::from(*value)));
+        let limit = self.hyperparameters().max_weights_limit;
+        let weights = average::weights(entries, task.score_power, limit);
+        self.marking.entry(validator).or_default().averages = averages;
+        weights
+    }
+}
+
+/// The mean score of each column in millionths, multiplied by its service factor.
+fn mean_scores(sheet: &Sheet, service: &[u8], batch_size: u32) -> BTreeMap<Uid, u64> {
+    let mut sums = vec![0_u64; sheet.miners.len()];
+    for line in sheet.own.iter().flat_map(|own| own.iter()) {
+        for (sum, score) in sums.iter_mut().zip(line).filter(|(_, score)| **score != NO_SCORE) {
+            *sum = sum.saturating_add((*score).into());
+        }
+    }
+    let services = service.iter().copied().chain(std::iter::repeat(TOP_SCORE));
+    let means = sums.into_iter().zip(services).map(|(sum, service)| {
+        let mean = sum.saturating_mul(SCORE_STEP).checked_div(batch_size.into()).unwrap_or(0);
+        mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into()).unwrap_or(0)
+    });
+    sheet.miners.iter().copied().zip(means).collect()
+}

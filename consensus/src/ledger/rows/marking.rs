@@ -1,0 +1,42 @@
+//! The rows of the table `marking`, as canonical protobuf.
+
+use ganglion_types::{Epoch, Uid, average, proto};
+
+use super::super::marking::{MarkingRecord, PairSums};
+use super::values::Value;
+
+impl Value for MarkingRecord {
+    type Proto = proto::MarkingRow;
+
+    fn to_proto(&self) -> proto::MarkingRow {
+        let pairs = self.pairs.iter().map(|(marker, sums)| {
+            let PairSums { due, done, miss, chance } = *sums;
+            proto::MarkingPair { marker: marker.get().into(), due, done, miss, chance }
+        });
+        proto::MarkingRow {
+            since: self.since.get(),
+            completion: self.completion.into(),
+            miners: self.averages.keys().map(|uid| uid.get().into()).collect(),
+            averages: self.averages.values().copied().collect(),
+            pairs: pairs.collect(),
+        }
+    }
+
+    /// Repeated, unordered or unpaired entries do not encode to the same bytes again.
+    fn from_proto(proto: proto::MarkingRow) -> Option<Self> {
+        let uid = |uid: u32| uid.try_into().ok().map(Uid::new);
+        let averages = proto.miners.into_iter().zip(proto.averages).map(|(miner, value)| {
+            (1..=average::ONE).contains(&value.into()).then_some((uid(miner)?, value))
+        });
+        let pairs = proto.pairs.into_iter().map(|pair| {
+            let proto::MarkingPair { marker, due, done, miss, chance } = pair;
+            (done <= due).then_some((uid(marker)?, PairSums { due, done, miss, chance }))
+        });
+        Some(Self {
+            since: Epoch::new(proto.since),
+            completion: proto.completion.try_into().ok()?,
+            averages: averages.collect::<Option<_>>()?,
+            pairs: pairs.collect::<Option<_>>()?,
+        })
+    }
+}
