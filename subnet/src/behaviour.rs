@@ -11,6 +11,8 @@
 //! withholder   reveal_weights    nothing: its commit is never revealed
 //! damaged      open_window       once, before the window of an epoch: another state than it had
 //! ```
+//!
+//! The behaviours that cheat on the sheet of cross-marking are in `round::marking::cheats`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,7 +23,7 @@ use ganglion_consensus::ledger::{State, Table};
 use ganglion_types::weights::max_upscale;
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, CutId, Digest, Epoch, Item, OutputBatch, Payload,
-    Proposal, TaskBatch, Vote, agreement, sign,
+    Proposal, TaskBatch, Uid, Vote, agreement, sign,
 };
 
 use crate::effect::Effect;
@@ -35,7 +37,8 @@ pub enum Behaviour {
     /// What the rules ask.
     #[default]
     Honest,
-    /// A validator that publishes what other validators last showed.
+    /// A validator that publishes what other validators last showed. With cross-marking, it invents a
+    /// sheet from their averages.
     Copier,
     /// A miner that repeats what another one answered.
     Lazy,
@@ -53,6 +56,19 @@ pub enum Behaviour {
         /// The first epoch that it closes with that state. One that begins with this epoch, or later,
         /// is whole.
         at: Epoch,
+    },
+    /// With cross-marking: a validator that scores its own tasks and guesses its marks.
+    MarkGuesser,
+    /// With cross-marking: a validator that invents the scores of half of its tasks.
+    HalfScorer,
+    /// With cross-marking: a validator that takes the most common answer for the right one.
+    MajorityVoter,
+    /// A copier whose invented marks match the invented scores of every other one of its kind.
+    Ring,
+    /// With cross-marking: a validator that omits or inverts its marks of one other validator.
+    Framer {
+        /// That validator.
+        victim: Uid,
     },
 }
 
@@ -107,6 +123,11 @@ impl fmt::Display for Behaviour {
             Self::Equivocator { from, twice } => write!(f, "equivocator@{from}:{twice}"),
             Self::Withholder => f.write_str("withholder"),
             Self::Damaged { at } => write!(f, "damaged@{at}"),
+            Self::MarkGuesser => f.write_str("mark-guesser"),
+            Self::HalfScorer => f.write_str("half-scorer"),
+            Self::MajorityVoter => f.write_str("majority-voter"),
+            Self::Ring => f.write_str("ring"),
+            Self::Framer { victim } => write!(f, "framer@{victim}"),
         }
     }
 }
@@ -114,8 +135,8 @@ impl fmt::Display for Behaviour {
 /// A text that names no behaviour.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "must be honest, copier, lazy, withholder, damaged@EPOCH or \
-     equivocator@EPOCH[:votes+proposals+weights]"
+    "must be honest, copier, lazy, withholder, mark-guesser, half-scorer, majority-voter, ring, \
+     framer@UID, damaged@EPOCH or equivocator@EPOCH[:votes+proposals+weights]"
 )]
 pub struct UnknownBehaviour;
 
@@ -128,6 +149,14 @@ impl FromStr for Behaviour {
             None if text == "copier" => Ok(Self::Copier),
             None if text == "lazy" => Ok(Self::Lazy),
             None if text == "withholder" => Ok(Self::Withholder),
+            None if text == "mark-guesser" => Ok(Self::MarkGuesser),
+            None if text == "half-scorer" => Ok(Self::HalfScorer),
+            None if text == "majority-voter" => Ok(Self::MajorityVoter),
+            None if text == "ring" => Ok(Self::Ring),
+            Some(("framer", victim)) => {
+                let victim = victim.parse().map(Uid::new).map_err(|_| UnknownBehaviour)?;
+                Ok(Self::Framer { victim })
+            }
             Some(("damaged", at)) => {
                 let at = at.parse().map(Epoch::new).map_err(|_| UnknownBehaviour)?;
                 Ok(Self::Damaged { at })
@@ -322,6 +351,11 @@ mod tests {
                 twice: Twice::of(["weights", "votes"].into_iter()).unwrap(),
             },
             Behaviour::Withholder,
+            Behaviour::MarkGuesser,
+            Behaviour::HalfScorer,
+            Behaviour::MajorityVoter,
+            Behaviour::Ring,
+            Behaviour::Framer { victim: Uid::new(3) },
             Behaviour::Damaged { at: Epoch::new(4) },
         ] {
             assert_eq!(behaviour.to_string().parse(), Ok(behaviour));

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use ganglion_consensus::agreement::{Timer as EngineTimer, TimerKind, Watermark};
 use ganglion_consensus::ledger::stages::StageDifference;
 use ganglion_consensus::ledger::{EpochResult, Receipt, State};
+use ganglion_consensus::yuma::SparseRow;
 use ganglion_types::{
-    AgreementMessage, Certificate, Cut, CutId, Epoch, EpochBundle, Fork, Hotkey, ItemId, Kind,
+    AgreementMessage, Certificate, Cut, CutId, Epoch, EpochBundle, Fork, Hotkey, ItemId, Kind, Uid,
     VoteType, proto,
 };
 
@@ -21,7 +22,7 @@ pub enum Timer {
     Genesis,
     /// Miners commit to their answers.
     Commit,
-    /// Miners send their answers.
+    /// Miners send their answers, and with cross-marking validators their seeds.
     Batches,
     /// Validators score what they have.
     Score,
@@ -76,6 +77,8 @@ pub struct Commit {
     pub result: EpochResult,
     /// What became of its operations.
     pub receipts: Vec<Receipt>,
+    /// With cross-marking, the weight vectors that counted in it.
+    pub weights: Vec<(Uid, SparseRow)>,
     /// The state after it.
     pub state: Arc<State>,
 }

@@ -116,6 +116,20 @@ pub enum Input {
         /// The wire bytes.
         bytes: Vec<u8>,
     },
+    /// Another validator's tasks were drawn again.
+    Redrawn {
+        /// The job.
+        job: JobId,
+        /// A payload with the digest of each input, or one bundle; none if the worker failed.
+        inputs: Vec<Payload>,
+    },
+    /// With cross-marking, comes before [`Input::Scored`], whose scores do not include these factors.
+    ServiceFactors {
+        /// The job that scores.
+        job: JobId,
+        /// Each miner's factor in millionths.
+        factors: Vec<(Hotkey, i64)>,
+    },
 }
 
 /// Names one job of the worker.
@@ -175,6 +189,34 @@ pub enum Job {
     },
     /// Both: what the epoch brought.
     Feedback(Box<Feedback>),
+    /// Validator, with cross-marking: draw another validator's tasks again, without publishing them.
+    Redraw {
+        /// Names the job; its secrets are kept under this name for scoring.
+        job: JobId,
+        /// That validator's seed.
+        seed: Digest,
+        /// Round within the epoch.
+        round: u32,
+        /// How many.
+        count: u32,
+        /// Whether it sent them as one bundle.
+        as_bundle: bool,
+        /// Milliseconds from now until the tasks are worthless.
+        deadline_ms: u64,
+    },
+    /// Validator, with cross-marking: as [`Job::Score`], for some of the tasks that were drawn again.
+    Mark {
+        /// Names the job.
+        job: JobId,
+        /// The job that drew the tasks.
+        made: JobId,
+        /// The positions of the tasks to score. The others get no score.
+        tasks: Vec<usize>,
+        /// Answers to the whole batch.
+        responses: Vec<Response>,
+        /// Milliseconds from now until the scores are worthless.
+        deadline_ms: u64,
+    },
 }
 
 /// Answers of one miner to one batch.

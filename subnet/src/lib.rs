@@ -53,6 +53,6 @@ pub use input::{
 };
 pub use intake::Rejection;
 pub use participant::{Config, Participant};
-pub use round_event::{Absence, RoundEvent, VoidReason};
+pub use round_event::{Absence, MarkOutcome, RoundEvent, VoidReason};
 pub use schedule::{Now, Schedule};
 pub use voting::Recovered;

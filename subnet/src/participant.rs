@@ -39,6 +39,7 @@ use crate::exchange::pool::Pool;
 use crate::exchange::reconciliation::Differences;
 use crate::input::{AskId, Channel, Input, JobId};
 use crate::round::commit_reveal::SealedRows;
+use crate::round::marking::MarkingRound;
 use crate::round::scores::Scores;
 use crate::round::seed_chain::SeedChains;
 use crate::round::tasks::Round;
@@ -90,6 +91,7 @@ pub struct Participant {
     pub(crate) connected: BTreeSet<Hotkey>,
     pub(crate) pool: Pool,
     pub(crate) round: Round,
+    pub(crate) marking: MarkingRound,
     pub(crate) scores: Scores,
     pub(crate) sealed: SealedRows,
     pub(crate) seed_chains: SeedChains,
@@ -150,6 +152,7 @@ impl Participant {
             connected: BTreeSet::new(),
             pool: Pool::default(),
             round: Round::new(),
+            marking: MarkingRound::default(),
             scores,
             sealed: sealed.unwrap_or_default(),
             seed_chains: SeedChains::default(),
@@ -210,6 +213,8 @@ impl Participant {
             Input::Forwarded { job, outputs } => self.on_forwarded(job, outputs),
             Input::Fetched { job, outputs } => self.on_fetched(job, outputs),
             Input::Scored { job, scores } => self.on_scored(job, &scores),
+            Input::Redrawn { job, inputs } => self.on_redrawn(job, &inputs),
+            Input::ServiceFactors { job, factors } => self.on_service_factors(job, factors),
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.config.oldest = epoch,
             Input::Forked(fork) => self.on_forked(*fork),
@@ -351,7 +356,10 @@ impl Participant {
                 self.open_window(self.now.mono, deadline);
             }
             Timer::Commit => self.on_commit_timer(),
-            Timer::Batches => self.send_answers(),
+            Timer::Batches => {
+                self.send_answers();
+                self.publish_task_seed();
+            }
             Timer::Score => self.score_round(),
             Timer::Weights => {
                 self.publish_weights();
@@ -382,6 +390,7 @@ impl Participant {
         self.window = opened;
         self.deadline = deadline;
         self.round = Round::with_batch_size(self.config.manifest.task.batch_size);
+        self.marking = MarkingRound::default();
         self.report_phase(Phase::Window);
         self.set_timer(Timer::Deadline, deadline);
         self.reveal_weights();
@@ -419,6 +428,7 @@ impl Participant {
     ) {
         let id = cut.id();
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let weights = executed.weights.clone();
         let state = executed.into_state(id);
         // Saved first: after a restart, the state alone would not show a swap in an external registry.
         if self.scores.follow(&self.state, &state, &items) {
@@ -456,6 +466,7 @@ impl Participant {
             rows,
             result,
             receipts,
+            weights,
             state: shared,
         })));
         self.report(report);

@@ -119,10 +119,11 @@ impl Subnet {
         };
         let (id, certificate) = (cut.id(), self.certificate(&cut));
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let weights = executed.weights.clone();
         let next = executed.into_state(id);
         let rows = next.changed_rows(state);
         let bundle = EpochBundle { cut, certificate, items };
-        Ok(Commit { bundle, id, rows, result, receipts, state: Arc::new(next) })
+        Ok(Commit { bundle, id, rows, result, receipts, weights, state: Arc::new(next) })
     }
 
     fn certificate(&self, cut: &Cut) -> Certificate {
@@ -152,6 +153,7 @@ impl Validator {
             score_root: derive("scores", self.uid.into(), epoch.get()),
             salt: derive("salt", self.uid.into(), epoch.get()),
             task_preimage: self.chain[position as usize],
+            sheet: Vec::new(),
         };
         let commitment = reveal.commitment(&subnet);
         let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get() * 2, commitment };

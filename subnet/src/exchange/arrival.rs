@@ -180,6 +180,7 @@ impl Participant {
             Body::WeightCommit(body) => member(&body.signer).is_some_and(|member| member.permit),
             Body::WeightReveal(body) => member(&body.signer).is_some(),
             Body::TaskBatch(body) => member(&body.signer).is_some_and(|member| member.permit),
+            Body::TaskSeed(body) => member(&body.signer).is_some_and(|member| member.permit),
             Body::OutputCommit(body) => {
                 member(&body.signer).is_some_and(|member| member.role == Role::Miner)
             }
@@ -231,7 +232,11 @@ impl Participant {
         self.check_round(item.body())?;
         self.round.note(signer, &item);
         match item.into_body() {
-            Body::TaskBatch(batch) => self.on_task_batch(id, &batch),
+            Body::TaskBatch(batch) => {
+                self.on_task_batch(id, &batch);
+                self.note_author_tasks(id, &batch);
+            }
+            Body::TaskSeed(seed) => self.on_task_seed(&seed),
             Body::OutputCommit(commit) => {
                 let deadline = self.window.saturating_add(self.schedule.commit_deadline);
                 self.round.committed_by(&commit, self.now.mono, deadline);
@@ -247,6 +252,7 @@ impl Participant {
             Body::TaskBatch(body) => (body.mechid, body.round),
             Body::OutputCommit(body) => (body.mechid, body.round),
             Body::OutputBatch(body) => (body.mechid, body.round),
+            Body::TaskSeed(_) if !self.is_marking() => return Err(Rejection::Inadmissible),
             _ => return Ok(()),
         };
         let task_fits = match body {

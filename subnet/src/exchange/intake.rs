@@ -132,7 +132,7 @@ impl From<&DecodeError> for Rejection {
 #[must_use]
 pub const fn size_max(kind: Kind) -> usize {
     match kind {
-        // Two packed lists of at most 4096 varints of three bytes, and the head.
+        // Two packed lists of at most 4096 varints of three bytes, or a sheet, and the head.
         Kind::Weights | Kind::WeightReveal => 26 * 1024,
         // Two rows of weights, and the pair around them.
         Kind::Evidence => 53 * 1024,
@@ -144,7 +144,8 @@ pub const fn size_max(kind: Kind) -> usize {
         | Kind::InclusionList
         | Kind::Vote
         | Kind::Proposal
-        | Kind::Receipt => 1024,
+        | Kind::Receipt
+        | Kind::TaskSeed => 1024,
     }
 }
 
@@ -238,7 +239,7 @@ pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
 #[must_use]
 pub const fn channel_of(kind: Kind) -> Option<Channel> {
     match kind {
-        Kind::TaskBatch => Some(Channel::Tasks),
+        Kind::TaskBatch | Kind::TaskSeed => Some(Channel::Tasks),
         Kind::OutputCommit | Kind::OutputBatch => Some(Channel::Outputs),
         Kind::Weights | Kind::WeightCommit | Kind::WeightReveal => Some(Channel::Weights),
         Kind::RegistryOp | Kind::Evidence => Some(Channel::Ops),

@@ -10,11 +10,11 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::ledger::admissible;
+use ganglion_consensus::ledger::{CommitKey, admissible};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::weights::{self, CommitScope};
 use ganglion_types::{
-    Body, Canonical as _, Digest, Epoch, Item, WeightCommit, WeightReveal, limits,
+    Body, Canonical as _, Digest, Epoch, Item, Sheet, WeightCommit, WeightReveal, limits,
 };
 
 use crate::effect::{Effect, Report};
@@ -82,8 +82,13 @@ impl SealedRows {
 }
 
 impl Participant {
-    /// Seals a row and publishes the commit to it.
-    pub(crate) fn commit_to(&mut self, entries: Vec<(u16, u16)>, task_preimage: Digest) {
+    /// Seals a row, or the bytes of a sheet, and publishes the commit to it.
+    pub(crate) fn commit_to(
+        &mut self,
+        entries: Vec<(u16, u16)>,
+        task_preimage: Digest,
+        sheet: Option<Vec<u8>>,
+    ) {
         let (Some(key), Some(signer)) = (self.config.key.clone(), self.me) else { return };
         let (epoch, seq) = (self.closing(), self.next_seq());
         let scope = CommitScope { epoch, mechid: 0 };
@@ -95,13 +100,22 @@ impl Participant {
             seq: self.next_seq(),
             committer: signer,
             entries,
-            score_root: weights::score_root(self.round.scored.clone()),
+            score_root: sheet
+                .as_deref()
+                .map_or_else(|| weights::score_root(self.round.scored.clone()), Sheet::root),
             salt: weights::salt(&key, &self.subnet, scope, seq),
             task_preimage,
+            sheet: sheet.unwrap_or_default(),
         };
         if injected::is(Bug::ShownEarly) {
             self.publish(Channel::Weights, Body::WeightReveal(reveal.clone()));
         }
+        // Sheets are large, so those that a cut has revealed are not written again.
+        let is_open = |epoch: &Epoch| {
+            let key = |uid| CommitKey { uid, mechid: scope.mechid, epoch: *epoch };
+            self.state.uid_of(&signer).is_some_and(|uid| self.state.commit(&key(uid)).is_some())
+        };
+        self.sealed.rows.retain(|epoch, row| row.sheet.is_empty() || is_open(epoch));
         self.sealed.seal(reveal);
         // Before the commit leaves: a row that is lost cannot be opened.
         let value = self.sealed.to_bytes();
@@ -167,6 +181,7 @@ mod tests {
             score_root: Digest::new([2; 32]),
             salt: Digest::new([3; 32]),
             task_preimage: Digest::new([4; 32]),
+            sheet: Vec::new(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Events of a task round, which let an operator find out why a score is zero.
 
-use ganglion_types::{Epoch, Hotkey};
+use ganglion_types::{Epoch, Hotkey, Uid};
 
 /// One step of a round.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +30,35 @@ pub enum RoundEvent {
     Absent(Vec<(Hotkey, Absence)>),
     /// Validator: the round moves no average.
     Void(VoidReason),
+    /// Validator, with cross-marking: what its sheet has of each author's tasks.
+    Marked(Vec<MarkOutcome>),
+}
+
+/// The result of marking one author. An author that was marked is not named: it could still change
+/// its own sheet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MarkOutcome {
+    /// The scorer was given the selected tasks.
+    Scored {
+        /// Those that it scored in time.
+        done: usize,
+        /// All of them.
+        due: usize,
+    },
+    /// The author's tasks did not arrive.
+    NoTasks,
+    /// The author's seed did not arrive.
+    NoSeed {
+        /// The author.
+        author: Uid,
+    },
+    /// The worker did not draw the tasks again in time.
+    NotDrawn,
+    /// The author's seed gives other tasks than it sent.
+    Mismatch {
+        /// The author.
+        author: Uid,
+    },
 }
 
 /// Why a validator has no answers from a miner.

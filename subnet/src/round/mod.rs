@@ -1,10 +1,11 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
 //! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
+//! `miner`, `marking`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
 
 pub mod commit_reveal;
 pub mod event;
+pub(crate) mod marking;
 mod miner;
 pub mod scores;
 pub(crate) mod seed_chain;

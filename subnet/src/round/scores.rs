@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::ledger::RowRules;
-use ganglion_types::weights::max_upscale;
-use ganglion_types::{Epoch, Hotkey, TaskSpec};
+use ganglion_types::{Epoch, Hotkey, TaskSpec, average};
 
 mod stored;
 
@@ -44,23 +43,15 @@ pub const SILENT_EPOCHS: u64 = 8;
 /// Void rounds in a row: the next one counts, whoever answered it.
 pub const VOID_ROUNDS: u32 = 8;
 
-const MILLION: u64 = 1_000_000;
-/// One in billionths.
-const ONE: u64 = 1_000_000_000;
-
 impl Scores {
     /// Folds one round's mean score, in millionths of `[0, 1]`, into a miner's average and gives the
     /// new average in billionths. Scores outside the range count as the nearest end.
     pub fn fold(&mut self, hotkey: Hotkey, score: i64, alpha: u32) -> u64 {
-        let score = u64::try_from(score).unwrap_or(0).min(MILLION);
-        let alpha = u64::from(alpha).min(MILLION);
-        let average = self.averages.entry(hotkey).or_default();
-        average.suspended &= score == 0;
-        let kept = average.value.saturating_mul(MILLION.saturating_sub(alpha)) / MILLION;
-        // 10^6 * 10^6 / 10^3 = billionths.
-        let added = alpha.saturating_mul(score) / 1_000;
-        average.value = kept.saturating_add(added).min(ONE);
-        average.value
+        let score = u64::try_from(score).unwrap_or(0);
+        let entry = self.averages.entry(hotkey).or_default();
+        entry.suspended &= score == 0;
+        entry.value = average::fold(entry.value, score, alpha);
+        entry.value
     }
 
     /// A miner's average in billionths.
@@ -130,51 +121,8 @@ impl Scores {
         task: &TaskSpec,
         limit: u16,
     ) -> Vec<(u16, u16)> {
-        let mut row: Vec<(u16, u64)> = miners
-            .iter()
-            .map(|(uid, hotkey)| (*uid, power(self.effective(hotkey), task.score_power)))
-            .filter(|entry| entry.1 > 0)
-            .collect();
-        row.sort_unstable();
-        cap(&mut row, limit);
-        let mut row = max_upscale(&row);
-        row.retain(|entry| entry.1 > 0);
-        row
-    }
-}
-
-/// `(average / 10^9) ^ power * 10^9`, rounded toward zero at each step.
-fn power(average: u64, power: u32) -> u64 {
-    (1..power).fold(average, |value, _| {
-        let wide = u128::from(value).saturating_mul(average.into());
-        let wide = wide.checked_div(ONE.into()).unwrap_or(0);
-        u64::try_from(wide).unwrap_or(u64::MAX)
-    })
-}
-
-/// Cuts weights down until none is over its share. Each pass lowers the sum, so the share falls with
-/// it; the number of passes is bounded, and a row that cannot be brought under the limit (too few
-/// entries) becomes even.
-fn cap(row: &mut [(u16, u64)], limit: u16) {
-    if limit == u16::MAX {
-        return;
-    }
-    for _ in 0..64 {
-        let sum = row.iter().fold(0u128, |sum, entry| sum.saturating_add(entry.1.into()));
-        let most = sum.saturating_mul(limit.into()) / 65_535;
-        let most = u64::try_from(most).unwrap_or(u64::MAX);
-        if row.iter().all(|entry| entry.1 <= most) {
-            return;
-        }
-        if most == 0 {
-            break;
-        }
-        for entry in row.iter_mut() {
-            entry.1 = entry.1.min(most);
-        }
-    }
-    for entry in row {
-        entry.1 = 1;
+        let averages = miners.iter().map(|(uid, hotkey)| (*uid, self.effective(hotkey)));
+        average::weights(averages, task.score_power, limit)
     }
 }
 
@@ -213,6 +161,7 @@ fn raise(row: &mut [(u16, u16)], mut lack: u64) {
 #[cfg(test)]
 mod tests {
     use ganglion_types::Uid;
+    use ganglion_types::average::ONE;
 
     use super::*;
 
@@ -250,14 +199,6 @@ mod tests {
         let miners = [(4, hotkey(2)), (2, hotkey(1)), (3, hotkey(3))];
         assert_eq!(scores.weights(&miners, &task(1), u16::MAX), [(2, 65_535), (4, 32_768)]);
         assert_eq!(scores.weights(&miners, &task(2), u16::MAX), [(2, 65_535), (4, 16_384)]);
-    }
-
-    #[test]
-    fn no_weight_is_over_its_limit() {
-        let mut row = vec![(0, 1_000_000), (1, 10), (2, 10)];
-        cap(&mut row, 32_767);
-        let sum = row.iter().fold(0u64, |sum, entry| sum + entry.1);
-        assert!(row.iter().all(|entry| entry.1 * 65_535 <= 32_767 * sum + 65_535), "{row:?}");
     }
 
     /// For a row of uid 0 among `count`.

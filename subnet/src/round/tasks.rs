@@ -6,7 +6,7 @@
 //! miner:      TaskBatch … ► answers ► OutputCommit (before the deadline) ► OutputBatch (after it)
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
@@ -35,6 +35,8 @@ pub struct Round {
     pub made: Option<Made>,
     /// Validator: commits that came in time, with their delay.
     commits: BTreeMap<Hotkey, (Digest, u64)>,
+    /// Validator: miners whose batch opened such a commit.
+    opened: BTreeSet<Hotkey>,
     /// Validator: answers to own tasks that open their commit.
     answers: BTreeMap<Hotkey, Vec<Payload>>,
     /// Validator: miners whose answers will not come, and why.
@@ -89,6 +91,7 @@ impl Round {
             kept_bytes: 0,
             made: None,
             commits: BTreeMap::new(),
+            opened: BTreeSet::new(),
             answers: BTreeMap::new(),
             absent: BTreeMap::new(),
             bundles: BTreeMap::new(),
@@ -240,6 +243,7 @@ impl Round {
             self.absent.insert(batch.signer, Absence::Mismatch);
             return;
         }
+        self.opened.insert(batch.signer);
         let ours = batch.batches.iter().find(|answers| answers.batch == made.batch);
         let outputs = ours.map(|answers| answers.outputs.as_slice()).unwrap_or_default();
         if let Some(bundle) = Payload::bundle_of(outputs) {
@@ -249,6 +253,11 @@ impl Round {
         } else {
             self.absent.insert(batch.signer, Absence::NotAnswered);
         }
+    }
+
+    /// Validator: the output root of a miner whose batch opened a commit that came in time.
+    pub(crate) fn opened_root(&self, miner: &Hotkey) -> Option<Digest> {
+        self.commits.get(miner).filter(|_| self.opened.contains(miner)).map(|(root, _)| *root)
     }
 
     /// Validator: digest and size of a miner's bundle, if that is still to be fetched.
@@ -316,10 +325,19 @@ impl Round {
     /// Validator: the answers to score, of the miners asked.
     #[must_use]
     pub fn responses(&self, miners: &[(u16, Hotkey)]) -> Vec<Response> {
+        self.responses_with(miners, &self.answers)
+    }
+
+    /// Validator: as [`Self::responses`], for the answers to any batch.
+    pub(crate) fn responses_with(
+        &self,
+        miners: &[(u16, Hotkey)],
+        answers: &BTreeMap<Hotkey, Vec<Payload>>,
+    ) -> Vec<Response> {
         miners
             .iter()
             .filter_map(|(uid, hotkey)| {
-                let outputs = self.answers.get(hotkey)?.clone();
+                let outputs = answers.get(hotkey)?.clone();
                 let latency_ms = self.commits.get(hotkey).map_or(0, |commit| commit.1);
                 let uid = ganglion_types::Uid::new(*uid);
                 Some(Response { hotkey: *hotkey, uid, outputs, latency_ms })
@@ -375,7 +393,7 @@ pub fn mean_scores(
 }
 
 /// How many gave one answer to one task.
-fn sharers(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
+pub(super) fn sharers(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
     let mut counts: BTreeMap<(usize, Digest), i64> = BTreeMap::new();
     for response in responses {
         for (at, output) in response.outputs.iter().enumerate().filter(|(_, o)| !o.is_empty()) {

@@ -21,6 +21,7 @@ impl Participant {
         let job = self.new_job();
         let count = self.config.manifest.task.batch_size;
         self.send(Effect::Work(Job::MakeTasks { job, seed, round: ROUND, count }));
+        self.start_marking(&element);
     }
 
     pub(crate) fn on_tasks_made(&mut self, job: JobId, inputs: Vec<Payload>) {
@@ -49,6 +50,7 @@ impl Participant {
         self.overhear(batch);
         // Before the deadline it exposes only its sender; it counts all the same.
         self.round.batch_from(batch);
+        self.note_author_answers(batch);
         self.fetch_bundle(batch.signer);
         self.score_if_complete();
     }
@@ -67,6 +69,7 @@ impl Participant {
     }
 
     pub(crate) fn on_fetched(&mut self, job: JobId, outputs: Vec<Payload>) {
+        self.on_marking_fetched(job, &outputs);
         self.round.fetched(job, outputs);
         self.score_if_complete();
     }
@@ -77,6 +80,7 @@ impl Participant {
         if closed && self.round.all_opened() {
             self.score_round();
         }
+        self.advance_marking();
     }
 
     pub(crate) fn score_round(&mut self) {
@@ -98,11 +102,12 @@ impl Participant {
         let due = self.window.saturating_add(self.schedule.weights);
         let deadline_ms = due.saturating_sub(self.now.mono);
         self.send(Effect::Work(Job::Score { job, made: made.job, responses, deadline_ms }));
+        self.advance_marking();
     }
 
     pub(crate) fn on_scored(&mut self, job: JobId, scores: &[(Hotkey, Vec<Option<i64>>)]) {
         if self.round.scoring != Some(job) {
-            return;
+            return self.on_marked(job, scores);
         }
         let asked = self.miners();
         let responses = self.round.responses(&asked);
@@ -121,7 +126,8 @@ impl Participant {
         };
         match &means {
             Some(means) if means.iter().any(|(_, _, score)| *score > 0) => {
-                self.scores.end_silence()
+                self.marking.reset = self.scores.is_silent();
+                self.scores.end_silence();
             }
             Some(_) => self.note_silence(),
             // A scorer that gives no score says nothing about the miners.
@@ -136,10 +142,15 @@ impl Participant {
             self.report(Report::Scored { miners: Vec::new(), void: true });
             return;
         };
-        self.round.keep_scores(&responses, scores);
+        if self.is_marking() {
+            self.keep_lines(&responses, scores);
+        } else {
+            self.round.keep_scores(&responses, scores);
+        }
         let miners = means
             .into_iter()
             .map(|(hotkey, tasks, score)| {
+                let score = self.with_service(&hotkey, score);
                 let average = self.scores.fold(hotkey, score, alpha);
                 MinerScore { hotkey, tasks, score, average }
             })

@@ -19,6 +19,9 @@ impl Participant {
         }
         let Some(task_preimage) = self.seed_element() else { return };
         let Some((uid, _)) = self.own_entry() else { return };
+        if self.is_marking() {
+            return self.commit_to_sheet(uid, task_preimage);
+        }
         let entries = if self.scores.is_silent() {
             withdrawal_row(&self.state, uid, self.scores.silent_epochs())
         } else if self.round.made.is_none() && self.round.is_unanswered() {
@@ -33,7 +36,7 @@ impl Participant {
             return;
         }
         if self.state.hyperparameters().commit_reveal_weights_enabled {
-            return self.commit_to(entries, task_preimage);
+            return self.commit_to(entries, task_preimage, None);
         }
         let body = Body::Weights(Weights {
             signer,
@@ -65,7 +68,7 @@ impl Participant {
 
     /// The row of weights to publish: our own scores, unless we copy.
     fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
-        let row = if self.config.behaviour == Behaviour::Copier {
+        let row = if matches!(self.config.behaviour, Behaviour::Copier | Behaviour::Ring) {
             self.copied_row()
         } else {
             self.scores.weights(&self.miners(), &self.config.manifest.task, rules.limit)

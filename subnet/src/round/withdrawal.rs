@@ -19,9 +19,15 @@ const MAJORITY_AFTER: u64 = 18;
 
 /// The vector with which `signer` withdraws its weights; empty if it should only abstain.
 pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> Vec<(u16, u16)> {
+    let row = should_withdraw(state, signer, silent_epochs).then(|| vacant_row(state, signer));
+    row.flatten().unwrap_or_default()
+}
+
+/// Whether enough stake abstains for `signer` to withdraw its weights.
+pub(super) fn should_withdraw(state: &State, signer: Uid, silent_epochs: u64) -> bool {
     let members = || state.participants().filter(|(_, one)| one.is_member());
     if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
-        return Vec::new();
+        return false;
     }
     let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
     let abstaining = members().filter(|(uid, one)| {
@@ -31,10 +37,7 @@ pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> 
     let stake = abstaining.fold(0u128, |sum, (_, one)| sum.saturating_add(one.stake.get().into()));
     let (part, whole) = if silent_epochs < MAJORITY_AFTER { (2, 3) } else { (1, 2) };
     let total = u128::from(state.committee_stake().get());
-    if stake.saturating_mul(whole) <= total.saturating_mul(part) {
-        return Vec::new();
-    }
-    vacant_row(state, signer).unwrap_or_default()
+    stake.saturating_mul(whole) > total.saturating_mul(part)
 }
 
 fn pays_a_miner(state: &State, validator: Uid) -> bool {

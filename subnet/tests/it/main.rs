@@ -10,6 +10,7 @@ mod divergence;
 mod epochs;
 mod joining;
 mod locks;
+mod marking;
 mod pool;
 mod reconciliation;
 mod registry;

@@ -17,7 +17,7 @@ const MIN_ALLOWED_WEIGHTS: u32 = 14;
 const CHANGE: u64 = 6;
 
 /// Coldkey `101 + at` says something about parameters.
-fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
+pub(crate) fn say(cluster: &mut Cluster, at: u8, operation: Operation) {
     let item = signed(cluster, at, operation);
     cluster.submit(usize::from(at), item.to_bytes());
 }

@@ -8,9 +8,10 @@
 //! A trailer of zeros is omitted. Earlier releases wrote none.
 
 use ganglion_consensus::ledger::{HotkeyChanges, State};
+use ganglion_types::average::ONE;
 use ganglion_types::{Epoch, Hotkey, Item};
 
-use super::{Average, ONE, Scores};
+use super::{Average, Scores};
 
 const ROW_BYTES: usize = 40;
 const TRAILER_BYTES: usize = 28;

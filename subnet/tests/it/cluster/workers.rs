@@ -24,6 +24,10 @@ pub(crate) struct Workers {
     pub(crate) without_tasks: BTreeSet<usize>,
     /// Validators whose worker gives no scores.
     pub(crate) without_scores: BTreeSet<usize>,
+    /// Validators whose worker ignores their own seed.
+    pub(crate) forging: BTreeSet<usize>,
+    /// Answers that the validators were asked to score: to their own tasks, and to others'.
+    pub(crate) scored: (usize, usize),
 }
 
 impl Workers {
@@ -45,6 +49,10 @@ impl Workers {
         };
         payloads.iter().flat_map(digits).collect()
     }
+}
+
+fn draw(seed: &Digest, count: u32) -> Vec<u8> {
+    (0..count).map(|n| seed.as_bytes()[n as usize % 32] % 10).collect()
 }
 
 fn digest(digit: u8) -> Digest {
@@ -71,8 +79,8 @@ impl Cluster {
                 (50, Input::Scored { job, scores: Vec::new() })
             }
             Job::MakeTasks { job, seed, count, .. } => {
-                let rights: Vec<u8> =
-                    (0..count).map(|n| seed.as_bytes()[n as usize % 32] % 10).collect();
+                let seed = if self.workers.forging.contains(&at) { Digest::ZERO } else { seed };
+                let rights = draw(&seed, count);
                 self.nodes[at].made.insert(job, rights.clone());
                 (30, Input::TasksMade { job, inputs: self.workers.pack(rights, bundled) })
             }
@@ -96,7 +104,25 @@ impl Cluster {
                     (80, Input::Fetched { job, outputs })
                 }
             }
+            Job::Redraw { job, seed, count, as_bundle, .. } => {
+                self.nodes[at].made.insert(job, draw(&seed, count));
+                (
+                    30,
+                    Input::Redrawn {
+                        job,
+                        inputs: self.workers.pack(draw(&seed, count), as_bundle),
+                    },
+                )
+            }
+            Job::Mark { job, made, tasks, responses, .. } => {
+                self.workers.scored.1 += tasks.len() * responses.len();
+                let rights = &self.nodes[at].made[&made];
+                let scores = responses.iter().map(|one| (one.hotkey, score(one, rights)));
+                (50, Input::Scored { job, scores: scores.collect() })
+            }
             Job::Score { job, made, responses, .. } => {
+                self.workers.scored.0 +=
+                    responses.iter().map(|one| one.outputs.len()).sum::<usize>();
                 let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
                 let scores = responses.iter().map(|one| (one.hotkey, score(one, &rights)));
                 (50, Input::Scored { job, scores: scores.collect() })

@@ -1,0 +1,116 @@
+//! The [`Behaviour`]s that cheat on a sheet. They replace real scores, so they measure what a cheat
+//! earns, and not the work that it saves.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::marking::{NO_SCORE, TOP_SCORE, quantize};
+use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Digest, Hotkey, Uid};
+
+use super::scored::ScoredBatch;
+use crate::behaviour::Behaviour;
+use crate::input::Response;
+use crate::participant::Participant;
+
+type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
+
+impl ScoredBatch {
+    /// Replaces each score, given its task and miner.
+    fn replace(&mut self, new: impl Fn(usize, Uid, u8) -> u8) {
+        for (miner, (_, scores)) in &mut self.columns {
+            let each = self.tasks.iter().zip(scores).filter(|(_, score)| **score != NO_SCORE);
+            each.for_each(|(task, score)| *score = new(*task, *miner, *score));
+        }
+    }
+
+    /// Ring: scores of 0 or 1 with the published means, which all members derive alike from the seed.
+    fn invent(&mut self, published: &BTreeMap<Uid, u8>) {
+        let seed = self.seed;
+        self.replace(|task, miner, _| {
+            let task = u64::try_from(task).unwrap_or(0).to_be_bytes();
+            let draw = tagged_hash("ring", &[seed.as_bytes(), &task, &miner.get().to_be_bytes()]);
+            let [draw, ..] = *draw.as_bytes();
+            if published.get(&miner).is_some_and(|mean| draw < *mean) { TOP_SCORE } else { 0 }
+        });
+    }
+}
+
+impl Participant {
+    /// Majority voter: 1 for the most common answer to each task, and 0 for any other.
+    pub(super) fn majority_scores(
+        &self,
+        responses: &[Response],
+        scores: &[(Hotkey, Vec<Option<i64>>)],
+    ) -> Option<Scores> {
+        if self.config.behaviour != Behaviour::MajorityVoter {
+            return None;
+        }
+        let mut majority: BTreeMap<usize, (i64, Digest)> = BTreeMap::new();
+        for ((task, answer), count) in super::super::tasks::sharers(responses) {
+            let best = majority.entry(task).or_insert((count, answer));
+            *best = (*best).max((count, answer));
+        }
+        let voted = responses.iter().filter_map(|response| {
+            let (_, real) = scores.iter().find(|(miner, _)| *miner == response.hotkey)?;
+            let each =
+                response.outputs.iter().zip(real).enumerate().map(|(task, (output, real))| {
+                    let wins = majority.get(&task).is_some_and(|best| best.1 == output.digest());
+                    real.map(|_| if wins { 1_000_000 } else { 0 })
+                });
+            Some((response.hotkey, each.collect()))
+        });
+        Some(voted.collect())
+    }
+
+    /// Changes the validator's scores as its behaviour demands.
+    pub(super) fn falsify(
+        &self,
+        own: Option<&mut ScoredBatch>,
+        marks: &mut Vec<(Uid, ScoredBatch)>,
+    ) {
+        if self.config.behaviour == Behaviour::Honest {
+            return;
+        }
+        let published = self.published_scores();
+        let guess = |_, miner, _| published.get(&miner).copied().unwrap_or(0);
+        let marked = marks.iter_mut().map(|(_, batch)| batch);
+        match self.config.behaviour {
+            Behaviour::Copier => own.into_iter().chain(marked).for_each(|one| one.replace(guess)),
+            Behaviour::MarkGuesser => marked.for_each(|batch| batch.replace(guess)),
+            Behaviour::HalfScorer => own.into_iter().for_each(|batch| {
+                let half = batch.tasks.len() / 2;
+                batch.replace(
+                    |task, miner, real| if task < half { real } else { guess(task, miner, real) },
+                );
+            }),
+            Behaviour::Ring => {
+                own.into_iter().chain(marked).for_each(|batch| batch.invent(&published))
+            }
+            // It attacks the victim's coverage and its agreement in turn.
+            Behaviour::Framer { victim } if self.closing().get().is_multiple_of(2) => {
+                marks.retain(|(author, _)| *author != victim);
+            }
+            Behaviour::Framer { victim } => {
+                for (_, batch) in marks.iter_mut().filter(|(author, _)| *author == victim) {
+                    batch.replace(|_, _, real| TOP_SCORE.saturating_sub(real));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// For each miner, the median of the validators' averages in the ledger.
+    fn published_scores(&self) -> BTreeMap<Uid, u8> {
+        let records =
+            self.state.participants().filter_map(|(uid, _)| self.state.marking_record(uid));
+        let mut all: BTreeMap<Uid, Vec<u32>> = BTreeMap::new();
+        for (miner, average) in records.flat_map(|record| &record.averages) {
+            all.entry(*miner).or_default().push(*average);
+        }
+        let median = |(miner, mut averages): (Uid, Vec<u32>)| {
+            averages.sort_unstable();
+            Some((miner, quantize((averages.get(averages.len() / 2)? / 1_000).into())))
+        };
+        all.into_iter().filter_map(median).collect()
+    }
+}

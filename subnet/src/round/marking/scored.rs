@@ -1,0 +1,105 @@
+//! Converts a worker's scores into the lines of a sheet.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::marking::{Lines, NO_SCORE, Tag, quantize, tag};
+use ganglion_types::{Digest, Hotkey, Uid};
+
+use super::super::tasks::sharers;
+use crate::input::Response;
+
+/// Answers, and each miner's scores by task.
+type Judged<'a> = (&'a [Response], &'a [(Hotkey, Vec<Option<i64>>)]);
+
+/// Scores of some tasks of one batch.
+#[derive(Debug)]
+pub(super) struct ScoredBatch {
+    pub(super) seed: Digest,
+    /// Their positions in the batch.
+    pub(super) tasks: Vec<usize>,
+    /// By miner: its tag, and one score for each of `tasks`.
+    pub(super) columns: BTreeMap<Uid, (Tag, Vec<u8>)>,
+}
+
+impl ScoredBatch {
+    /// If `is_shared`, equal answers share one score. `root` gives a miner's output root.
+    pub(super) fn new(
+        seed: Digest,
+        tasks: Vec<usize>,
+        (responses, scores): Judged<'_>,
+        is_shared: bool,
+        root: impl Fn(&Hotkey) -> Option<Digest>,
+    ) -> Self {
+        let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
+        let sharers = is_shared.then(|| sharers(responses));
+        let column = |response: &Response| {
+            let scores = scores.get(&response.hotkey)?;
+            let score = |task: &usize| {
+                let output = response.outputs.get(*task).filter(|output| !output.is_empty())?;
+                let shared = sharers.as_ref().and_then(|all| all.get(&(*task, output.digest())));
+                (*scores.get(*task)?)?.checked_div(shared.copied().unwrap_or(1)).map(quantize)
+            };
+            let scores = tasks.iter().map(|task| score(task).unwrap_or(NO_SCORE)).collect();
+            Some((response.uid, (tag(&seed, &root(&response.hotkey)?), scores)))
+        };
+        let columns = responses.iter().filter_map(column).collect();
+        Self { seed, tasks, columns }
+    }
+
+    pub(super) fn has(&self, miner: Uid) -> bool {
+        self.columns.contains_key(&miner)
+    }
+
+    fn score(&self, miner: &Uid, line: usize) -> u8 {
+        self.columns
+            .get(miner)
+            .and_then(|(_, scores)| scores.get(line))
+            .map_or(NO_SCORE, |one| *one)
+    }
+
+    /// The number of tasks with any score.
+    pub(super) fn done(&self) -> usize {
+        let is_scored =
+            |line: &usize| self.columns.keys().any(|uid| self.score(uid, *line) != NO_SCORE);
+        (0..self.tasks.len()).filter(is_scored).count()
+    }
+
+    /// Its lines with these columns; `None` if it has no miner's answers.
+    pub(super) fn lines(&self, miners: &[Uid]) -> Option<Lines> {
+        let line = |line| miners.iter().map(move |miner| self.score(miner, line));
+        let tag = |miner| self.columns.get(miner).map_or_else(Tag::default, |(tag, _)| *tag);
+        (!self.columns.is_empty()).then(|| Lines {
+            scores: (0..self.tasks.len()).flat_map(line).collect(),
+            tags: miners.iter().map(tag).collect(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::Payload;
+
+    use super::*;
+
+    #[test]
+    fn equal_answers_share_a_score_and_gaps_have_none() {
+        let response = |uid: u8, outputs: [&[u8]; 3]| Response {
+            hotkey: Hotkey::new([uid; 32]),
+            uid: Uid::new(uid.into()),
+            outputs: outputs.map(|bytes| Payload::Inline(bytes.to_vec())).into(),
+            latency_ms: 0,
+        };
+        let responses = [response(1, [b"a", b"b", b"c"]), response(2, [b"a", b"", b"d"])];
+        let scores =
+            responses.each_ref().map(|one| (one.hotkey, vec![Some(1_000_000), Some(0), None]));
+        let batch = |is_shared| {
+            let root = |_: &Hotkey| Some(Digest::ZERO);
+            ScoredBatch::new(Digest::ZERO, vec![0, 1, 2], (&responses, &scores), is_shared, root)
+        };
+        let miners = [1, 2, 3].map(Uid::new);
+        let lines = batch(true).lines(&miners).unwrap();
+        assert_eq!(lines.scores, [125, 125, 255, 0, 255, 255, 255, 255, 255]);
+        assert_eq!(batch(false).lines(&miners).unwrap().get(0), Some(&[250, 250, 255][..]));
+        assert_eq!(batch(true).done(), 2);
+    }
+}

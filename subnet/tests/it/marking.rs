@@ -1,0 +1,147 @@
+//! Cross-marking in whole subnets.
+
+use ganglion_consensus::ledger::{Assessment, MarkingStatus};
+use ganglion_subnet::{Behaviour, Channel, MarkOutcome, Rejection, RoundEvent};
+use ganglion_types::{
+    Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Marking, Operation, TaskSeed, Uid,
+};
+
+use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
+use crate::revision::say;
+
+const STAKES: [u64; 5] = [22, 21, 20, 19, 18];
+const SKILLS: [u64; 3] = [50, 70, 90];
+const ONE: u16 = u16::MAX;
+/// Number of the parameter `marking.marks`.
+const MARKS: u32 = 110;
+
+fn hidden() -> Manifest {
+    let mut manifest = manifest(&STAKES, SKILLS.len());
+    manifest.hyperparameters.commit_reveal_weights_enabled = true;
+    manifest
+}
+
+fn marking() -> Manifest {
+    let mut manifest = hidden();
+    let defaults = Marking::for_batch(manifest.task.batch_size);
+    manifest.hyperparameters.marking =
+        Some(Marking { tolerance: 10_000, warm_up: 4, enforce: true, ..defaults });
+    manifest
+}
+
+/// Runs to an epoch, and returns what it paid each uid.
+fn paid(cluster: &mut Cluster, epoch: u64) -> Vec<u64> {
+    assert!(cluster.run_to_epoch(&[0], epoch, 3 * epoch * EPOCH_MS));
+    cluster.assert_one_cut_per_epoch();
+    cluster.host(0).results[&epoch].rows.iter().map(|row| row.paid.get()).collect()
+}
+
+fn assessments(cluster: &mut Cluster, epoch: u64) -> Vec<Assessment> {
+    paid(cluster, epoch);
+    cluster.host(0).results[&epoch].rows.iter().filter_map(|row| row.marking).collect()
+}
+
+fn factors(cluster: &mut Cluster, epoch: u64) -> Vec<u16> {
+    assessments(cluster, epoch).iter().map(|one| one.factor).collect()
+}
+
+#[test]
+fn only_the_copier_is_unpaid_in_both_round_formats() {
+    for bundles in [false, true] {
+        let mut manifest = marking();
+        manifest.task.max_output_bytes = bundles.then_some(99);
+        let mut cluster =
+            Cluster::with_behaviours(1, manifest, &SKILLS, 0, &[(4, Behaviour::Copier)]);
+        assert_eq!(factors(&mut cluster, 10), [ONE, ONE, ONE, ONE, 0]);
+        let honest = assessments(&mut cluster, 10)[0];
+        assert_eq!(honest.status, MarkingStatus::Enforced);
+        assert_eq!(
+            (honest.agreement.standing(), honest.coverage.standing()),
+            (Some(ONE), Some(ONE))
+        );
+        let paid = paid(&mut cluster, 10);
+        assert!(paid[4] == 0 && paid[5] < paid[6] && paid[6] < paid[7], "{paid:?}");
+        let (own, marked) = cluster.workers.scored;
+        assert_eq!(own, 4 * marked, "marking is a quarter more work");
+    }
+}
+
+#[test]
+fn a_validator_whose_tasks_do_not_follow_from_its_seed_is_not_marked() {
+    let mut cluster = Cluster::new(2, marking(), &SKILLS, 0);
+    cluster.workers.forging = [4].into();
+    assert_eq!(factors(&mut cluster, 20), [ONE, ONE, ONE, ONE, 0]);
+    let mismatch = MarkOutcome::Mismatch { author: Uid::new(4) };
+    let reports =
+        |event: &RoundEvent| matches!(event, RoundEvent::Marked(all) if all.contains(&mismatch));
+    assert!(cluster.host(0).round_events.iter().any(reports));
+}
+
+#[test]
+fn an_outage_and_a_restart_between_commit_and_reveal_keep_the_factor() {
+    let mut cluster = Cluster::new(3, marking(), &SKILLS, 0);
+    paid(&mut cluster, 6);
+    // Its commit is in the next cut, and its sheet only on its disk.
+    let has_committed = |cluster: &Cluster| cluster.host(0).bundles.contains_key(&7);
+    assert!(cluster.run_until(2 * EPOCH_MS, has_committed));
+    cluster.kill(4);
+    cluster.start(4);
+    assert!((8..=11).all(|epoch| paid(&mut cluster, epoch)[4] > 0));
+    cluster.kill(4);
+    paid(&mut cluster, 14);
+    cluster.start(4);
+    assert!((8..=20).all(|epoch| factors(&mut cluster, epoch) == [ONE; 5]));
+    assert!(paid(&mut cluster, 20)[4] > 0);
+}
+
+#[test]
+fn silent_miners_lose_their_pay_and_no_validator_its_factor() {
+    let mut cluster = Cluster::new(4, marking(), &SKILLS, 0);
+    paid(&mut cluster, 6);
+    (5..8).for_each(|at| cluster.kill(at));
+    assert!(paid(&mut cluster, 12)[5..].iter().all(|paid| *paid > 0), "a short outage is free");
+    assert_eq!(paid(&mut cluster, 31)[5..], [0, 0, 0]);
+    cluster.start(6);
+    let paid = paid(&mut cluster, 36);
+    assert!(paid[5] == 0 && paid[6] > 0 && paid[7] == 0, "{paid:?}");
+    assert!((6..=36).all(|epoch| factors(&mut cluster, epoch) == [ONE; 5]));
+}
+
+#[test]
+fn a_revision_switches_marking_on_and_off_without_an_unpaid_epoch() {
+    let mut manifest = hidden();
+    manifest.hyperparameters.revision_delay = 2;
+    let mut cluster = Cluster::new(5, manifest, &SKILLS, 0);
+    for (revision, proposed, marks) in [(1, 1, 5), (2, 8, 0)] {
+        paid(&mut cluster, proposed);
+        let changes = vec![Change { parameter: MARKS, value: marks }];
+        say(&mut cluster, 0, Operation::Revise { effective: Epoch::new(proposed + 5), changes });
+        paid(&mut cluster, proposed + 1);
+        (0..4).for_each(|at| say(&mut cluster, at, Operation::Approve { revision }));
+    }
+    for epoch in 3..=17 {
+        assert!(paid(&mut cluster, epoch).iter().all(|paid| *paid > 0), "epoch {epoch}");
+        assert_eq!(
+            assessments(&mut cluster, epoch).len(),
+            if (6..13).contains(&epoch) { 5 } else { 0 }
+        );
+    }
+    assert!(assessments(&mut cluster, 12).iter().all(|one| one.agreement.standing() == Some(ONE)));
+    assert_eq!(cluster.state(0).marking_record(Uid::new(0)), None);
+}
+
+#[test]
+fn a_subnet_without_marking_neither_sends_nor_forwards_seeds() {
+    let mut cluster = Cluster::new(6, hidden(), &SKILLS, 0);
+    paid(&mut cluster, 2);
+    assert_eq!(
+        (cluster.workers.scored.1, cluster.host(0).rejected.get(&Rejection::Inadmissible)),
+        (0, None)
+    );
+    let (signer, state) = (cluster.nodes[1].hotkey, cluster.state(0));
+    let seed = TaskSeed { signer, epoch: state.next_epoch(), seed: Digest::ZERO };
+    let item = Item::sign(*state.subnet(), Body::TaskSeed(seed), &key(2));
+    cluster.inject(0, signer, Channel::Tasks, item.to_bytes());
+    paid(&mut cluster, 3);
+    assert_eq!(cluster.host(0).rejected.get(&Rejection::Inadmissible), Some(&1));
+}
