@@ -29,7 +29,9 @@ const FROZEN: &[(&str, &str)] = &[
     ("agreement/", "agreement_message"),
     ("manifest", "manifest"),
     ("manifest/task", "manifest"),
+    ("manifest/marking", "manifest"),
     ("task_params", "task_params"),
+    ("sheet", "sheet"),
     ("bundle_index", "bundle_index"),
     ("proof/merkle_path", "merkle_proof"),
     ("result/path", "merkle_proof"),
@@ -42,6 +44,7 @@ const FROZEN: &[(&str, &str)] = &[
     ("snapshot/chunk", "snapshot_chunk"),
     ("result/header", "result_rows"),
     ("result/row", "result_rows"),
+    ("marking/6/result", "result_rows"),
     ("request/", "request"),
     ("response/", "response"),
     ("item/peer_record", "peer_record"),
@@ -114,6 +117,7 @@ fn frozen(seeds: &mut Seeds) {
         }
     }
     put(seeds, "watermark", slots);
+    put(seeds, "sheet", crate::targets::sheet::honest_sheet());
 }
 
 /// The item for the topics it may come by, and its body by itself.

@@ -11,6 +11,7 @@ mod http;
 mod ledger;
 mod life;
 mod lists;
+pub(crate) mod sheet;
 mod text;
 mod whole;
 mod wire;
@@ -134,5 +135,6 @@ pub const TARGETS: &[Target] = &[
     // What is made of it.
     target!("yuma", "any state of a subnet, two implementations", yuma::agrees, 16 * MIB),
     target!("execute", "any items in a cut", ledger::execute, 64 * MIB),
+    target!("sheet", "the sheet in a reveal, through the ledger", sheet::sheet, DECODER),
     target!("inclusion", "any lists and cuts, a second opinion", lists::inclusion, 16 * MIB),
 ];
