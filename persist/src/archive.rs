@@ -433,10 +433,11 @@ fn take(
         return Err(refused("its execution result differs from the certified one"));
     }
     let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+    let weights = executed.weights.clone();
     let next = executed.into_state(id);
     let rows = next.changed_rows(state);
     let shared = Arc::new(next.clone());
-    let commit = Commit { bundle, id, rows, result, receipts, state: shared };
+    let commit = Commit { bundle, id, rows, result, receipts, weights, state: shared };
     store.commit_epoch(epoch_commit(&commit))?;
     Ok(Some(next))
 }

@@ -208,10 +208,19 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
     }
     let id: CutId = bundle.cut.id();
     let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+    let weights = executed.weights.clone();
     let next = executed.into_state(id);
     let rows = next.changed_rows(state);
     let state = Arc::new(next.clone());
-    store.commit_epoch(epoch_commit(&Commit { bundle, id, rows, result, receipts, state }))?;
+    store.commit_epoch(epoch_commit(&Commit {
+        bundle,
+        id,
+        rows,
+        result,
+        receipts,
+        weights,
+        state,
+    }))?;
     tracing::info!(epoch, "applied from the certificate log");
     Ok(next)
 }

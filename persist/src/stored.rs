@@ -4,19 +4,22 @@
 //! (epoch, uid)      result row of that uid
 //! (epoch, u16::MAX) header of the result
 //! (epoch, u16::MAX - 1)  per state table: number u8 | digest 32
+//! (epoch, u16::MAX - 2)  with cross-marking, per validator: uid u16 | count u16 | (uid u16 | weight u16)*
 //! ```
 //!
-//! The last two numbers are never valid uids. The digests are the inputs of the cut's state root,
+//! The last three numbers are never valid uids. The digests are the inputs of the cut's state root,
 //! so a re-executed epoch can be compared table by table long after its state rows were
-//! overwritten.
+//! overwritten. Weights that stem from sheets are stored because no item contains them.
 
 use ganglion_consensus::ledger::{State, Table};
+use ganglion_consensus::yuma::SparseRow;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::Commit;
-use ganglion_types::{Digest, Epoch};
+use ganglion_types::{Digest, Epoch, Uid};
 
 const HEADER: u16 = u16::MAX;
 const STAGES: u16 = u16::MAX - 1;
+const WEIGHTS: u16 = u16::MAX - 2;
 const STAGE_BYTES: usize = 33;
 
 /// A stored result, taken apart.
@@ -41,6 +44,7 @@ impl StoredResult {
         let header = rows.pop_if(|(uid, _)| *uid == HEADER).map(|(_, header)| header);
         let tables = rows.pop_if(|(uid, _)| *uid == STAGES).map(|(_, tables)| tables);
         let tables = tables.as_deref().map(decode_tables).unwrap_or_default();
+        rows.pop_if(|(uid, _)| *uid == WEIGHTS);
         Ok(Self { header, rows, tables })
     }
 
@@ -51,6 +55,18 @@ impl StoredResult {
     pub fn read_header(reader: &Reader, epoch: Epoch) -> Result<Option<Vec<u8>>, StoreError> {
         reader.result(epoch.get(), HEADER)
     }
+
+    /// The committee's weight vectors in an epoch with cross-marking; `None` for any other epoch, and
+    /// for one that was pruned.
+    ///
+    /// # Errors
+    /// The store failed.
+    pub fn read_weights(
+        reader: &Reader,
+        epoch: Epoch,
+    ) -> Result<Option<Vec<(Uid, SparseRow)>>, StoreError> {
+        Ok(reader.result(epoch.get(), WEIGHTS)?.as_deref().map(decode_weights))
+    }
 }
 
 /// The rows under which a decided epoch's result is stored.
@@ -58,7 +74,27 @@ pub(crate) fn result_rows(commit: &Commit) -> Vec<(u16, Vec<u8>)> {
     let rows = commit.result.rows.iter().map(|row| (row.uid.get(), row.to_bytes()));
     let tables = (STAGES, encode_tables(&commit.state));
     let header = (HEADER, commit.result.header.to_bytes());
-    rows.chain([tables, header]).collect()
+    let weights = (!commit.weights.is_empty()).then(|| (WEIGHTS, encode_weights(&commit.weights)));
+    rows.chain(weights).chain([tables, header]).collect()
+}
+
+/// At most 256 vectors of 4,096 entries, which is half of the largest stored value.
+fn encode_weights(vectors: &[(Uid, SparseRow)]) -> Vec<u8> {
+    let pairs = vectors.iter().flat_map(|(uid, entries)| {
+        let count = u16::try_from(entries.len()).unwrap_or(u16::MAX);
+        std::iter::once((uid.get(), count)).chain(entries.iter().copied())
+    });
+    pairs.flat_map(|(first, second)| [first, second]).flat_map(u16::to_be_bytes).collect()
+}
+
+fn decode_weights(bytes: &[u8]) -> Vec<(Uid, SparseRow)> {
+    let pair = |&[a, b, c, d]: &[u8; 4]| (u16::from_be_bytes([a, b]), u16::from_be_bytes([c, d]));
+    let mut pairs = bytes.as_chunks().0.iter().map(pair);
+    let mut vectors = Vec::new();
+    while let Some((uid, count)) = pairs.next() {
+        vectors.push((Uid::new(uid), pairs.by_ref().take(count.into()).collect()));
+    }
+    vectors
 }
 
 fn encode_tables(state: &State) -> Vec<u8> {
@@ -74,4 +110,17 @@ fn encode_tables(state: &State) -> Vec<u8> {
 fn decode_tables(bytes: &[u8]) -> Vec<(u8, Digest)> {
     let (stages, []) = bytes.as_chunks::<STAGE_BYTES>() else { return Vec::new() };
     stages.iter().map(|[number, digest @ ..]| (*number, Digest::new(*digest))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weight_vectors_round_trip_in_the_specified_layout() {
+        let vectors = [(Uid::new(1), vec![]), (Uid::new(258), vec![(3, 65_535), (4, 7)])];
+        let bytes = encode_weights(&vectors);
+        assert_eq!(bytes, [0, 1, 0, 0, 1, 2, 0, 2, 0, 3, 255, 255, 0, 4, 0, 7]);
+        assert_eq!(decode_weights(&bytes), vectors);
+    }
 }

@@ -183,6 +183,12 @@ pub(super) fn counted_rows(
             search.take(&bundle);
         }
     }
+    // A reveal with a sheet has no entries: the ledger derived them.
+    for (uid, entries) in StoredResult::read_weights(reader, epoch)?.unwrap_or_default() {
+        if let Some((_, row)) = search.rows.get_mut(&uid) {
+            row.entries = entries;
+        }
+    }
     Ok(search.rows.into_iter().map(|(uid, (_, row))| (uid, row)).collect())
 }
 

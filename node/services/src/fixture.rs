@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{State, execute};
+use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure, ResultRow, State, execute};
 use ganglion_subnet::{Certified, Commit};
 use ganglion_types::sign::hotkey_of;
 use ganglion_types::{
     Certificate, Coldkey, Cut, Digest, EpochBundle, GenesisParticipant, Hotkey, Hyperparameters,
-    Item, Manifest, Phases, Rao, RegistrySource, Role, Round, TaskSpec, seed,
+    Item, Manifest, Phases, Rao, RegistrySource, Role, Round, TaskSpec, Uid, seed,
 };
 
 pub fn key(number: u8) -> SigningKey {
@@ -86,12 +86,14 @@ pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
     let certificate =
         Certificate { epoch: cut.epoch, round: Round::new(0), cut: id, signatures: Vec::new() };
     let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+    let weights = executed.weights.clone();
     Commit {
         bundle: EpochBundle { cut, certificate, items },
         id,
         rows: Vec::new(),
         result,
         receipts,
+        weights,
         state: Arc::new(executed.into_state(id)),
     }
 }
@@ -107,5 +109,41 @@ pub fn certified(commit: &Commit, latency_ms: Option<u64>) -> Certified {
         state: Arc::clone(&commit.state),
         result: Arc::new(commit.result.clone()),
         receipts: commit.receipts.clone(),
+    }
+}
+
+/// The row of a miner with all of the incentive and no payment.
+pub fn result_row(uid: u16) -> ResultRow {
+    ResultRow {
+        uid: Uid::new(uid),
+        hotkey: Hotkey::new([1; 32]),
+        coldkey: Coldkey::new([2; 32]),
+        paid: Rao::ZERO,
+        delegated: Rao::ZERO,
+        consensus: 0,
+        incentive: 65_535,
+        dividends: 0,
+        validator_trust: 0,
+        stake_weight: 0,
+        validator_permit: false,
+        active: true,
+        server_emission: 0,
+        validator_emission: 0,
+        emission: 0,
+        marking: None,
+    }
+}
+
+/// An enforced assessment with full coverage. Agreement has standard 50,000 and floor 40,000.
+pub fn assessment(agreement: u16) -> Assessment {
+    let one = u16::MAX;
+    let agreement =
+        Measure { as_author: None, as_marker: Some(agreement), standard: 50_000, floor: 40_000 };
+    Assessment {
+        status: MarkingStatus::Enforced,
+        factor: agreement.factor(),
+        completion: one,
+        agreement,
+        coverage: Measure { as_author: Some(one), as_marker: None, standard: one, floor: 49_151 },
     }
 }

@@ -52,10 +52,11 @@ fn close(state: &State, seeds: &[Vec<Digest>]) -> Commit {
     let id = cut.id();
     let certificate = certificate(&cut, state, Round::new(1), VoteType::Precommit);
     let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+    let counted = executed.weights.clone();
     let next = executed.into_state(id);
     let rows = next.changed_rows(state);
     let bundle = EpochBundle { cut, certificate, items };
-    Commit { bundle, id, rows, result, receipts, state: Arc::new(next) }
+    Commit { bundle, id, rows, result, receipts, weights: counted, state: Arc::new(next) }
 }
 
 /// How a node lived.

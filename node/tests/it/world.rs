@@ -145,6 +145,7 @@ impl Chain {
         let id = cut.id();
         let certificate = certificate(&cut, &state, Round::new(1), VoteType::Precommit);
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let counted = executed.weights.clone();
         let next = executed.into_state(id);
         let bundle = EpochBundle { cut, certificate, items };
         let mut changed = next.changed_rows(&state);
@@ -162,6 +163,7 @@ impl Chain {
             rows: changed,
             result: result.clone(),
             receipts: receipts.clone(),
+            weights: counted,
             state: Arc::clone(&state),
         };
         self.store.commit_epoch(ganglion_persist::epoch_commit(&commit)).unwrap();

@@ -179,13 +179,14 @@ fn lived() -> Store {
         let signatures = vec![(sign::hotkey_of(&key()), sign::sign(&key(), &hash))];
         let certificate = Certificate { epoch, round, cut: id, signatures };
         let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
+        let weights = executed.weights.clone();
         let next = executed.into_state(id);
         if epoch.get() == KEPT {
             keep(store.reader().snapshots(), &next, &cut, &certificate);
         }
         let (rows, after) = (next.changed_rows(&state), Arc::new(next.clone()));
         let bundle = EpochBundle { cut, certificate, items: Vec::new() };
-        let commit = Commit { bundle, id, rows, result, receipts, state: after };
+        let commit = Commit { bundle, id, rows, result, receipts, weights, state: after };
         store.commit_epoch(epoch_commit(&commit)).unwrap();
         state = next;
     }
