@@ -36,7 +36,8 @@ pub struct RoundReport {
 pub struct RoundProblem {
     /// `late`, `too_large`, `exception`, `loading`, `worker_down`, `wrong_task`, `no_worker`,
     /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_incentive`,
-    /// `no_tasks`, `no_answers`, `scorer_failed` or `scorer_slow`. Later versions may add causes.
+    /// `no_tasks`, `no_answers`, `scorer_failed`, `scorer_slow` or `not_marked`. Later versions may add
+    /// causes.
     pub cause: String,
     /// Human-readable cause and hint.
     pub message: String,
@@ -70,6 +71,9 @@ pub struct ValidatorRound {
     pub tasks: u32,
     /// Tasks that the scorer gave at least one score for.
     pub scored_tasks: u32,
+    /// With cross-marking, other validators' tasks that it scored.
+    #[serde(default)]
+    pub marks: u32,
     /// Whether the round was void and left all averages unchanged.
     pub void: bool,
     /// Every miner, by uid.

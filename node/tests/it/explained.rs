@@ -119,6 +119,7 @@ fn hidden(world: &World, number: u8, epoch: u64, entries: &[(u16, u16)]) -> [Ite
         score_root: score_root(Vec::new()),
         salt: salt(&hot(number), &subnet, CommitScope { epoch, mechid: 0 }, seq),
         task_preimage: seed::element(&chain(number), seq).unwrap(),
+        sheet: Vec::new(),
     };
     let commitment = reveal.commitment(&subnet);
     let commit = WeightCommit { signer, mechid: 0, epoch, seq, commitment };

@@ -378,11 +378,12 @@ fn stored_stages(
                 }
                 rows.extend(page);
             }
-            // No stage where there is no such registry.
-            if table != Table::External || !rows.is_empty() {
-                found.push(Stage { number: table.number().into(), rows });
-            }
+            found.push(Stage { number: table.number().into(), rows });
         }
+        let has_rows = |table: Table| {
+            found.iter().any(|one| one.number == u32::from(table.number()) && !one.rows.is_empty())
+        };
+        found.truncate(Table::staged(has_rows).len());
     }
     if let Some(header) = &result.header {
         let rows = result.rows.iter().cloned().map(|(uid, row)| (uid.to_be_bytes().to_vec(), row));

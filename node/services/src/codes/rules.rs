@@ -57,6 +57,7 @@ pub const fn inadmissible(rule: &Inadmissible) -> Code {
         Inadmissible::SeedTail { .. } => Code::RULE_SEED_TAIL,
         Inadmissible::StaleWork { .. } => Code::RULE_STALE_WORK,
         Inadmissible::LittleWork { .. } => Code::RULE_LITTLE_WORK,
+        Inadmissible::Sheet { .. } => Code::RULE_SHEET,
     }
 }
 

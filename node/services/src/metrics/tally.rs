@@ -100,6 +100,7 @@ mod tests {
             score_root: Digest::ZERO,
             salt: weights::salt(&key(number), state.subnet(), scope, epoch),
             task_preimage: element(number, epoch),
+            sheet: Vec::new(),
         }
     }
 

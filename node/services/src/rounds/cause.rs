@@ -38,6 +38,7 @@ causes! {
     NoAnswers "no_answers",
     ScorerFailed "scorer_failed",
     ScorerSlow "scorer_slow",
+    NotMarked "not_marked",
 }
 
 impl Cause {

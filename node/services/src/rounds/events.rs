@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ganglion_api::params_json;
-use ganglion_subnet::{Absence, MinerScore, RoundEvent, Schedule, VoidReason};
+use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent, Schedule, VoidReason};
 use ganglion_types::{Epoch, Role};
 use ganglion_worker as worker;
 use ganglion_worker::NextRound;
@@ -62,6 +62,9 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
             }
         }),
         RoundEvent::Void(reason) => update(view, |round| void(round, reason)),
+        RoundEvent::Marked(outcomes) => update(view, |round| {
+            outcomes.into_iter().for_each(|outcome| marked(round, outcome));
+        }),
     }
 }
 
@@ -123,6 +126,37 @@ fn void(round: &mut Round, reason: VoidReason) {
         }
     };
     round.problem(cause, message.into());
+}
+
+fn marked(round: &mut Round, outcome: MarkOutcome) {
+    let message = match outcome {
+        MarkOutcome::Scored { done, due } => {
+            round.validated.marks += u32::try_from(done).unwrap_or(0);
+            if done == due || round.validated.void {
+                return;
+            }
+            format!(
+                "only {done} of {due} selected tasks of another validator were marked: it got no \
+                 answers, or this scorer is too slow"
+            )
+        }
+        // The ledger expects no marks for a validator without tasks.
+        MarkOutcome::NoTasks => return,
+        MarkOutcome::NoSeed { author } => format!(
+            "uid {author} was not marked: its seed did not arrive. If this happens with all \
+             validators, check this node's connection"
+        ),
+        MarkOutcome::NotDrawn => {
+            "another validator was not marked: make_task did not draw its tasks again in time"
+                .into()
+        }
+        MarkOutcome::Mismatch { author } => format!(
+            "uid {author} was not marked: its seed gives other tasks than it sent. If this happens \
+             with all validators, check that this worker has their version, and that make_task \
+             depends only on its parameters"
+        ),
+    };
+    round.problem(Cause::NotMarked, message);
 }
 
 /// Takes a validator's mean scores.

@@ -173,11 +173,12 @@ impl Round {
                 format!("{} tasks sent, not scored yet", self.validated.tasks)
             }
             Some(Role::Validator) => {
-                let ValidatorRound { tasks, scored_tasks, void, .. } = self.validated;
+                let ValidatorRound { tasks, scored_tasks, marks, void, .. } = self.validated;
                 let answered = self.miners.values().filter(|miner| miner.answered > 0).count();
                 let (miners, void) = (self.miners.len(), if void { "; void" } else { "" });
+                let marks = if marks > 0 { format!(", {marks} marked") } else { String::new() };
                 format!(
-                    "{answered} of {miners} miners answered, {scored_tasks} of {tasks} tasks scored{void}"
+                    "{answered} of {miners} miners answered, {scored_tasks} of {tasks} tasks scored{marks}{void}"
                 )
             }
             None => "not registered".into(),

@@ -81,6 +81,8 @@ area! { RULES "Ledger rules"
         "Use the hotkey that signed the commit.";
     RULE_COMMITMENT "rule-commitment" "The reveal does not match the commitment."
         "Reveal the weights, score root and salt that the commit was computed from.";
+    RULE_SHEET "rule-sheet" "The reveal's score sheet is invalid or missing, or the subnet has no cross-marking."
+        "Run the current release of `ganglion`; the validator forfeits that epoch's dividend and nothing more.";
     RULE_EVIDENCE_EPOCH "rule-evidence-epoch" "The evidence is for an epoch that is too old or in the future."
         "Submit evidence within the unbonding period: `ganglion subnet parameters` shows unbonding_epochs.";
     RULE_NOT_SLASHABLE "rule-not-slashable" "The evidence is against a hotkey with nothing at stake."
