@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::types::Amount;
+use super::types::{Amount, MarkingReport};
 
 /// Plain-text explanation of an epoch's rewards.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -29,6 +29,9 @@ pub struct ExplainedRow {
     pub paid_rao: Amount,
     /// Explanation of the amount.
     pub text: String,
+    /// With cross-marking, a committee member's factor and measures.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub marking: Option<MarkingReport>,
 }
 
 impl Explanation {

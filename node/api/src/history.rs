@@ -46,6 +46,9 @@ pub struct HistoryPoint {
     pub rank: Option<u16>,
     /// Stake after the epoch; null if the participant was not on the committee.
     pub stake_rao: Option<Amount>,
+    /// With cross-marking, a committee member's factor, whether applied or only published.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub factor: Option<u16>,
 }
 
 /// `GET /v1/history`.

@@ -11,6 +11,9 @@ mod client;
 mod explanation;
 pub mod history;
 mod ledger;
+mod marking;
+#[cfg(feature = "consensus")]
+mod marking_reason;
 mod miners;
 mod registry;
 mod revisions;
@@ -25,6 +28,7 @@ pub mod types;
 pub use client::{ApiError, Client, reachable};
 pub use explanation::{ExplainedRow, Explanation};
 pub use ledger::Ledger;
+pub use marking::show_fraction;
 pub use miners::AskMiners;
 pub use registry::Seen;
 pub use task_params::params_json;

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 pub use super::accounts::{Account, Delegation, Unbonding, Waiting};
 pub use super::amount::Amount;
 pub use super::anchors::{AnchorEntry, AnchorFound, WitnessSeen};
+pub use super::marking::{MarkingMeasure, MarkingReport};
 pub use super::registry::{RegistryPoint, RegistryView};
 pub use super::revisions::{Approver, ChangeRow, InForce, ParameterRow, RevisionRow, Revisions};
 pub use super::stages::{
@@ -246,6 +247,10 @@ pub struct MetagraphRow {
     pub immune_until: u64,
     /// Nonce of the hotkey's next operation.
     pub nonce: u64,
+    /// With cross-marking, a committee member's factor in the last epoch.
+    /// `dividends` is the value before it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub marking: Option<MarkingReport>,
 }
 
 impl MetagraphRow {
@@ -347,6 +352,9 @@ pub struct ResultRow {
     pub stake_weight: u16,
     pub validator_permit: bool,
     pub active: bool,
+    /// With cross-marking, a committee member's factor. `dividends` is the value before it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub marking: Option<MarkingReport>,
 }
 
 /// A validator's weight vector.

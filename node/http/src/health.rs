@@ -8,7 +8,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use ganglion_api::rounds::RoundProblem;
-use ganglion_api::types::Ready;
+use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
@@ -213,7 +213,15 @@ fn warnings(now: &Snapshot) -> Vec<String> {
         warnings
             .push(format!("{many} epochs were missed since the node started, the last was {last}"));
     }
+    warnings.extend(marking_warning(now));
     warnings
+}
+
+/// Warns a validator that is near or below a floor, whether or not its factor is applied yet.
+fn marking_warning(now: &Snapshot) -> Option<String> {
+    let own = now.result.as_ref()?.rows.iter().find(|row| row.hotkey == now.hotkey)?;
+    let report = Some(MarkingReport::from(own.marking?)).filter(MarkingReport::has_low_headroom)?;
+    Some(format!("cross-marking of uid {}: {}", own.uid, report.reason.trim_end_matches('.')))
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ mod error;
 mod guard;
 mod health;
 mod listen;
+mod payments;
 mod rendering;
 mod server;
 mod slots;

@@ -227,5 +227,6 @@ fn result_row(row: &LedgerRow) -> ResultRow {
         stake_weight: row.stake_weight,
         validator_permit: row.validator_permit,
         active: row.active,
+        marking: row.marking.map(Into::into),
     }
 }

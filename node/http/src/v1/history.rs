@@ -130,6 +130,7 @@ impl Series<'_> {
                 paid_rao: Amount(row.paid.get()),
                 rank: has_rank.then(|| self.rank(epoch, &row)).transpose()?,
                 stake_rao: self.stake(epoch, &row)?.map(Amount),
+                factor: row.marking.map(|marking| marking.factor),
             });
         }
         Ok(points)

@@ -80,6 +80,7 @@ pub(crate) fn rows(
             registered_at: one.registered_at.get(),
             immune_until: immune_until(state, one).get(),
             nonce: one.nonce,
+            marking: figures.and_then(|row| row.marking).map(Into::into),
         }
     };
     state.participants().filter(|(_, one)| wanted(one)).map(row).collect()

@@ -9,6 +9,7 @@ use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::Epoch;
 
 use super::epochs::{decided, epoch_of};
+use crate::payments::Payments;
 use crate::{ApiError, Shared};
 
 /// How an epoch's emission was divided between the owner, miners, validators and delegators.
@@ -35,16 +36,19 @@ pub(crate) async fn get(
 }
 
 fn payouts(epoch: Epoch, EpochResult { header, rows }: &EpochResult) -> Payouts {
-    let sum =
-        |part: fn(&ResultRow) -> u64| Amount(rows.iter().map(part).fold(0, u64::saturating_add));
+    let sum = |part: &dyn Fn(&ResultRow) -> u64| {
+        Amount(rows.iter().map(part).fold(0, u64::saturating_add))
+    };
+    let payments = Payments::of(rows);
+    let for_mining = |row: &ResultRow| payments.for_mining(row).min(kept(row));
     Payouts {
         epoch: epoch.get(),
         budget_rao: Amount(header.budget.get()),
         emitted_rao: Amount(header.emitted.get()),
         owner_rao: Amount(header.owner_part.get()),
-        miners_rao: sum(for_mining),
-        validators_rao: sum(|row| kept(row) - for_mining(row)),
-        delegators_rao: sum(|row| row.delegated.get()),
+        miners_rao: sum(&for_mining),
+        validators_rao: sum(&|row| kept(row) - for_mining(row)),
+        delegators_rao: sum(&|row| row.delegated.get()),
         burned_rao: Amount(header.burned.get()),
         slashed_rao: Amount(header.slashed.get()),
     }
@@ -53,15 +57,4 @@ fn payouts(epoch: Epoch, EpochResult { header, rows }: &EpochResult) -> Payouts 
 /// The payment less the delegators' part.
 const fn kept(row: &ResultRow) -> u64 {
     row.paid.get().saturating_sub(row.delegated.get())
-}
-
-/// A uid can earn in both roles in the epochs after it changes its role. Its one payment is then
-/// divided as Yuma's own amounts are.
-fn for_mining(row: &ResultRow) -> u64 {
-    let mining = u128::from(row.server_emission);
-    let both = mining + u128::from(row.validator_emission);
-    let part = (u128::from(row.paid.get()) * mining).checked_div(both);
-    // Both amounts are truncated, so a tiny payment may have neither.
-    let part = part.unwrap_or(if row.stake_weight == 0 { u128::MAX } else { 0 });
-    u64::try_from(part).unwrap_or(u64::MAX).min(kept(row))
 }

@@ -5,6 +5,8 @@
 //! from the result's `stake_weight`, so percentages are accurate to about 0.01 %; payments are
 //! exact.
 
+mod marking;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
@@ -19,6 +21,7 @@ use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use self::marking::Factors;
 use super::epochs::{epoch_of, whole};
 use crate::epochs::{CountedRow, result};
 use crate::{ApiError, App, Shared};
@@ -104,6 +107,7 @@ struct Facts<'a> {
     permits: BTreeSet<Uid>,
     /// Stake of validators that counted, in 65535ths of all stake.
     stakes: BTreeMap<Uid, u64>,
+    factors: Option<Factors<'a>>,
 }
 
 impl<'a> Facts<'a> {
@@ -130,7 +134,8 @@ impl<'a> Facts<'a> {
         let stakes = result.rows.iter().filter(counts);
         let stakes = stakes.map(|row| (row.uid, u64::from(row.stake_weight)));
         let stakes = stakes.filter(|(_, stake)| *stake > 0).collect();
-        Self { rules: state.hyperparameters(), result, weights, roles, permits, stakes }
+        let factors = Factors::of(result);
+        Self { rules: state.hyperparameters(), result, weights, roles, permits, stakes, factors }
     }
 
     fn all_stake(&self) -> u64 {
@@ -148,16 +153,21 @@ impl<'a> Facts<'a> {
 
     fn summary(&self) -> Vec<String> {
         let mut text = vec![self.paid_out()];
-        if !self.by_merit() {
-            return text;
+        if self.by_merit() {
+            text.extend(self.yuma());
         }
-        text.push(format!(
+        text.extend(self.factors.as_ref().map(Factors::summary));
+        text
+    }
+
+    fn yuma(&self) -> Vec<String> {
+        let mut text = vec![format!(
             "Miners: each validator's weights are normalized to sum to 1. A miner's consensus \
              weight is the highest share that validators with at least {} of the active stake \
              support; any weight above it is clipped. Incentive is a miner's share of the \
              stake-weighted sum of the clipped weights.",
             percent(u64::from(self.rules.kappa), 65_535)
-        ));
+        )];
         let new = 1_000_000_u64.saturating_sub(self.rules.bonds_moving_avg);
         let (times, liquid) = match (self.rules.yuma3_enabled, self.rules.liquid_alpha_enabled) {
             (true, true) => (", multiplied by stake", "part"),
@@ -219,9 +229,8 @@ impl<'a> Facts<'a> {
             format!("Weights of {} of {} active validators counted", with.len(), self.stakes.len());
         if !old.is_empty() {
             let names = list(old.iter().map(|uid| format!("uid {uid}")), old.len());
-            text.push_str(&format!(
-                "; {names} set none in this epoch, so earlier weights were used"
-            ));
+            let lack = if self.factors.is_some() { "revealed no sheet" } else { "set none" };
+            text.push_str(&format!("; {names} {lack} in this epoch, so earlier weights were used"));
         }
         text + "."
     }
@@ -232,6 +241,7 @@ impl<'a> Facts<'a> {
             hotkey: row.hotkey.to_string(),
             paid_rao: Amount(row.paid.get()),
             text: self.explain(row),
+            marking: row.marking.map(Into::into),
         };
         let rows = self.result.rows.iter().filter(|row| only.is_none_or(|uid| uid == row.uid));
         rows.map(explained).collect()
@@ -262,6 +272,7 @@ impl<'a> Facts<'a> {
         if role == Some(Role::Validator) || row.dividends > 0 {
             text.push(' ');
             text.push_str(&self.validating(row));
+            text.extend(self.factors.as_ref().map(|factors| factors.explain(row)));
         }
         text
     }
@@ -357,6 +368,9 @@ impl<'a> Facts<'a> {
         };
         let trust = percent(u64::from(row.validator_trust), 65_535);
         let mut text = match standing.epoch == self.result.header.epoch {
+            true if self.factors.is_some() => {
+                format!(" Consensus kept {trust} of the weights from its sheets (validator trust)")
+            }
             true => format!(" Consensus kept {trust} of its weights (validator trust)"),
             false => format!(
                 " Its weights are those of epoch {}; consensus kept {trust} of them (validator trust)",

@@ -1,0 +1,95 @@
+//! Divides the payments of a result between mining and validating.
+//!
+//! A result row has one payment, and Yuma's amounts before forfeits and cross-marking factors. The
+//! parts are estimated from these, and are exact for a uid that earned in one role only.
+
+use ganglion_consensus::ledger::ResultRow;
+
+/// The effect of an epoch's applied factors on the validators' rewards.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Payments {
+    /// The sum of Yuma's amounts for validating, without those that were forfeited.
+    pub(crate) earned: u64,
+    /// The same sum after multiplying each amount by its factor.
+    pub(crate) left: u64,
+}
+
+impl Payments {
+    pub(crate) fn of(rows: &[ResultRow]) -> Self {
+        let sum = |part: fn(&ResultRow) -> u64| {
+            rows.iter().filter(|row| !is_forfeited(row)).map(part).fold(0, u64::saturating_add)
+        };
+        Self { earned: sum(|row| row.validator_emission), left: sum(after_factor) }
+    }
+
+    /// Whether factors changed any payment. The ledger ignores them if they would leave nothing.
+    pub(crate) const fn are_redistributed(self) -> bool {
+        0 < self.left && self.left < self.earned
+    }
+
+    /// The part of a payment that is for mining. A uid can earn in both roles in the epochs after it
+    /// changes its role.
+    pub(crate) fn for_mining(self, row: &ResultRow) -> u64 {
+        let validating = match self.are_redistributed() {
+            true => u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left),
+            false => row.validator_emission.into(),
+        };
+        let mining = u128::from(row.server_emission);
+        let part = (u128::from(row.paid.get()) * mining).checked_div(mining + validating);
+        // Both amounts are truncated, so a tiny payment may have neither.
+        let part = part.unwrap_or(if row.stake_weight == 0 { u128::MAX } else { 0 });
+        u64::try_from(part).unwrap_or(u64::MAX).min(row.paid.get())
+    }
+
+    /// The rest of the payment, including the delegators' part.
+    pub(crate) fn for_validating(self, row: &ResultRow) -> u64 {
+        row.paid.get() - self.for_mining(row)
+    }
+}
+
+/// Whether a uid was paid nothing although Yuma and its factor leave it more than a rounding error.
+pub(crate) fn is_forfeited(row: &ResultRow) -> bool {
+    row.paid.is_zero() && after_factor(row) > 1
+}
+
+fn after_factor(row: &ResultRow) -> u64 {
+    let factor = row.marking.map_or(u16::MAX, |marking| marking.applied_factor());
+    let amount = u128::from(row.validator_emission) * u128::from(factor) / u128::from(u16::MAX);
+    u64::try_from(amount).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::fixture::{assessment, result_row};
+    use ganglion_types::Rao;
+
+    use super::*;
+
+    fn row(paid: u64, (mining, validating): (u64, u64), agreement: u16) -> ResultRow {
+        ResultRow {
+            paid: Rao::new(paid),
+            stake_weight: 1,
+            server_emission: mining,
+            validator_emission: validating,
+            marking: Some(assessment(agreement)),
+            ..result_row(0)
+        }
+    }
+
+    #[test]
+    fn a_payment_for_both_roles_is_divided_after_the_factors() {
+        let rows = [row(100, (100, 300), 0), row(1_000, (400, 300), u16::MAX)];
+        let payments = Payments::of(&rows);
+        assert!(payments.are_redistributed());
+        assert_eq!(rows.map(|row| payments.for_mining(&row)), [100, 400]);
+        assert_eq!(rows.map(|row| payments.for_validating(&row)), [0, 600]);
+    }
+
+    #[test]
+    fn a_forfeit_and_factors_that_leave_nothing_are_no_redistribution() {
+        let rows = [row(0, (0, 300), u16::MAX), row(600, (0, 300), u16::MAX)];
+        assert_eq!(rows.each_ref().map(is_forfeited), [true, false]);
+        assert!(!Payments::of(&rows).are_redistributed());
+        assert!(!Payments::of(&[row(300, (0, 300), 0)]).are_redistributed());
+    }
+}
