@@ -602,6 +602,54 @@ groups:
             Network and HTTP threads are saturated. Check `ganglion_http_requests_total` and
             `ganglion_libp2p_bandwidth_bytes_total` for the source of the load, or add CPUs.
           runbook_url: docs/ALERTS.md#ganglionruntimebusy
+  - name: ganglion-marking
+    rules:
+      - alert: GanglionMarkingHeadroomLow
+        expr: ganglion_own_marking_headroom{job="ganglion"} < 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The cross-marking headroom of {{ $labels.instance }} is {{ $value | printf "%.2f" }}; at
+            0 its factor starts to fall
+          runbook: >-
+            A validator's agreement or coverage is nearer to the floor than to the standard. Below
+            the floor it loses dividends, once its warm-up is over and `enforce` is true. `ganglion
+            status` names the measure. For agreement, compare the scorer's version, model and
+            settings with the other validators'. For coverage, run `ganglion rounds` and look for
+            `not_marked`, `scorer_slow` and missing rounds.
+          runbook_url: docs/ALERTS.md#ganglionmarkingheadroomlow
+      - alert: GanglionMarkingFactorLow
+        expr: ganglion_own_marking_factor{job="ganglion"} < 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            Cross-marking multiplies the dividends of {{ $labels.instance }} by {{ $value | printf
+            "%.3f" }}
+          runbook: >-
+            A validator and its delegators are losing dividends to cross-marking. `ganglion epoch
+            show --explain` gives the reason, and GanglionMarkingHeadroomLow lists the usual causes.
+            The measures are moving averages, so the factor recovers only gradually after a
+            fix.
+          runbook_url: docs/ALERTS.md#ganglionmarkingfactorlow
+      - alert: GanglionMarkingSuspended
+        expr: max by (job) (ganglion_marking_suspended{job="ganglion"} == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Cross-marking is suspended, so no factor is applied
+          runbook: >-
+            Half of the active stake or more would have factor 0, so no factor is applied and
+            copying weights pays again. `ganglion epoch show` shows which measure fails. Either the
+            validators run different scorers, the task cannot be scored repeatably, or
+            `least_agreement` is too high. Align the scorers, or revise the parameters with
+            `ganglion subnet revise`.
+          runbook_url: docs/ALERTS.md#ganglionmarkingsuspended
   - name: ganglion-worker
     rules:
       - alert: GanglionWorkerRestarts

@@ -10,6 +10,7 @@ use ganglion_subnet::{Certified, Disagreement, Rejection, Spoken, SyncProgress};
 use ganglion_types::{Epoch, Hotkey, Role};
 use metrics::{counter, gauge, histogram};
 
+use super::marking::MarkingMetrics;
 use super::node_status::weight_age;
 use super::tally::{OFFENCES, REVEALS, Tally};
 use super::{float, float64};
@@ -105,6 +106,7 @@ pub struct DriverMetrics {
     phase: Mutex<Option<(&'static str, Instant)>>,
     /// Uids that have metrics: one that is given back shows zeros, for no series can be taken back.
     shown: Mutex<BTreeSet<u16>>,
+    marking: Mutex<MarkingMetrics>,
 }
 
 impl Default for DriverMetrics {
@@ -117,7 +119,12 @@ impl DriverMetrics {
     /// At most `uids_max` uids, the lowest, get metrics of their own.
     #[must_use]
     pub const fn new(uids_max: u32) -> Self {
-        Self { uids_max, phase: Mutex::new(None), shown: Mutex::new(BTreeSet::new()) }
+        Self {
+            uids_max,
+            phase: Mutex::new(None),
+            shown: Mutex::new(BTreeSet::new()),
+            marking: Mutex::new(MarkingMetrics::new()),
+        }
     }
 
     /// An item arrived: its kind, if it could be read, and the reason for which it went no further.
@@ -192,6 +199,8 @@ impl DriverMetrics {
         counter!(OWN_PAID).increment(own.map_or(0, |row| row.paid.get()));
         self.rows(&result.rows);
         self.seats(state);
+        let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);
+        marking.record(&result.rows, me, self.uids_max);
     }
 
     fn rows(&self, rows: &[ResultRow]) {
@@ -315,39 +324,18 @@ impl DriverMetrics {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::{Coldkey, Hotkey, Rao, Uid};
-
     use super::*;
     use crate::fixture::certified;
     use crate::fixture::close;
     use crate::fixture::genesis;
     use crate::fixture::hotkey;
+    use crate::fixture::result_row;
     use crate::metrics::builder;
-
-    fn row(uid: u16) -> ResultRow {
-        ResultRow {
-            uid: Uid::new(uid),
-            hotkey: Hotkey::new([1; 32]),
-            coldkey: Coldkey::new([2; 32]),
-            paid: Rao::ZERO,
-            delegated: Rao::ZERO,
-            consensus: 0,
-            incentive: 65_535,
-            dividends: 0,
-            validator_trust: 0,
-            stake_weight: 0,
-            validator_permit: false,
-            active: true,
-            server_emission: 0,
-            validator_emission: 0,
-            emission: 0,
-        }
-    }
 
     #[test]
     fn uids_past_the_bound_are_counted_and_have_no_metrics() {
         let recorder = builder().unwrap().build_recorder();
-        let rows: Vec<ResultRow> = (0..10).map(row).collect();
+        let rows: Vec<ResultRow> = (0..10).map(result_row).collect();
         metrics::with_local_recorder(&recorder, || DriverMetrics::new(3).rows(&rows));
         let text = recorder.handle().render();
         assert!(text.contains("ganglion_uid_incentive{uid=\"2\"} 1"), "{text}");
@@ -422,7 +410,7 @@ mod tests {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {
             let driver = DriverMetrics::default();
-            driver.rows(&[row(2)]);
+            driver.rows(&[result_row(2)]);
             driver.seats(&genesis(true));
             driver.seats(&genesis(false));
         });

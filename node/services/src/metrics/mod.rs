@@ -7,6 +7,7 @@
 mod disk;
 mod driver;
 mod http;
+mod marking;
 mod node_status;
 pub mod page;
 mod process;

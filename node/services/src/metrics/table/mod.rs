@@ -7,6 +7,7 @@
 mod calls;
 mod libp2p;
 mod machine;
+mod marking;
 mod network;
 mod subnet;
 
@@ -143,10 +144,11 @@ pub struct Section {
 }
 
 /// All of them, in the order of the page.
-pub const SECTIONS: [&Section; 13] = [
+pub const SECTIONS: [&Section; 14] = [
     &subnet::EPOCHS,
     &subnet::AGREEMENT,
     &subnet::REWARDS,
+    &marking::MARKING,
     &subnet::REGISTRY,
     &subnet::ANCHORS,
     &machine::NODE,
@@ -215,6 +217,7 @@ const fn at_most(name: &'static str, most: usize, what: &'static str) -> Label {
 mod tests {
     use std::collections::BTreeSet;
 
+    use ganglion_consensus::ledger::MarkingStatus;
     use ganglion_subnet::Rejection;
     use ganglion_types::Kind as ItemKind;
 
@@ -269,6 +272,8 @@ mod tests {
         let mut results = vec!["accepted"];
         results.extend(Rejection::ALL.map(Rejection::name));
         assert_eq!(words_of("ganglion_items_total", "result"), results);
+        let statuses = MarkingStatus::ALL.map(MarkingStatus::name);
+        assert_eq!(words_of("ganglion_own_marking_status", "status"), statuses);
         let topics = ganglion_p2p::Topic::ALL.map(ganglion_p2p::Topic::name);
         assert_eq!(words_of("ganglion_p2p_gossip_messages_total", "topic"), topics);
     }

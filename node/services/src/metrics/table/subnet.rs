@@ -19,6 +19,7 @@ const KINDS: Label = words(
         "vote",
         "proposal",
         "receipt",
+        "task_seed",
         "unknown",
     ],
 );
@@ -45,7 +46,7 @@ const RESULTS: Label = words(
     ],
 );
 const PHASE: Label = words("phase", &["waiting", "window", "lists", "agreement", "catching_up"]);
-const UID: &[Label] =
+pub(super) const UID: &[Label] =
     &[at_most("uid", 4_096, "uids below the setting `metrics_uids`, 256 by default")];
 /// Where a chain is set.
 const ANCHORED: Since = Since::Where("with anchors");
