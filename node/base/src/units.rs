@@ -1,5 +1,5 @@
-//! Parses and formats durations, timestamps and byte counts. Only integers are used, because the values
-//! in a manifest determine the subnet id and must not depend on rounding.
+//! Parses and formats durations, timestamps, fractions and byte counts. Only integers are used, because
+//! the values in a manifest determine the subnet id and must not depend on rounding.
 
 use std::time::Duration;
 
@@ -15,6 +15,13 @@ pub struct DurationError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a time with its offset from UTC, such as 2026-01-31T12:00:00Z")]
 pub struct TimeError;
+
+/// The text is not a fraction that millionths can hold.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("must be a decimal from 0 to 1 with at most six digits after the point, such as 0.15")]
+pub struct FractionError;
+
+const MILLION: u64 = 1_000_000;
 
 const UNITS: [(&str, u64); 5] =
     [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
@@ -53,6 +60,24 @@ fn scaled(number: &str, scale: u64) -> Option<u64> {
         return None;
     }
     whole.checked_mul(scale)?.checked_add(fine / denominator)
+}
+
+/// Reads a decimal from 0 to 1, such as `0.15`, as millionths.
+///
+/// # Errors
+/// For any other text, and for a value that would have to be rounded.
+pub fn parse_millionths(text: &str) -> Result<u32, FractionError> {
+    let text = text.trim();
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    let millionths = scaled(text, MILLION).filter(|value| is_plain && *value <= MILLION);
+    millionths.and_then(|value| value.try_into().ok()).ok_or(FractionError)
+}
+
+/// Millionths as the shortest exact decimal: `0.15`, `1`.
+#[must_use]
+pub fn show_millionths(millionths: u64) -> String {
+    let text = format!("{}.{:06}", millionths / MILLION, millionths % MILLION);
+    text.trim_end_matches('0').trim_end_matches('.').into()
 }
 
 /// The shortest exact way to write milliseconds: `350ms`, `10s`, `1m30s`.

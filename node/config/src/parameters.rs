@@ -7,6 +7,9 @@ use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
 use crate::manifest::fields;
 
+/// The start of the names of the parameters in `[marking]`.
+pub const MARKING_PREFIX: &str = "marking.";
+
 /// Text that is no change of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
@@ -70,11 +73,15 @@ enum Form {
     Duration,
     Flag,
     Mode,
+    Decimal,
     Number,
 }
 
 /// What the manifest's file says of a parameter.
 fn field(parameter: &Parameter) -> Option<&'static Field> {
+    if let Some(key) = parameter.name.strip_prefix(MARKING_PREFIX) {
+        return fields::MARKING.iter().find(|field| field.key == key);
+    }
     let (all, key): (&'static [Field], &str) = match parameter.name.strip_prefix("phases.") {
         Some(key) => (&fields::PHASES, key),
         None if fields::TOP.iter().any(|field| field.key == parameter.name) => {
@@ -90,6 +97,7 @@ fn form(parameter: &Parameter) -> Form {
         "duration" => Form::Duration,
         "true or false" => Form::Flag,
         "mode" => Form::Mode,
+        "decimal" => Form::Decimal,
         unit if unit.starts_with("units") => Form::Units,
         _ => Form::Number,
     }
@@ -110,6 +118,7 @@ pub fn show(parameter: &Parameter, value: u64) -> String {
         Form::Flag => (value != 0).to_string(),
         Form::Mode => ConsensusMode::from_number(value)
             .map_or_else(|| value.to_string(), |mode| mode.name().into()),
+        Form::Decimal => units::show_millionths(value),
         Form::Number => value.to_string(),
     }
 }
@@ -130,6 +139,7 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         Form::Duration => units::parse_ms(value).ok(),
         Form::Flag => value.parse::<bool>().ok().map(u64::from),
         Form::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
+        Form::Decimal => units::parse_millionths(value).ok().map(u64::from),
         Form::Number => value.replace('_', "").parse().ok(),
     };
     let field = field(parameter);
@@ -180,6 +190,11 @@ mod tests {
             ("min_burn=0.000000001", 26, 1, "0.000000001"),
             ("epoch_length=\"1m30s\"", 100, 90_000, "1m30s"),
             (" phases.vote = 60", 107, 60, "60"),
+            ("marking.marks=8", 110, 8, "8"),
+            ("marking.tolerance=0.010", 111, 10_000, "0.01"),
+            ("marking.least_agreement=1", 113, 1_000_000, "1"),
+            ("marking.least_agreement=0", 113, 0, "0"),
+            ("marking.enforce=true", 115, 1, "true"),
         ] {
             let change = parse(text).unwrap();
             assert_eq!(change, Change { parameter: number, value }, "{text}");
@@ -196,6 +211,8 @@ mod tests {
             ("emission=-1", "invalid value \"-1\" for emission", "units"),
             ("epoch_length=10", "invalid value \"10\" for epoch_length", "2s to 24h"),
             ("liquid_alpha_consensus_mode=1", "invalid value \"1\"", "current, previous or auto"),
+            ("marking.slack=250000", "invalid value \"250000\" for marking.slack", "0.001 to 0.5"),
+            ("marking.slack=0,25", "invalid value \"0,25\" for marking.slack", "decimal"),
             ("yuma3_enabled=1", "invalid value \"1\" for yuma3_enabled", "true or false"),
         ] {
             let error = parse(text).unwrap_err();

@@ -429,6 +429,7 @@ fn the_manifest_page_tells_every_field_as_the_program_does() {
         .chain(&fields::TASK)
         .chain(&fields::TASK_LIMITS)
         .chain(&fields::HYPERPARAMETERS)
+        .chain(&fields::MARKING)
         .chain(&fields::REGISTRY)
         .chain([&fields::LIQUID_ALPHA_CONSENSUS_MODE, &fields::REGISTRY_MAX_UIDS])
         .chain(&fields::PARTICIPANT)

@@ -100,12 +100,24 @@ pub fn time_ms(item: &Found<'_>) -> Result<u64, String> {
 /// # Errors
 /// The rule.
 pub fn amount(item: &Found<'_>) -> Result<Rao, String> {
-    let written = match item.item {
+    digits(item).parse().map_err(|error| format!("must be an amount of units: {error}"))
+}
+
+/// A decimal from 0 to 1, as a number or in quotes, in millionths. It is read like an [`amount`].
+///
+/// # Errors
+/// The rule.
+pub fn millionths(item: &Found<'_>) -> Result<u32, String> {
+    units::parse_millionths(&digits(item)).map_err(|error| error.to_string())
+}
+
+/// A number or a string as it is written; empty for other values.
+fn digits(item: &Found<'_>) -> String {
+    match item.item {
         Item::Value(Value::String(text)) => text.value().clone(),
         Item::Value(Value::Integer(_) | Value::Float(_)) => item.raw.replace('_', ""),
         _ => String::new(),
-    };
-    written.parse().map_err(|error| format!("must be an amount of units: {error}"))
+    }
 }
 
 /// Exactly `N` bytes in hexadecimal, with or without `0x`.

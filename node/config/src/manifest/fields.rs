@@ -569,6 +569,57 @@ pub const REGISTRY_MAX_UIDS: Field = field!(
 pub const REGISTRY: [Field; 4] =
     [REGISTRY_SOURCE, REGISTRY_GENESIS, REGISTRY_NETUID, REGISTRY_EVERY];
 
+pub(super) const MARKS: Field = field!(
+    "marks",
+    "tasks",
+    "0 to a quarter of batch_size",
+    "16",
+    "Other validators' tasks that each validator scores in an epoch; 0 switches marking off. The \
+     default is a quarter of batch_size if that is less.",
+    ""
+);
+pub(super) const TOLERANCE: Field = field!(
+    "tolerance",
+    "decimal",
+    "0.001 to 0.5",
+    "0.15",
+    "How far a validator's agreement may be below the standard. Use 0.01 only if the scorer gives \
+     identical scores everywhere.",
+    ""
+);
+pub(super) const SLACK: Field = field!(
+    "slack",
+    "decimal",
+    "0.001 to 0.5",
+    "0.25",
+    "How far a validator's coverage may be below the standard.",
+    ""
+);
+pub(super) const LEAST_AGREEMENT: Field =
+    field!("least_agreement", "decimal", "0 to 1", "0.1", "Lowest standard of agreement.", "");
+pub(super) const WARM_UP: Field =
+    field!("warm_up", "epochs", "1 to 10000", "64", "How long a new validator's factor is 1.", "");
+pub(super) const ENFORCE: Field = field!(
+    "enforce",
+    "true or false",
+    "true or false",
+    "false",
+    "Whether factors are applied to dividends, or only published.",
+    ""
+);
+pub(super) const SERVICE_FACTORS: Field = field!(
+    "service_factors",
+    "true or false",
+    "true or false",
+    "false",
+    "Whether the results of probes count in weights. Other validators cannot check them.",
+    ""
+);
+
+/// Fields of the optional table `[marking]`, all optional.
+pub const MARKING: [Field; 7] =
+    [MARKS, TOLERANCE, SLACK, LEAST_AGREEMENT, WARM_UP, ENFORCE, SERVICE_FACTORS];
+
 pub(super) const HOTKEY: Field = field!(
     "hotkey",
     "address",

@@ -3,9 +3,10 @@
 //! The file is only a representation of [`ganglion_types::Manifest`]. The subnet id is the hash of
 //! the canonical bytes, so comments, field order and layout do not affect it. Fields with a default
 //! must still be given; otherwise a changed default in a later version would change the id of an
-//! old file.
+//! old file. Only [`marking`] has defaults, which are frozen.
 
 pub mod fields;
+pub mod marking;
 pub mod params;
 mod parse;
 mod render;
@@ -92,8 +93,8 @@ pub fn load_genesis(path: &Path) -> Result<Genesis, ManifestError> {
 mod tests {
     use ed25519_dalek::SigningKey;
     use ganglion_types::{
-        Coldkey, ConsensusMode, CutId, Digest, GenesisParticipant, Hyperparameters, Phases, Rao,
-        RegistrySource, Role, TaskSpec, sign,
+        Coldkey, ConsensusMode, CutId, Digest, GenesisParticipant, Hyperparameters, Marking,
+        Phases, Rao, RegistrySource, Role, TaskSpec, sign,
     };
     use proptest::prelude::*;
 
@@ -218,6 +219,25 @@ mod tests {
         #[test]
         fn a_rendered_manifest_reads_back_as_itself(manifest in manifests()) {
             prop_assert_eq!(manifest.violations(), []);
+            let text = render(&manifest);
+            prop_assert!(!text.contains("[marking]"));
+            prop_assert_eq!(parse("m.toml", &text), Ok(manifest), "{}", text);
+        }
+
+        #[test]
+        fn a_rendered_marking_table_reads_back_as_itself(
+            mut manifest in manifests(),
+            (marks, warm_up) in (0..=16_u16, 1..=10_000_u16),
+            [tolerance, slack] in prop::array::uniform2(1_000..=500_000_u32),
+            least_agreement in prop_oneof![Just(0), Just(1_000_000), 0..=1_000_000_u32],
+            (enforce, service_factors) in any::<(bool, bool)>(),
+        ) {
+            let marking = Marking {
+                marks, tolerance, slack, least_agreement, warm_up, enforce, service_factors,
+            };
+            manifest.hyperparameters =
+                Hyperparameters { marking: Some(marking), ..Hyperparameters::default() };
+            (manifest.task.batch_size, manifest.registry) = (64, None);
             let text = render(&manifest);
             prop_assert_eq!(parse("m.toml", &text), Ok(manifest), "{}", text);
         }

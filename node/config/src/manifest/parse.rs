@@ -6,7 +6,7 @@ use ganglion_types::{
     RegistrySource, Role, TaskSpec, limits,
 };
 
-use super::{fields, params};
+use super::{fields, marking, params};
 
 /// Who and what a subnet begins with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,6 +36,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let mut hyperparameters = read_hyperparameters(notes_ref, &mut root);
     let (registry, max_uids) = read_registry(notes_ref, &mut root).unzip();
     hyperparameters.registry_max_uids = max_uids.flatten();
+    hyperparameters.marking = marking::read(notes_ref, &mut root, task.batch_size);
     let (genesis, paths) = read_genesis(notes_ref, &mut root);
     root.finish(notes_ref);
 

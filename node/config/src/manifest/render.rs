@@ -24,6 +24,7 @@ pub fn render(manifest: &Manifest) -> String {
     phases(&mut text, manifest);
     task(&mut text, manifest);
     hyperparameters(&mut text, manifest);
+    marking(&mut text, manifest);
     registry(&mut text, manifest);
     text.push('\n');
     comment(
@@ -188,6 +189,19 @@ fn hyperparameters(text: &mut String, manifest: &Manifest) {
     line(text, &fields::UNBONDING_EPOCHS, h.unbonding_epochs);
     line(text, &fields::SLASH_FRACTION, h.slash_fraction);
     line(text, &fields::REVISION_DELAY, h.revision_delay);
+}
+
+fn marking(text: &mut String, manifest: &Manifest) {
+    let Some(marking) = &manifest.hyperparameters.marking else { return };
+    text.push_str("\n[marking]\n");
+    comment(
+        text,
+        "Cross-marking: validators score a secret sample of each other's tasks. Their agreement \
+         and coverage give a factor on their dividends.",
+    );
+    for (field, value) in super::marking::values(marking) {
+        line(text, &field, value);
+    }
 }
 
 fn registry(text: &mut String, manifest: &Manifest) {

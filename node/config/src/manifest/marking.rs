@@ -1,0 +1,114 @@
+//! The optional table `[marking]` (`docs/spec/marking.md`).
+//!
+//! Its fields may be omitted. Their defaults are therefore part of the id of such a file, and must
+//! never change.
+
+use ganglion_base::document::{Field, Notes, Section, take};
+use ganglion_base::units::show_millionths;
+use ganglion_types::Marking;
+
+use super::fields;
+
+/// Reads the table, if the file has it.
+pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>, batch_size: u32) -> Option<Marking> {
+    let mut table = root.table(notes, "marking");
+    if table.is_absent() {
+        return None;
+    }
+    let default = Marking::for_batch(batch_size);
+    let [marks, warm_up] = [fields::MARKS, fields::WARM_UP]
+        .map(|field| table.read(notes, &field, take::number(field.unit, 0, 65_535)));
+    let [tolerance, slack, least_agreement] =
+        [fields::TOLERANCE, fields::SLACK, fields::LEAST_AGREEMENT]
+            .map(|field| table.read(notes, &field, take::millionths));
+    let [enforce, service_factors] = [fields::ENFORCE, fields::SERVICE_FACTORS]
+        .map(|field| table.read(notes, &field, take::boolean));
+    table.finish(notes);
+    if marks.is_none() && default.marks == 0 {
+        let rule = "needs a task.batch_size of at least 4".into();
+        notes.broken("marking", rule, "Raise task.batch_size, or remove [marking].".into());
+    }
+    Some(Marking {
+        marks: marks.unwrap_or(default.marks),
+        tolerance: tolerance.unwrap_or(default.tolerance),
+        slack: slack.unwrap_or(default.slack),
+        least_agreement: least_agreement.unwrap_or(default.least_agreement),
+        warm_up: warm_up.unwrap_or(default.warm_up),
+        enforce: enforce.unwrap_or(default.enforce),
+        service_factors: service_factors.unwrap_or(default.service_factors),
+    })
+}
+
+/// Each field with its value as the file writes it.
+#[must_use]
+pub fn values(marking: &Marking) -> [(Field, String); 7] {
+    [
+        (fields::MARKS, marking.marks.to_string()),
+        (fields::TOLERANCE, show_millionths(marking.tolerance.into())),
+        (fields::SLACK, show_millionths(marking.slack.into())),
+        (fields::LEAST_AGREEMENT, show_millionths(marking.least_agreement.into())),
+        (fields::WARM_UP, marking.warm_up.to_string()),
+        (fields::ENFORCE, marking.enforce.to_string()),
+        (fields::SERVICE_FACTORS, marking.service_factors.to_string()),
+    ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str, batch_size: u32) -> Result<Option<Marking>, String> {
+        let (document, mut notes) = Notes::parse("m.toml", text).unwrap();
+        let marking = read(&mut notes, &mut Section::root(&document), batch_size);
+        if notes.is_clean() { Ok(marking) } else { Err(notes.into_problems("m.toml").to_string()) }
+    }
+
+    #[test]
+    fn the_defaults_are_frozen_because_subnet_ids_depend_on_them() {
+        let frozen = Marking {
+            marks: 16,
+            tolerance: 150_000,
+            slack: 250_000,
+            least_agreement: 100_000,
+            warm_up: 64,
+            enforce: false,
+            service_factors: false,
+        };
+        assert_eq!(parse("", 64), Ok(None));
+        assert_eq!(parse("[marking]", 80), Ok(Some(frozen)));
+        assert_eq!(parse("[marking]", 15), Ok(Some(Marking { marks: 3, ..frozen })));
+        for (field, value) in values(&frozen) {
+            assert_eq!(field.default, value, "{}", field.key);
+        }
+    }
+
+    #[test]
+    fn fractions_are_read_exactly_from_their_digits() {
+        let tolerance = |text: &str| {
+            parse(&format!("[marking]\ntolerance = {text}"), 64).map(|one| one.unwrap().tolerance)
+        };
+        for (text, millionths) in [
+            ("0.01", 10_000),
+            ("\"0.01\"", 10_000),
+            ("0.010_000_00", 10_000),
+            ("0.29", 290_000),
+            ("0.000001", 1),
+            ("0", 0),
+            ("1", 1_000_000),
+        ] {
+            assert_eq!(tolerance(text), Ok(millionths), "{text}");
+        }
+        for text in ["0.0000001", "1.5", "10000", "-0.1", "1e-2", "nan", "true", "\"1%\"", "[]"] {
+            let error = tolerance(text).unwrap_err();
+            assert!(error.starts_with("m.toml:2: marking.tolerance"), "{error}");
+            assert!(error.contains("must be a decimal from 0 to 1"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_table_is_never_off_by_accident() {
+        let error = parse("[marking]\nenforce = true", 3).unwrap_err();
+        assert_eq!(error, "m.toml:1: marking: needs a task.batch_size of at least 4");
+        assert_eq!(parse("[marking]\nmarks = 0", 3), Ok(Some(Marking::OFF)));
+    }
+}
