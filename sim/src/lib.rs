@@ -20,10 +20,12 @@ mod clock;
 mod deaf;
 mod delivery;
 mod genesis;
+mod harness;
 mod host;
 #[cfg(feature = "planted-bugs")]
 pub mod injected;
 mod joining;
+pub mod marking;
 mod net;
 mod node;
 pub mod plan;

@@ -1,4 +1,4 @@
-//! The command line: runs a range of seeds, traces one, or measures a large subnet.
+//! The command line: runs a range of seeds, traces one, or measures a large subnet or cross-marking.
 #![allow(clippy::print_stdout, reason = "a command line: its output is its purpose")]
 
 use std::num::NonZero;
@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{remember, run, size};
+use ganglion_sim::{marking, remember, run, size};
 
 #[cfg(feature = "planted-bugs")]
 mod bugs;
@@ -73,6 +73,17 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Measure what cheating validators earn under cross-marking. Exits with 1 if a target is missed
+    Marking {
+        #[command(flatten)]
+        options: marking::Options,
+        /// Threads [default: the number of processors]
+        #[arg(long, value_name = "N")]
+        jobs: Option<NonZero<usize>>,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
 }
 
 impl Arguments {
@@ -102,6 +113,8 @@ fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if let Some(Command::Size { options, json }) = &arguments.command {
         measure(options, *json)
+    } else if let Some(Command::Marking { options, jobs, json }) = &arguments.command {
+        measure_marking(options, *jobs, *json)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {
@@ -121,6 +134,29 @@ fn measure(options: &size::Options, json: bool) -> ExitCode {
         }
     }
     ExitCode::SUCCESS
+}
+
+fn measure_marking(
+    options: &marking::Options,
+    jobs: Option<NonZero<usize>>,
+    json: bool,
+) -> ExitCode {
+    let jobs =
+        jobs.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZero::<usize>::MIN);
+    let progress = |finished, all| eprintln!("{finished} of {all} runs finished");
+    let report = match marking::measure(options, jobs, progress) {
+        Ok(report) => report,
+        Err(error) => {
+            eprintln!("the measurement failed: {error}");
+            return ExitCode::FAILURE;
+        }
+    };
+    if json {
+        println!("{}", serde_json::json!(report));
+    } else {
+        print!("{report}");
+    }
+    if report.missed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 #[cfg(feature = "planted-bugs")]

@@ -48,6 +48,8 @@ pub(crate) struct Node {
     pub(crate) paused: u64,
     /// None for an honest node.
     pub(crate) liar: Option<ByzantineNode>,
+    /// The production code's own misbehaviour.
+    pub(crate) behaviour: Behaviour,
     /// True time of the next timer.
     pub(crate) due: Option<u64>,
     /// Never runs again.
@@ -98,6 +100,7 @@ impl Node {
             doomed: None,
             paused: 0,
             liar: None,
+            behaviour: Behaviour::Honest,
             due: None,
             retired: false,
             signing: false,
@@ -251,7 +254,7 @@ impl Node {
     }
 
     fn behaviour(&self) -> Behaviour {
-        if self.is_meant(Trick::Unopened) { Behaviour::Withholder } else { Behaviour::Honest }
+        if self.is_meant(Trick::Unopened) { Behaviour::Withholder } else { self.behaviour }
     }
 
     /// Ends the process; what it had open is gone.

@@ -42,7 +42,8 @@ impl Simulation {
                 self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
             Job::Score { job, made, responses, .. } => self.score(at, job, made, &responses),
-            Job::Feedback(_) => {}
+            // These subnets have no cross-marking; `crate::marking` simulates it.
+            Job::Feedback(_) | Job::Redraw { .. } | Job::Mark { .. } => {}
         }
     }
 

@@ -1,16 +1,11 @@
-//! The manifest, nodes and connections of a measured subnet.
+//! The manifest and connections of a measured subnet.
 
 use std::collections::BTreeSet;
 
-use ed25519_dalek::SigningKey;
-use ganglion_types::sign::{self, tagged_hash};
-use ganglion_types::{
-    Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec,
-    seed,
-};
+use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, Role, TaskSpec};
 
 use super::Options;
-use crate::node::Node;
+use crate::harness::participant;
 use crate::random::Random;
 use crate::simulation::GENESIS;
 
@@ -32,29 +27,10 @@ impl Options {
     }
 }
 
-fn secret(purpose: &str, at: usize) -> Digest {
-    tagged_hash(purpose, &[&(at as u64).to_be_bytes()])
-}
-
-fn key(purpose: &str, at: usize) -> SigningKey {
-    SigningKey::from_bytes(secret(purpose, at).as_bytes())
-}
-
-pub(super) fn node(at: usize) -> Node {
-    Node::new(key("hotkey", at), vec![secret("chain", at)])
-}
-
 pub(super) fn manifest(options: &Options) -> Manifest {
     let participants = (0..options.nodes()).filter_map(|at| {
-        let role = options.role(at)?;
-        let is_validator = role == Role::Validator;
-        Some(GenesisParticipant {
-            hotkey: sign::hotkey_of(&key("hotkey", at)),
-            coldkey: Coldkey::new(key("coldkey", at).verifying_key().to_bytes()),
-            role,
-            stake: Rao::new(if is_validator { 100 * Rao::PER_UNIT } else { 0 }),
-            seed_tail: is_validator.then(|| seed::element(&secret("chain", at), 0)).flatten(),
-        })
+        let is_validator = options.role(at)? == Role::Validator;
+        Some(participant(at, Rao::new(if is_validator { 100 * Rao::PER_UNIT } else { 0 })))
     });
     let usual = Hyperparameters::default();
     Manifest {
@@ -74,6 +50,8 @@ pub(super) fn manifest(options: &Options) -> Manifest {
         hyperparameters: Hyperparameters {
             max_validators: usual.max_validators.max(options.validators),
             max_allowed_uids: usual.max_allowed_uids.max(options.validators + options.miners),
+            marking: (options.marks > 0)
+                .then_some(Marking { marks: options.marks, ..Marking::OFF }),
             ..usual
         },
         participants: participants.collect(),

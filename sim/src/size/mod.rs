@@ -4,10 +4,14 @@
 //! described in `docs/TESTING.md`, "Subnet size".
 
 mod genesis;
-mod meter;
-mod network;
 mod report;
 mod workers;
+
+use std::sync::Arc;
+
+use crate::harness::{self, Link, Network, Notice};
+use crate::random::Random;
+use crate::simulation::GENESIS;
 
 pub use report::{Figure, Latency, Report, RoleCost, Target};
 
@@ -32,6 +36,9 @@ pub struct Options {
     /// Size of an answer
     #[arg(long, value_name = "BYTES", default_value_t = 2_048, value_parser = clap::value_parser!(u32).range(1..=65_536))]
     pub answer_bytes: u32,
+    /// Other validators' tasks that each validator scores; 0 for no cross-marking
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub marks: u16,
     /// Epochs to measure
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u64).range(1..=100))]
     pub epochs: u64,
@@ -63,7 +70,28 @@ fn copies(text: &str) -> Result<f64, String> {
 /// The options give no valid manifest, a node stopped, or the epochs took three times too long.
 pub fn measure(options: &Options) -> Result<Report, String> {
     crate::remember();
-    let mut network = network::Network::new(options)?;
-    network.run()?;
+    let mut random = Random::new(options.seed);
+    let nodes = (0..options.nodes()).map(harness::node).collect();
+    let peers = genesis::peers(options, &mut random);
+    let link = Link { round_trip_ms: options.round_trip_ms, loss_permille: options.loss_permille };
+    let manifest = genesis::manifest(options);
+    if let Some(violation) = manifest.violations().first() {
+        return Err(format!("{} {}", violation.field, violation.rule));
+    }
+    let mut network = Network::new(Arc::new(manifest), (nodes, peers), link, random)?;
+    let end = GENESIS + 3 * options.epochs * options.epoch_ms;
+    let mut unfinished = options.nodes();
+    while unfinished > 0 {
+        match network.next_notice(end)? {
+            Some((at, Notice::Work(job))) => {
+                workers::Workers { network: &mut network, options }.work(at, job)
+            }
+            Some((_, Notice::Committed(one))) => {
+                unfinished -= usize::from(one.epoch == options.epochs)
+            }
+            Some(_) => {}
+            None => return Err(format!("{unfinished} nodes did not certify every epoch")),
+        }
+    }
     Ok(Report::new(options, &network.meter))
 }

@@ -7,7 +7,7 @@ use ganglion_types::Role;
 use serde::Serialize;
 
 use super::Options;
-use super::meter::{Cost, Meter, Traffic};
+use crate::harness::meter::{Cost, Meter, Traffic};
 
 /// A certificate is on time within this many milliseconds of the deadline.
 const ON_TIME_MS: u64 = 1_500;

@@ -13,16 +13,16 @@ const STREAM_FRAMING: u64 = 200;
 
 /// What bytes are spent on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Traffic {
+pub(crate) enum Traffic {
     Gossip(&'static str),
     Direct(&'static str),
 }
 
 impl Traffic {
-    pub(super) const BUNDLES: Self = Self::Direct("bundles");
-    pub(super) const REPUBLISHED: Self = Self::Direct("republished");
+    pub(crate) const BUNDLES: Self = Self::Direct("bundles");
+    pub(crate) const REPUBLISHED: Self = Self::Direct("republished");
 
-    pub(super) const fn of_channel(channel: Channel) -> Self {
+    pub(crate) const fn of_channel(channel: Channel) -> Self {
         Self::Gossip(match channel {
             Channel::Tasks => "tasks",
             Channel::Outputs => "outputs",
@@ -32,7 +32,7 @@ impl Traffic {
         })
     }
 
-    pub(super) const fn of_request(request: &proto::Request) -> Self {
+    pub(crate) const fn of_request(request: &proto::Request) -> Self {
         use proto::request::Request;
         Self::Direct(match request.request {
             Some(Request::Differences(_)) => "differences",
@@ -45,7 +45,7 @@ impl Traffic {
     }
 
     /// Bytes on the wire for a message of this length.
-    pub(super) const fn framed(self, length: usize) -> u64 {
+    pub(crate) const fn framed(self, length: usize) -> u64 {
         length as u64
             + if matches!(self, Self::Gossip(_)) { GOSSIP_FRAMING } else { STREAM_FRAMING }
     }
@@ -53,38 +53,38 @@ impl Traffic {
 
 /// The cost of one epoch at one node.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Cost {
+pub(crate) struct Cost {
     /// Gossip is counted once here.
-    pub(super) received: BTreeMap<Traffic, u64>,
+    pub(crate) received: BTreeMap<Traffic, u64>,
     /// Without the gossip that is forwarded.
-    pub(super) sent: BTreeMap<Traffic, u64>,
-    pub(super) checks: u64,
+    pub(crate) sent: BTreeMap<Traffic, u64>,
+    pub(crate) checks: u64,
     /// Checks of a signature that this node had checked before.
-    pub(super) repeated_checks: u64,
+    pub(crate) repeated_checks: u64,
     /// From the node's deadline to its certificate.
-    pub(super) latency_ms: Option<u64>,
+    pub(crate) latency_ms: Option<u64>,
     /// Answers that it scored.
-    pub(super) answers: u64,
+    pub(crate) answers: u64,
 }
 
 /// The costs of all nodes.
 #[derive(Debug)]
-pub(super) struct Meter {
+pub(crate) struct Meter {
     /// By node, and by the epoch that it was closing.
-    pub(super) costs: Vec<BTreeMap<u64, Cost>>,
+    pub(crate) costs: Vec<BTreeMap<u64, Cost>>,
     checked: Vec<HashSet<[u8; 64]>>,
 }
 
 impl Meter {
-    pub(super) fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         Self { costs: vec![BTreeMap::new(); nodes], checked: vec![HashSet::default(); nodes] }
     }
 
-    pub(super) fn cost(&mut self, at: usize, epoch: u64) -> &mut Cost {
+    pub(crate) fn cost(&mut self, at: usize, epoch: u64) -> &mut Cost {
         self.costs[at].entry(epoch).or_default()
     }
 
-    pub(super) fn count_checks(&mut self, at: usize, epoch: u64, signatures: &[Signature]) {
+    pub(crate) fn count_checks(&mut self, at: usize, epoch: u64, signatures: &[Signature]) {
         let repeated =
             signatures.iter().filter(|one| !self.checked[at].insert(*one.as_bytes())).count();
         let cost = self.cost(at, epoch);

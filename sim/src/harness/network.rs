@@ -1,32 +1,49 @@
 //! The event loop of a measured subnet, and the delivery of its messages.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Input};
-use ganglion_types::{Hotkey, memo, proto};
+use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Input, Job};
+use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;
 
 use super::meter::{Cost, Meter, Traffic};
-use super::{Options, genesis};
 use crate::agenda::Agenda;
 use crate::clock::Clock;
-use crate::host::{Note, Out};
+use crate::host::{Committed, Note, Out};
 use crate::node::Node;
 use crate::plan::Keeping;
 use crate::random::Random;
 use crate::simulation::{BROKEN_MS, GENESIS};
 
-/// Nothing is pruned or snapshotted in a run this short.
-const KEEPING: Keeping = Keeping { snapshot_every: 1_000, retained: 1_000, segment: 1_000 };
+/// Enough for a node to catch up after a restart, and little enough for long runs.
+const KEEPING: Keeping = Keeping { snapshot_every: 50, retained: 100, segment: 50 };
+
+/// How the network treats every message.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Link {
+    pub(crate) round_trip_ms: u64,
+    pub(crate) loss_permille: u64,
+}
+
+/// What a node did that the network leaves to its caller.
+#[derive(Debug)]
+pub(crate) enum Notice {
+    Work(Job),
+    /// It gossiped this for the first time.
+    Published(Channel, Arc<[u8]>),
+    Committed(Box<Committed>),
+}
 
 #[derive(Debug)]
 enum Event {
-    Input(Box<Input>),
+    /// For the process with this number.
+    Input(u64, Box<Input>),
+    Start,
     /// Stale unless the node's next timer is still due now.
     Timer,
     Gossip {
-        from: usize,
+        from: Hotkey,
         channel: Channel,
         bytes: Arc<[u8]>,
     },
@@ -39,83 +56,114 @@ enum Event {
 
 /// The nodes of a measured subnet and the messages between them.
 #[derive(Debug)]
-pub(super) struct Network<'a> {
-    pub(super) options: &'a Options,
-    pub(super) meter: Meter,
-    pub(super) random: Random,
-    pub(super) by_hotkey: BTreeMap<Hotkey, usize>,
-    now: u64,
-    nodes: Vec<Node>,
+pub(crate) struct Network {
+    pub(crate) meter: Meter,
+    pub(crate) random: Random,
+    pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
+    pub(crate) now: u64,
+    pub(crate) nodes: Vec<Node>,
+    manifest: Arc<Manifest>,
+    link: Link,
     peers: Vec<BTreeSet<usize>>,
     agenda: Agenda<(usize, Event)>,
+    notices: VecDeque<(usize, Notice)>,
     /// Requests that a node has yet to answer: the sender, its id and the kind.
     asked: BTreeMap<AnswerToken, (usize, AskId, Traffic)>,
     tokens: u64,
     /// Hashes of all gossip.
     published: BTreeSet<[u8; 32]>,
-    /// Nodes that have yet to certify the last epoch.
-    unfinished: usize,
 }
 
-impl<'a> Network<'a> {
-    pub(super) fn new(options: &'a Options) -> Result<Self, String> {
-        let manifest = Arc::new(genesis::manifest(options));
-        let mut random = Random::new(options.seed);
+impl Network {
+    /// Starts the nodes, each connected to its `peers`.
+    pub(crate) fn new(
+        manifest: Arc<Manifest>,
+        (mut nodes, peers): (Vec<Node>, Vec<BTreeSet<usize>>),
+        link: Link,
+        random: Random,
+    ) -> Result<Self, String> {
         let now = GENESIS - 2_000;
-        let mut nodes: Vec<Node> = (0..options.nodes()).map(genesis::node).collect();
         for node in &mut nodes {
             node.clock = Clock::new(now, 0, 1_000, 0);
             node.init(&manifest.subnet_id()).map_err(|error| error.to_string())?;
-            let started = node.start(&manifest, KEEPING);
-            started.map_err(|error| format!("a node did not start: {error:?}"))?;
         }
-        Ok(Self {
-            options,
+        let mut network = Self {
             meter: Meter::new(nodes.len()),
-            peers: genesis::peers(options, &mut random),
             random,
             by_hotkey: nodes.iter().enumerate().map(|(at, node)| (node.hotkey, at)).collect(),
             now,
-            unfinished: nodes.len(),
             nodes,
+            manifest,
+            link,
+            peers,
             agenda: Agenda::new(BROKEN_MS),
+            notices: VecDeque::new(),
             asked: BTreeMap::new(),
             tokens: 0,
             published: BTreeSet::new(),
-        })
+        };
+        (0..network.nodes.len()).try_for_each(|at| network.start(at))?;
+        Ok(network)
     }
 
-    pub(super) fn run(&mut self) -> Result<(), String> {
-        for at in 0..self.nodes.len() {
-            self.give(at, 0, Input::Started);
-            for peer in self.peers[at].clone() {
+    fn start(&mut self, at: usize) -> Result<(), String> {
+        let started = self.nodes[at].start(&self.manifest, KEEPING);
+        started.map_err(|error| format!("node {at} did not start: {error:?}"))?;
+        self.give(at, 0, Input::Started);
+        for peer in self.peers[at].clone() {
+            if self.nodes[peer].runner.is_some() {
                 self.give(at, 1, Input::Connected(self.nodes[peer].hotkey));
+                self.give(peer, 1, Input::Connected(self.nodes[at].hotkey));
             }
-        }
-        let end = GENESIS + 3 * self.options.epochs * self.options.epoch_ms;
-        while self.unfinished > 0 {
-            let next = self.agenda.due().filter(|due| *due <= end).zip(self.agenda.pop());
-            let Some((due, (at, event))) = next else {
-                return Err(format!("{} nodes did not certify every epoch", self.unfinished));
-            };
-            self.now = due;
-            self.deliver(at, event)?;
         }
         Ok(())
     }
 
+    /// Ends a node's process, and starts another after `down_ms`.
+    pub(crate) fn restart(&mut self, at: usize, down_ms: u64) {
+        self.nodes[at].end();
+        self.notices.retain(|(of, notice)| *of != at || !matches!(notice, Notice::Work(_)));
+        self.asked.retain(|_, (sender, ..)| *sender != at);
+        for peer in self.peers[at].clone() {
+            self.give(peer, 1, Input::Disconnected(self.nodes[at].hotkey));
+        }
+        self.agenda.push(self.now, down_ms, (at, Event::Start));
+    }
+
+    /// Runs until a node does something for the caller; `None` if nothing happens until `end`.
+    pub(crate) fn next_notice(&mut self, end: u64) -> Result<Option<(usize, Notice)>, String> {
+        while self.notices.is_empty() {
+            let Some(due) = self.agenda.due().filter(|due| *due <= end) else {
+                self.now = self.now.max(end);
+                break;
+            };
+            let Some((at, event)) = self.agenda.pop() else { break };
+            self.now = due;
+            self.deliver(at, event)?;
+        }
+        Ok(self.notices.pop_front())
+    }
+
+    /// Delivers a message from a signer that is not one of the nodes, unless it is lost.
+    pub(crate) fn inject(&mut self, from: Hotkey, to: usize, channel: Channel, bytes: &Arc<[u8]>) {
+        if let Some(after) = self.hop() {
+            let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
+            self.agenda.push(self.now, after, (to, event));
+        }
+    }
+
     /// Schedules an input for a node.
-    pub(super) fn give(&mut self, at: usize, after: u64, input: Input) {
-        self.agenda.push(self.now, after, (at, Event::Input(Box::new(input))));
+    pub(crate) fn give(&mut self, at: usize, after: u64, input: Input) {
+        self.agenda.push(self.now, after, (at, Event::Input(self.nodes[at].life, Box::new(input))));
     }
 
     /// The counters of the epoch that a node is closing.
-    pub(super) fn cost(&mut self, at: usize) -> &mut Cost {
+    pub(crate) fn cost(&mut self, at: usize) -> &mut Cost {
         self.meter.cost(at, self.nodes[at].epoch().unwrap_or(0) + 1)
     }
 
     /// Counts one message and returns its delay; `None` if it is lost.
-    pub(super) fn transmit(
+    pub(crate) fn transmit(
         &mut self,
         (from, to): (usize, usize),
         traffic: Traffic,
@@ -127,9 +175,9 @@ impl<'a> Network<'a> {
     }
 
     fn hop(&mut self) -> Option<u64> {
-        let round_trip = self.options.round_trip_ms;
+        let round_trip = self.link.round_trip_ms;
         let delay = self.random.between(round_trip * 2 / 5, round_trip * 3 / 5);
-        (!self.random.permille(self.options.loss_permille)).then_some(delay)
+        (!self.random.permille(self.link.loss_permille)).then_some(delay)
     }
 
     fn deliver(&mut self, at: usize, event: Event) -> Result<(), String> {
@@ -137,10 +185,17 @@ impl<'a> Network<'a> {
         let input = match event {
             Event::Timer if self.nodes[at].due != Some(self.now) => return Ok(()),
             Event::Timer => None,
-            Event::Input(input) => Some(*input),
+            Event::Start => return self.start(at),
+            Event::Input(life, _) if life != self.nodes[at].life => return Ok(()),
+            Event::Input(_, input) => Some(*input),
             Event::Gossip { from, channel, bytes } => {
-                let (from, token) = (self.nodes[from].hotkey, GossipToken(self.tokens));
+                let token = GossipToken(self.tokens);
                 Some(Input::Gossip { from, token, channel, bytes: bytes.to_vec() })
+            }
+            Event::Request { from, id, .. } if self.nodes[at].runner.is_none() => {
+                let failed = Input::Response { id, from: self.nodes[at].hotkey, response: None };
+                self.give(from, BROKEN_MS, failed);
+                return Ok(());
             }
             Event::Request { from, id, request } => {
                 let token = AnswerToken(self.tokens);
@@ -175,8 +230,9 @@ impl<'a> Network<'a> {
                 Note::Committed(committed) => {
                     let latency = now.mono.saturating_sub(deadline);
                     self.meter.cost(at, committed.epoch).latency_ms = Some(latency);
-                    self.unfinished -= usize::from(committed.epoch == self.options.epochs);
+                    self.notices.push_back((at, Notice::Committed(committed)));
                 }
+                Note::Compaction(compaction) => drop(compaction.run()),
                 Note::Blamed(_, fault) => return Err(format!("node {at} blamed a peer: {fault}")),
                 _ => {}
             }
@@ -206,7 +262,7 @@ impl<'a> Network<'a> {
                 let (from, response) = (self.nodes[at].hotkey, after.map(|_| response));
                 self.give(to, after.unwrap_or(BROKEN_MS), Input::Response { id, from, response });
             }
-            Out::Work(job) => self.work(at, job),
+            Out::Work(job) => self.notices.push_back((at, Notice::Work(job))),
         }
     }
 
@@ -216,6 +272,7 @@ impl<'a> Network<'a> {
         if !self.published.insert(*blake3::hash(bytes).as_bytes()) {
             return self.republish(from, channel, bytes);
         }
+        self.notices.push_back((from, Notice::Published(channel, Arc::clone(bytes))));
         let traffic = Traffic::of_channel(channel);
         let size = traffic.framed(bytes.len());
         let peers = self.peers[from].len() as u64;
@@ -223,9 +280,13 @@ impl<'a> Network<'a> {
         for to in (0..self.nodes.len()).filter(|to| *to != from) {
             *self.cost(to).received.entry(traffic).or_default() += size;
             let relayed =
-                if self.peers[from].contains(&to) { 0 } else { self.options.round_trip_ms / 2 };
+                if self.peers[from].contains(&to) { 0 } else { self.link.round_trip_ms / 2 };
             if let Some(after) = self.hop() {
-                let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
+                let event = Event::Gossip {
+                    from: self.nodes[from].hotkey,
+                    channel,
+                    bytes: Arc::clone(bytes),
+                };
                 self.agenda.push(self.now, after + relayed, (to, event));
             }
         }
@@ -235,7 +296,11 @@ impl<'a> Network<'a> {
     fn republish(&mut self, from: usize, channel: Channel, bytes: &Arc<[u8]>) {
         for to in self.peers[from].clone() {
             if let Some(after) = self.transmit((from, to), Traffic::REPUBLISHED, bytes.len()) {
-                let event = Event::Gossip { from, channel, bytes: Arc::clone(bytes) };
+                let event = Event::Gossip {
+                    from: self.nodes[from].hotkey,
+                    channel,
+                    bytes: Arc::clone(bytes),
+                };
                 self.agenda.push(self.now, after, (to, event));
             }
         }

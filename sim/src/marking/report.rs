@@ -1,0 +1,170 @@
+//! The figures of the runs, and whether they meet the targets.
+
+use std::fmt;
+
+use clap::ValueEnum;
+use ganglion_consensus::ledger::ResultRow;
+use ganglion_subnet::Behaviour;
+
+use super::genesis::{VICTIM, Validator};
+use super::{Case, Options, Scenario, Scorer};
+
+/// The most that a cheat may earn for its stake, if honest validators earn 1.
+const PAY_MAX: f64 = 0.25;
+/// The largest share of honest validator-epochs with a factor below 1.
+const PENALISED_MAX: f64 = 0.001;
+
+/// Sums over the measured epochs of one run.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Tally {
+    /// Rao paid and rao at stake, of the honest validators and of the cheats.
+    pay: [(f64, f64); 2],
+    honest_epochs: u64,
+    penalised: u64,
+    victim_penalised: u64,
+    /// The sum of the standards of agreement, over `honest_epochs`.
+    standard: f64,
+    /// Over the whole run.
+    pub(super) restarts: u64,
+    pub(super) own_answers: u64,
+    pub(super) marked_answers: u64,
+}
+
+impl Tally {
+    pub(super) fn add_epoch(&mut self, validators: &[Validator], rows: &[ResultRow]) {
+        for (at, (validator, row)) in validators.iter().zip(rows).enumerate() {
+            let is_cheat = validator.behaviour != Behaviour::Honest;
+            let (paid, stake) = &mut self.pay[usize::from(is_cheat)];
+            *paid += row.paid.get() as f64;
+            *stake += validator.stake.get() as f64;
+            if let Some(marking) = row.marking.filter(|_| !is_cheat) {
+                let is_penalised = marking.factor < u16::MAX;
+                self.honest_epochs += 1;
+                self.penalised += u64::from(is_penalised);
+                self.victim_penalised += u64::from(is_penalised && at == VICTIM);
+                self.standard += f64::from(marking.agreement.standard) / f64::from(u16::MAX);
+            }
+        }
+    }
+
+    fn relative_pay(&self) -> f64 {
+        let [honest, cheats] = self.pay.map(|(paid, stake)| paid / stake);
+        cheats / honest
+    }
+}
+
+/// The runs of one scenario and scorer.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct Outcome {
+    /// How some validators cheat.
+    pub scenario: Scenario,
+    /// How answers are scored.
+    pub scorer: Scorer,
+    /// What the cheats earn for their stake, if honest validators earn 1; the highest of any seed.
+    pub cheat_pay: f64,
+    /// Honest validator-epochs after the warm-up.
+    pub honest_epochs: u64,
+    /// Of those, how many had a factor below 1.
+    pub penalised: u64,
+    /// Of those, how many were of validator 0, which is slow most often and which a cartel frames.
+    pub victim_penalised: u64,
+    /// The mean standard of agreement.
+    pub standard: f64,
+    /// Answers that validators were asked to mark, for each answer to their own tasks.
+    pub extra_scoring: f64,
+    /// Restarts of validators.
+    pub restarts: u64,
+}
+
+impl Outcome {
+    fn of(runs: &[(Case, Tally)]) -> Self {
+        let sum =
+            |field: fn(&Tally) -> u64| runs.iter().map(|(_, tally)| field(tally)).sum::<u64>();
+        let honest_epochs = sum(|tally| tally.honest_epochs);
+        let standard: f64 = runs.iter().map(|(_, tally)| tally.standard).sum();
+        Self {
+            scenario: runs[0].0.scenario,
+            scorer: runs[0].0.scorer,
+            cheat_pay: runs.iter().map(|(_, tally)| tally.relative_pay()).fold(0.0, f64::max),
+            honest_epochs,
+            penalised: sum(|tally| tally.penalised),
+            victim_penalised: sum(|tally| tally.victim_penalised),
+            standard: standard / honest_epochs as f64,
+            extra_scoring: sum(|tally| tally.marked_answers) as f64
+                / sum(|tally| tally.own_answers) as f64,
+            restarts: sum(|tally| tally.restarts),
+        }
+    }
+}
+
+/// All outcomes.
+#[derive(Clone, Debug, serde::Serialize)]
+pub struct Report {
+    /// What was run.
+    pub options: Options,
+    /// One for each scenario and scorer.
+    pub outcomes: Vec<Outcome>,
+    /// The targets that were missed.
+    pub missed: Vec<String>,
+}
+
+impl Report {
+    pub(super) fn new(options: &Options, runs: &[(Case, Tally)]) -> Self {
+        let groups =
+            runs.chunk_by(|(a, _), (b, _)| (a.scenario, a.scorer) == (b.scenario, b.scorer));
+        let outcomes: Vec<Outcome> = groups.map(Outcome::of).collect();
+        let mut missed = Vec::new();
+        for one in &outcomes {
+            let case = format!("{} with the {} scorer", name(&one.scenario), name(&one.scorer));
+            // A cartel does all of its work, so it is paid.
+            if one.scenario == Scenario::Cartel {
+                missed.extend(
+                    (one.victim_penalised > 0).then(|| format!("{case}: the victim is penalised")),
+                );
+            } else if one.cheat_pay > PAY_MAX && !options.no_enforce {
+                missed.push(format!("{case}: cheating earns more than {PAY_MAX}"));
+            }
+        }
+        let (penalised, all) = totals(&outcomes);
+        if penalised as f64 >= PENALISED_MAX * all as f64 {
+            missed.push("0.1 % or more of the honest validator-epochs are penalised".into());
+        }
+        Self { options: options.clone(), outcomes, missed }
+    }
+}
+
+fn totals(outcomes: &[Outcome]) -> (u64, u64) {
+    outcomes.iter().fold((0, 0), |sum, one| (sum.0 + one.penalised, sum.1 + one.honest_epochs))
+}
+
+fn name(value: &impl ValueEnum) -> String {
+    value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Options { validators, miners, tasks, warm_up, epochs, seeds, .. } = self.options;
+        writeln!(
+            f,
+            "{validators} validators, {miners} miners, {tasks} tasks; {seeds} x {epochs} epochs after a warm-up of {warm_up}\n"
+        )?;
+        writeln!(
+            f,
+            "scenario        scorer  cheat pay  honest penalised  victim  standard  extra scoring  restarts"
+        )?;
+        for one in &self.outcomes {
+            let (scenario, scorer) = (name(&one.scenario), name(&one.scorer));
+            let penalised = format!("{} of {}", one.penalised, one.honest_epochs);
+            let (pay, victim, standard) = (one.cheat_pay, one.victim_penalised, one.standard);
+            write!(
+                f,
+                "{scenario:<15} {scorer:<6} {pay:>10.2} {penalised:>17} {victim:>7} {standard:>9.2}"
+            )?;
+            writeln!(f, " {:>12.1} % {:>9}", 100.0 * one.extra_scoring, one.restarts)?;
+        }
+        let (penalised, all) = totals(&self.outcomes);
+        writeln!(f, "\nCheat pay is per stake; honest validators earn 1.")?;
+        writeln!(f, "{penalised} of {all} honest validator-epochs were penalised.")?;
+        self.missed.iter().try_for_each(|missed| writeln!(f, "MISSED {missed}"))
+    }
+}
