@@ -5,8 +5,8 @@ use std::fmt::Write as _;
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
 
-use super::audit;
-use crate::api::types::{EpochDetail, EpochSummary, Status};
+use super::{audit, marking};
+use crate::api::types::{EpochDetail, EpochSummary, ResultRow, Status};
 use crate::api::{Client, Explanation};
 use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash, units, with_hint};
@@ -163,7 +163,7 @@ fn explanation_text(explanation: &Explanation) -> String {
 }
 
 /// Lines of at most 100 characters, the second and later ones indented.
-fn wrapped(paragraph: &str) -> String {
+pub(super) fn wrapped(paragraph: &str) -> String {
     let (mut text, mut width) = (String::new(), 0);
     for word in paragraph.split(' ') {
         let long = word.chars().count();
@@ -209,27 +209,7 @@ fn detail_text(detail: &EpochDetail) -> String {
     line("items", format!("{kinds}; named by {} lists", head.lists));
     line("paid out", format!("{} units", units(head.emitted_rao)));
     if !detail.rows.is_empty() {
-        let mut rows = Rows::new(&[
-            ">UID",
-            "HOTKEY",
-            ">CONSENSUS",
-            ">TRUST",
-            ">INCENTIVE",
-            ">DIVIDENDS",
-            ">PAID",
-        ]);
-        for row in &detail.rows {
-            rows.add([
-                Cell::new(row.uid),
-                Cell::new(short(&row.hotkey)),
-                Cell::new(share(row.consensus)),
-                Cell::new(share(row.validator_trust)),
-                Cell::new(share(row.incentive)),
-                Cell::new(share(row.dividends)),
-                Cell::new(about(row.paid_rao)),
-            ]);
-        }
-        let _ = write!(text, "\n{}", rows.render());
+        let _ = write!(text, "\n{}", rewards_text(&detail.rows));
     }
     if !detail.operations.is_empty() {
         let mut rows = Rows::new(&["OPERATION", "BY", "OUTCOME"]);
@@ -240,6 +220,25 @@ fn detail_text(detail: &EpochDetail) -> String {
         let _ = write!(text, "\n{}", rows.render());
     }
     text
+}
+
+fn rewards_text(results: &[ResultRow]) -> String {
+    let marked: Vec<_> =
+        results.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
+    let has_factors = !marked.is_empty();
+    let mut heads = vec![">UID", "HOTKEY", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"];
+    heads.extend(has_factors.then_some(">FACTOR"));
+    heads.push(">PAID");
+    let mut rows = Rows::new(&heads);
+    for row in results {
+        let mut cells = vec![Cell::new(row.uid), Cell::new(short(&row.hotkey))];
+        let shares = [row.consensus, row.validator_trust, row.incentive, row.dividends];
+        cells.extend(shares.map(share).map(Cell::new));
+        cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
+        cells.push(Cell::new(about(row.paid_rao)));
+        rows.add(cells);
+    }
+    [rows.render(), marking::measures(&marked), marking::notes(&marked)].concat()
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use clap::Args;
 use comfy_table::{Cell, Color};
 
+use super::marking;
 use crate::api::types::{Metagraph, MetagraphRow};
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash};
 use crate::cli::exit::Failure;
@@ -15,6 +16,7 @@ use crate::cli::{Global, output};
 Amounts are in units; consensus, trust, incentive and dividends are Yuma's fractions from 0 to 1.
 A * after the permit marks a validator that set no weights within the activity cutoff. STAKE is its
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
+With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
 
 Examples:
   ganglion metagraph
@@ -42,28 +44,24 @@ fn text(graph: &Metagraph, long: bool) -> String {
     if long {
         heads.push("COLDKEY");
     }
-    heads.extend([
-        ">STAKE",
-        "PERMIT",
-        ">CONSENSUS",
-        ">TRUST",
-        ">INCENTIVE",
-        ">DIVIDENDS",
-        ">PAID",
-        ">RANK",
-        ">UPDATED",
-    ]);
+    heads.extend([">STAKE", "PERMIT", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"]);
+    let marked: Vec<_> =
+        graph.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
+    let has_factors = !marked.is_empty();
+    heads.extend(has_factors.then_some(">FACTOR"));
+    heads.extend([">PAID", ">RANK", ">UPDATED"]);
     if long {
         heads.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
     let mut rows = Rows::new(&heads);
     for row in &graph.rows {
-        rows.add(cells(graph.epoch, row, long));
+        rows.add(cells(graph.epoch, row, long, has_factors));
     }
-    format!("After epoch {}, cut {}\n\n{}", graph.epoch, short_hash(&graph.cut), rows.render())
+    let (cut, notes) = (short_hash(&graph.cut), marking::notes(&marked));
+    format!("After epoch {}, cut {cut}\n\n{}{notes}", graph.epoch, rows.render())
 }
 
-fn cells(epoch: u64, row: &MetagraphRow, long: bool) -> Vec<Cell> {
+fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<Cell> {
     let address = |text: &str| if long { text.to_owned() } else { short(text) };
     let is_validator = row.role == "validator";
     let permit = match (row.permit, row.active) {
@@ -86,6 +84,9 @@ fn cells(epoch: u64, row: &MetagraphRow, long: bool) -> Vec<Cell> {
         of_validators(share(row.validator_trust)),
         Cell::new(share(row.incentive)),
         of_validators(share(row.dividends)),
+    ]);
+    cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
+    cells.extend([
         paid,
         Cell::new(row.rank.map_or_else(String::new, |rank| rank.to_string())),
         of_validators(match epoch.saturating_sub(row.last_update) {

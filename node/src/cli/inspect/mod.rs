@@ -3,6 +3,7 @@
 pub(crate) mod anchored;
 pub(crate) mod audit;
 pub(crate) mod epoch;
+mod marking;
 pub(crate) mod metagraph;
 pub(crate) mod peers;
 pub(crate) mod registry;

@@ -12,6 +12,7 @@ use ganglion_consensus::proof::{Checkpoint, Proven};
 use ganglion_types::{CutId, Epoch, EpochProof};
 use serde_json::{Value, json};
 
+use crate::api::types::MarkingReport;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -129,14 +130,18 @@ fn refused(refusal: &Refusal) -> Value {
 
 fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value {
     let row = ResultRow::from_bytes(&proof.row).map(|row| {
-        json!({
+        let mut shown = json!({
             "coldkey": row.coldkey.to_string(),
             "paid_rao": output::rao_json(row.paid),
             "paid": row.paid.to_string(),
             "consensus": row.consensus,
             "incentive": row.incentive,
             "dividends": row.dividends,
-        })
+        });
+        if let Some(assessment) = row.marking {
+            shown["marking"] = json!(MarkingReport::from(assessment));
+        }
+        shown
     });
     json!({
         "schema": "ganglion/verify/1",
@@ -178,6 +183,9 @@ fn text(report: &Value) -> String {
     if report["row"].is_object() {
         let row = &report["row"];
         line("paid", format!("{} units to {}", string(&row["paid"]), string(&row["coldkey"])));
+        if let Some(reason) = row["marking"]["reason"].as_str() {
+            line("marking", reason.into());
+        }
     }
     line("cut", string(&report["cut"]));
     let start = &report["checkpoint"];

@@ -38,7 +38,7 @@ impl<'a> Factors<'a> {
         let reduced: Vec<&ResultRow> = self.result.rows.iter().filter(is_reduced).collect();
         let names = reduced.iter().take(NAMED_MAX).map(|row| format!("uid {}", row.uid));
         format!(
-            "{origin} It was below 1 for {}, which left {} of all dividends. These were scaled \
+            "{origin} The factor was below 1 for {}, which left {} of all dividends. These were scaled \
              back to their former sum, so the validators share what was withheld and the miners \
              are paid the same.",
             list(names, reduced.len()),
