@@ -144,6 +144,27 @@ def consensus_mode(table):
     return varint(31 << 3) + varint(("current", "previous", "auto").index(table["liquid_alpha_consensus_mode"]))
 
 
+def millionths(value):
+    fraction = Decimal(value) * 10**6
+    if fraction != int(fraction) or fraction < 0:
+        raise NoManifest(f"invalid fraction {value}: expected 0 to 1 with at most six decimals")
+    return int(fraction)
+
+
+def marking(manifest):
+    """Field 33, with the defaults of docs/spec/marking.md."""
+    if "marking" not in manifest:
+        return b""
+    table = manifest["marking"]
+    body = encode(
+        int(table.get("marks", min(16, manifest["task"]["batch_size"] // 4))),
+        millionths(table.get("tolerance", "0.15")), millionths(table.get("slack", "0.25")),
+        millionths(table.get("least_agreement", "0.1")), int(table.get("warm_up", 64)),
+        int(table.get("enforce", False)), int(table.get("service_factors", False)),
+    )
+    return varint(33 << 3 | 2) + varint(len(body)) + body
+
+
 def merkle(leaves):
     nodes = [blake3(b"\0" + leaf) for leaf in leaves]
     while len(nodes) > 1:
@@ -160,7 +181,7 @@ def derive(text):
         members = participants(text, manifest)
         rules = hyperparameters(manifest["hyperparameters"])
         named = dict(zip((name for name, _ in HYPERPARAMETERS), rules))
-        rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"])]
+        rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"]) + marking(manifest)]
         phases = [manifest["phases"][name] for name in PHASES]
         task = manifest["task"]
         task = [

@@ -335,6 +335,31 @@ def row_owner(row):
         raise Refused("row", "the row is no row of a result") from None
 
 
+MARKING_STATUSES = {1: "warming_up", 2: "exempt", 3: "suspended", 4: "observed", 5: "enforced"}
+
+
+def row_marking(row):
+    """Status and factor in field 16 of a valid row. None if it is absent or has an unknown layout."""
+    try:
+        assessment = [value for number, wire, value in fields(row) if (number, wire) == (16, 2)]
+        expect(assessment)
+        numbers = {number: value for number, wire, value in fields(assessment[0]) if wire == 0}
+        status, factor = numbers.get(1), numbers.get(2, 0)
+        expect(status in MARKING_STATUSES and factor < 1 << 16)
+        return {"status": MARKING_STATUSES[status], "factor": factor}
+    except NotCanonical:
+        return None
+
+
+def marking_text(marking):
+    if not marking:
+        return ""
+    applied = "applied" if marking["status"] == "enforced" else "not applied"
+    factor = marking["factor"] / 65535
+    shown = f"{factor:.0f}" if factor in (0, 1) else f"{min(max(factor, 0.001), 0.999):.3f}"
+    return f", factor {shown} ({marking['status']}, {applied})"
+
+
 # ---- the file ----------------------------------------------------------------------------------
 
 
@@ -503,10 +528,12 @@ def verify(data, epoch, cut_id):
     uid, hotkey = row_owner(proof["row"])
     need(hotkey == proof["hotkey"], "hotkey", f"the row is that of {hotkey.hex()}")
     check_merkle(before["result_root"], proof["row"], proof["merkle"])
+    marking = row_marking(proof["row"])
     return {
         "holds": True, "epoch": before["epoch"], "uid": uid, "hotkey": hotkey.hex(),
         "cut": before["id"].hex(), "cuts": len(proof["links"]), "certificates": certificates,
         "not_checked": ["the checkpoint", "data availability", "execution", "anchors"],
+        **({"marking": marking} if marking else {}),
     }
 
 
@@ -549,7 +576,8 @@ def main():
             print(json.dumps({"file": name, **outcome}))
         elif outcome["holds"]:
             print(f"{name}: proven: uid {outcome['uid']}, hotkey {outcome['hotkey']}, "
-                  f"epoch {outcome['epoch']}; NOT checked: {', '.join(outcome['not_checked'])}")
+                  f"epoch {outcome['epoch']}{marking_text(outcome.get('marking'))}; "
+                  f"NOT checked: {', '.join(outcome['not_checked'])}")
         else:
             print(f"{name}: refused ({outcome['code']}): {outcome['reason']}", file=sys.stderr)
     return code

@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use ganglion::proof::ProofFile;
 use ganglion_consensus::ledger::State;
-use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Rao};
+use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Marking, Rao};
 use serde_json::Value;
 
 use crate::proof::{LAST, lived, proof};
 use crate::run::Ganglion;
-use crate::world::coldkey;
+use crate::world::{World, coldkey};
 
 /// A file of the examples for Python; `None` if it cannot run here.
 fn example(name: &str) -> Option<PathBuf> {
@@ -63,10 +63,23 @@ pub(crate) fn second_opinions(
 fn both_verifiers_derive_one_genesis_from_a_manifest() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();
-    let changes: [fn(&mut Manifest); 7] = [
+    let changes: [fn(&mut Manifest); 9] = [
         |_| (),
         |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Current),
         |one| one.hyperparameters.liquid_alpha_consensus_mode = Some(ConsensusMode::Auto),
+        |one| one.hyperparameters.marking = Some(Marking::OFF),
+        |one| {
+            let (tolerance, slack, least_agreement) = (10_001, 500_000, 1_000_000);
+            let marking = Marking { tolerance, slack, least_agreement, ..Marking::OFF };
+            one.hyperparameters.commit_reveal_weights_enabled = true;
+            one.hyperparameters.marking = Some(Marking {
+                marks: 3,
+                warm_up: 300,
+                enforce: true,
+                service_factors: true,
+                ..marking
+            });
+        },
         |one| one.owner = Some(coldkey(1)),
         |one| one.parent = Some(CutId::new([7; 32])),
         |one| {
@@ -127,5 +140,36 @@ fn both_verifiers_take_a_proof_from_the_genesis_of_its_manifest_and_of_no_other(
             return;
         };
         assert_eq!(second["proof.json"], first(manifest));
+    }
+}
+
+/// The manifest file leaves every field of `[marking]` at its default, which depends on the batch size.
+#[test]
+fn the_second_verifier_proves_a_factor_from_a_manifest_with_an_empty_marking_table() {
+    let Some(verify) = example("verify.py") else { return };
+    let ganglion = Ganglion::new();
+    for batch_size in [10, 68] {
+        let world = World::changed(&[30, 30, 30], 2, |manifest| {
+            manifest.task.batch_size = batch_size;
+            manifest.hyperparameters.commit_reveal_weights_enabled = true;
+            manifest.hyperparameters.marking = Some(Marking::for_batch(batch_size));
+        });
+        world.close();
+        let mut plain = Manifest::clone(&world.manifest);
+        plain.hyperparameters.marking = None;
+        let text = ganglion::manifest::render(&plain) + "\n[marking]\n";
+        let manifest = ganglion.file("subnet.toml", &text, 0o644);
+        let verdict = |number: u8| {
+            let proof = ProofFile::to_json(&proof(&world, 0, 1, number));
+            let file = ganglion.file("proof.json", &proof, 0o644);
+            let mut command = Command::new("python3");
+            let output =
+                command.arg(&verify).args([&file, "--genesis", &manifest]).output().unwrap();
+            assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+            String::from_utf8(output.stdout).unwrap()
+        };
+        let (validator, miner) = (verdict(0), verdict(3));
+        assert!(validator.contains("epoch 1, factor 1 (warming_up, not applied);"), "{validator}");
+        assert!(miner.contains("epoch 1;"), "{miner}");
     }
 }
