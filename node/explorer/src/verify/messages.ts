@@ -2,12 +2,14 @@
 
 import { concatBytes } from "@noble/hashes/utils.js";
 import { compare, taggedHash, toHex, u64 } from "./bytes.ts";
-import { decode, ensure, NotCanonical } from "./protobuf.ts";
+import { decode, ensure, Message, NotCanonical } from "./protobuf.ts";
 
 const MEMBERS_MAX = 256;
 const CUT_ITEMS_MAX = 6400;
 const SIBLINGS_MAX = 64;
 const STAKE_BOUND = (1n << 62n) - 1n;
+/** By their numbers, from 1. */
+const MARKING_STATUSES = ["warming_up", "exempt", "suspended", "observed", "enforced"];
 
 export interface Cut {
   id: Uint8Array;
@@ -51,6 +53,8 @@ export interface RowFigures {
   consensus: number;
   incentive: number;
   dividends: number;
+  /** Null without cross-marking. */
+  marking: { status: string; factor: number } | null;
 }
 
 function ensureAscending(ids: Uint8Array[], name: string): void {
@@ -135,6 +139,16 @@ export function decodeRowOwner(bytes: Uint8Array): RowOwner | null {
   );
 }
 
+/** Fields 1 and 2 of an assessment, whatever fields follow. Null if its layout is unknown. */
+function decodeFactor(bytes: Uint8Array): RowFigures["marking"] {
+  return orNull(() => {
+    const assessment = new Message(bytes);
+    const status = MARKING_STATUSES[Number(assessment.uint(1)) - 1];
+    ensure(status !== undefined, "the status is unknown");
+    return { status, factor: Number(assessment.uint(2, 16n)) };
+  });
+}
+
 /** The payout in a result row. Null for a row of an unknown layout, which can still be proven. */
 export function decodeRowFigures(bytes: Uint8Array): RowFigures | null {
   return orNull(() =>
@@ -144,8 +158,9 @@ export function decodeRowFigures(bytes: Uint8Array): RowFigures | null {
       row.bytes(2);
       const payout = { coldkey: row.bytes(3, 32), paid: row.uint(4) };
       const shares = { consensus: fraction(5), incentive: fraction(6), dividends: fraction(7) };
+      const assessment = row.peek(16);
       row.skipAfter(7);
-      return { ...payout, ...shares };
+      return { ...payout, ...shares, marking: assessment ? decodeFactor(assessment) : null };
     }),
   );
 }

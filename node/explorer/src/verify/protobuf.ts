@@ -69,6 +69,12 @@ export class Message {
     return values;
   }
 
+  /** A byte string among the remaining fields, without consuming any. */
+  peek(number: number): Uint8Array | undefined {
+    const value = this.fields.slice(this.next).find((field) => field.number === BigInt(number))?.value;
+    return value instanceof Uint8Array ? value : undefined;
+  }
+
   /** Accepts any remaining fields after field `last` that are ascending and not zero. */
   skipAfter(last: number): void {
     let before = BigInt(last);

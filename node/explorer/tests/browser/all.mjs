@@ -16,3 +16,4 @@ import "./publishing.test.mjs";
 import "./scale.test.mjs";
 import "./states.test.mjs";
 import "./figures.test.mjs";
+import "./marking.test.mjs";

@@ -179,12 +179,21 @@ describe("figures equal the API's", () => {
     assert.deepEqual(registered(await readTable(page, "Peers")), expected);
   });
 
+  test("without cross-marking, no view mentions it", async (t) => {
+    const page = await openPage(t, node, "/");
+    for (const route of ["/", "/metagraph", `/uid/${withRole("validator")[0].uid}`, `/epoch/${epoch}`]) {
+      await go(page, route);
+      assert.doesNotMatch(await page.getByRole("main").innerText(), /factor|marking/i);
+    }
+  });
+
   test("parameters", async (t) => {
     const page = await openPage(t, node, "/parameters");
     const { parameters } = await node.get("v1/parameters");
     const shown = await page.getByRole("main").getByRole("row").allInnerTexts();
     assert.ok(parameters.length > 30);
-    for (const { name, text } of parameters) {
+    assert.ok(!shown.some((words) => words.startsWith("marking.")));
+    for (const { name, text } of parameters.filter(({ name }) => !name.startsWith("marking."))) {
       const row = shown.find((words) => words.split(/\s+/)[0] === name);
       assert.ok(row?.replaceAll(",", "").includes(text), `${name} is ${text}, but its row is ${row}`);
     }

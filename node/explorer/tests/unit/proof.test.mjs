@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { load } from "./support/load.mjs";
-import { join, makeProof } from "./support/wire.mjs";
+import { join, makeProof, message } from "./support/wire.mjs";
 
 const { parseProof, verifyProof, Pacer } = await load(
   "verify/proof-file.ts",
@@ -20,6 +20,30 @@ test("epochs and amounts above 2^53 stay exact", async () => {
   const { cut, figures, uid } = await verify(text, checkpoint);
   assert.deepEqual([cut.epoch, figures.paid, uid], [2n ** 64n - 1n, 2n ** 60n + 1n, 7]);
   await assert.rejects(verify(text.replace("551615", "551614"), checkpoint), { code: "claim" });
+});
+
+async function provenFigures(fields) {
+  const { text, checkpoint } = makeProof(1, 0n, fields);
+  return (await verify(text, checkpoint)).figures;
+}
+
+test("a proof gives the status and factor of cross-marking, if its row has them", async () => {
+  // A measure may be empty, and an optional zero in it is written out.
+  const measures = { 4: Buffer.alloc(0), 5: Buffer.of(8, 0) };
+  const marking = async (fields) => (await provenFigures({ 7: 9, 15: 3, ...fields })).marking;
+  assert.equal(await marking({}), null);
+  assert.deepEqual(await marking({ 16: message({ 1: 5, ...measures }) }), { status: "enforced", factor: 0 });
+  assert.deepEqual(await marking({ 16: message({ 1: 4, 2: 300, 3: 7, ...measures }), 17: 1 }), {
+    status: "observed",
+    factor: 300,
+  });
+});
+
+test("an assessment of an unknown layout gives no factor, and the payout is still proven", async () => {
+  for (const assessment of [1, Buffer.of(0xff), message({ 1: 6 }), message({ 1: 5, 2: 65_536 })]) {
+    const { marking, paid } = await provenFigures({ 16: assessment });
+    assert.deepEqual([marking, paid], [null, 2n ** 60n + 1n]);
+  }
 });
 
 const utf16 = Buffer.from(`\ufeff${short.text}`, "utf16le");

@@ -27,6 +27,7 @@ import "./epoch.css";
 import { FlowCard } from "./flow.tsx";
 import { WeightsCard } from "./heat-map.tsx";
 import { loadEpoch, type EpochRecord } from "./load.ts";
+import { FactorsCard } from "./marking.tsx";
 import { validates } from "./matrix.ts";
 import { EvidenceCard, OperationsCard, PayoutsCard } from "./tables.tsx";
 
@@ -59,6 +60,7 @@ function Complete({ detail, payouts, signers }: Extract<EpochRecord, { kind: "co
     <>
       <Headline detail={detail} signers={signers} />
       <WeightsCard detail={detail} />
+      <FactorsCard rows={detail.rows} />
       {payouts && <FlowCard payouts={payouts} rows={detail.rows} />}
       <PayoutsCard detail={detail} />
       <div class={detail.operations.length > 0 ? "stack" : "grid-2"}>

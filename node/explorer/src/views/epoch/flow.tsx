@@ -12,6 +12,7 @@ import {
   ratio,
   sumRao,
 } from "../../ui/index.ts";
+import { isPenalised } from "../marking/status.ts";
 import { bandPath, layOutFlow, type FlowNode, type Placed } from "./flow-layout.ts";
 import { validates } from "./matrix.ts";
 import { useWidth } from "./use-width.ts";
@@ -126,9 +127,10 @@ function NothingPaid({ budget }: { budget: bigint }) {
 
 export function FlowCard({ payouts, rows }: { payouts: Payouts; rows: ResultRow[] }) {
   const byMerit = rows.some((row) => row.incentive + row.dividends > 0);
+  const scaled = rows.some(({ marking }) => isPenalised(marking)) ? " times their factors" : "";
   const hint = byMerit
-    ? "Miners are paid by incentive. Validators are paid by dividends, which they share with their delegators."
-    : "No weights counted and no validator had bonds, so validators are paid by stake.";
+    ? `Miners are paid by incentive. Validators are paid by dividends${scaled}, which they share with their delegators.`
+    : `No weights counted and no validator had bonds, so validators are paid by stake${scaled}.`;
   return (
     <Card title="From emission to payouts" hint={hint}>
       <div class="flow-card">

@@ -19,6 +19,8 @@ import {
   useSort,
   type Column,
 } from "../../ui/index.ts";
+import { factorColumn } from "../marking/factor.tsx";
+import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { operationName, Outcome, Signer } from "../operation/parts.tsx";
 import { shareDecimals, validates } from "./matrix.ts";
 
@@ -41,7 +43,7 @@ function shareColumn(
 
 const role = (row: ResultRow) => (validates(row) ? "validator" : "miner");
 
-function payoutColumns(epoch: number): Column<ResultRow>[] {
+function payoutColumns({ epoch, rows }: EpochDetail): Column<ResultRow>[] {
   return [
     { key: "uid", label: "Uid", sortBy: ({ uid }) => uid, render: ({ uid }) => <UidLink uid={uid} bare /> },
     { key: "role", label: "Role", sortBy: role, render: (row) => <RoleBadge role={role(row)} /> },
@@ -55,6 +57,7 @@ function payoutColumns(epoch: number): Column<ResultRow>[] {
     shareColumn("incentive", "Incentive", false, "phone"),
     shareColumn("validator_trust", "Validator trust", true, "tablet"),
     shareColumn("dividends", "Dividends", true, "phone"),
+    ...(hasMarking(rows) ? [factorColumn<ResultRow>("phone")] : []),
     {
       key: "paid",
       label: "Paid (units)",
@@ -81,7 +84,7 @@ const matches = ({ uid, hotkey, coldkey }: ResultRow, text: string) =>
   /^\d+$/.test(text) ? uid === Number(text) : hotkey.includes(text) || coldkey.includes(text);
 
 export function PayoutsCard({ detail }: { detail: EpochDetail }) {
-  const columns = payoutColumns(detail.epoch);
+  const columns = payoutColumns(detail);
   const [sort, setSort] = useSort(columns, { key: "paid", descending: true });
   const [filter] = useParam("q");
   const matching = detail.rows.filter((row) => matches(row, filter.trim()));
@@ -95,8 +98,9 @@ export function PayoutsCard({ detail }: { detail: EpochDetail }) {
       onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
     />
   );
+  const hint = "A validator’s amount includes its delegators’ part.";
   return (
-    <Card title="Payouts" hint="A validator’s amount includes its delegators’ part." actions={search}>
+    <Card title="Payouts" hint={hasMarking(detail.rows) ? `${hint} ${BEFORE_FACTOR}` : hint} actions={search}>
       <Table
         label="Payouts"
         columns={columns}

@@ -12,6 +12,8 @@ import {
   UidLink,
   type Column,
 } from "../../ui/index.ts";
+import { factorColumn } from "../marking/factor.tsx";
+import { formatDecimal, hasMarking, isPenalised } from "../marking/status.ts";
 
 type Row = MetagraphRow;
 type Fraction = "incentive" | "consensus" | "dividends" | "validator_trust";
@@ -45,6 +47,16 @@ function Flags({ row, epoch }: { row: Row; epoch: number }) {
   return row.active || epoch === 0 ? null : <Badge tone="warn">inactive</Badge>;
 }
 
+/** A phone has no room for the factor's column, so a factor that lowers the payout is flagged. */
+function Penalty({ row: { marking } }: { row: Row }) {
+  if (!marking || !isPenalised(marking)) return null;
+  return (
+    <span class="metagraph-penalty">
+      <Badge tone="bad">factor {formatDecimal(marking.factor)}</Badge>
+    </span>
+  );
+}
+
 function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
   return [
     { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare />, sortBy: (row) => row.uid },
@@ -56,6 +68,7 @@ function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
           <RoleBadge role={row.role} />
           {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
           <Flags row={row} epoch={epoch} />
+          <Penalty row={row} />
         </span>
       ),
       sortBy: (row) => row.role,
@@ -79,7 +92,7 @@ function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
   ];
 }
 
-const FIGURES: Column<Row>[] = [
+const figureColumns = (isMarked: boolean): Column<Row>[] => [
   {
     key: "rank",
     label: "Rank",
@@ -102,7 +115,14 @@ const FIGURES: Column<Row>[] = [
       isValidator(row) || Number(row.stake_rao) > 0 ? <Amount rao={row.stake_rao} decimals={2} /> : <None />,
     sortBy: (row) => BigInt(row.stake_rao),
   },
-  fraction("dividends", "validator", "Dividends", "Share of the validators' rewards", "phone"),
+  fraction(
+    "dividends",
+    "validator",
+    "Dividends",
+    `Share of the validators' rewards${isMarked ? ", before the factor" : ""}`,
+    "phone",
+  ),
+  ...(isMarked ? [factorColumn<Row>("phone")] : []),
   fraction(
     "validator_trust",
     "validator",
@@ -127,7 +147,7 @@ const MANY_UIDS = 256;
 /** The columns that can be sorted by. */
 export const sortableColumns = ({ epoch, rows }: Metagraph, ownUid: number | null) => [
   ...identityColumns(epoch, ownUid),
-  ...FIGURES,
+  ...figureColumns(hasMarking(rows)),
   paidColumn(rows.length > MANY_UIDS ? 6 : 4),
 ];
 

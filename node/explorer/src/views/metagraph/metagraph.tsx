@@ -6,6 +6,7 @@ import { parseIndex, setQuery, useChoice, useParam } from "../../app/router.ts";
 import {
   Async,
   Card,
+  classes,
   Empty,
   EpochLink,
   formatCount,
@@ -22,6 +23,7 @@ import {
   type Column,
   type Sort,
 } from "../../ui/index.ts";
+import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { sortableColumns, trendColumn } from "./columns.tsx";
 import "./metagraph.css";
 
@@ -128,7 +130,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
     scrollTo(0, 0);
   };
   return (
-    <Card class="metagraph">
+    <Card class={classes("metagraph", hasMarking(rows) && "metagraph-marked")}>
       <div class="metagraph-tools">
         <Filters found={found} />
         <SortMenu columns={columns} sort={sort} onSort={onSort} />
@@ -152,7 +154,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
       <p class="hint">
         Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the
         validators'. The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale
-        from zero. Stake and payouts are in units.
+        from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
       </p>
     </Card>
   );

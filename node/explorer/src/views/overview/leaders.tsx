@@ -16,6 +16,7 @@ import {
   useTrends,
   type Column,
 } from "../../ui/index.ts";
+import { isPenalised } from "../marking/status.ts";
 
 const SHOWN = 5;
 
@@ -69,7 +70,11 @@ export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   return (
     <div class="grid-2 overview-leaders">
       {groups.map(({ role, title, reward, hint, rows }) => (
-        <Card title={title} hint={hint} actions={<a href={href("/metagraph", { role })}>All {role}s</a>}>
+        <Card
+          title={title}
+          hint={rows.some(({ marking }) => isPenalised(marking)) ? `${hint}, before their factors` : hint}
+          actions={<a href={href("/metagraph", { role })}>All {role}s</a>}
+        >
           <Async of={metagraph} what={`the ${role}s`}>
             {() =>
               rows.length === 0 ? (

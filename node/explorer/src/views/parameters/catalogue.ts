@@ -22,6 +22,15 @@ const TOPICS: Record<string, Record<string, string>> = {
     min_allowed_weights: "Fewest miners in a weight vector.",
     max_weights_limit: "Largest share of a weight vector for one miner.",
   },
+  "Cross-marking": {
+    "marking.marks": "Other validators’ tasks that each validator scores in an epoch. 0 is off.",
+    "marking.enforce": "Factors multiply the dividends. Otherwise they are only published.",
+    "marking.tolerance": "How far agreement may be below the standard.",
+    "marking.slack": "How far coverage may be below the standard.",
+    "marking.least_agreement": "Lowest standard of agreement.",
+    "marking.warm_up": "How long a new validator’s factor is 1.",
+    "marking.service_factors": "Scores may include service factors, which nobody can check.",
+  },
   "Stake and governance": {
     max_validators: "Number of validator permits.",
     stake_threshold: "Smaller stakes do not count.",
@@ -58,9 +67,20 @@ export interface Described extends ParameterRow {
   meaning: string;
 }
 
+const isMarking = ({ name }: ParameterRow) => name.startsWith("marking.");
+
+/** Leaves out the parameters of cross-marking if it is off and none of them was revised. */
+function inUse(parameters: readonly ParameterRow[]): readonly ParameterRow[] {
+  const showsUse = ({ name, value, text, genesis }: ParameterRow) =>
+    text !== genesis || (name === "marking.marks" && Number(value) > 0);
+  return parameters.filter(isMarking).some(showsUse)
+    ? parameters
+    : parameters.filter((row) => !isMarking(row));
+}
+
 /** The parameters by topic. Those of a later version come last, without a description. */
 export function byTopic(parameters: readonly ParameterRow[]): [string, Described[]][] {
-  const rest = new Map(parameters.map((row) => [row.name.replace(/^phases\./, ""), row]));
+  const rest = new Map(inUse(parameters).map((row) => [row.name.replace(/^phases\./, ""), row]));
   const groups = Object.entries(TOPICS).map(([topic, meanings]): [string, Described[]] => [
     topic,
     Object.entries(meanings).flatMap(([name, meaning]) => {
@@ -77,7 +97,7 @@ export function byTopic(parameters: readonly ParameterRow[]): [string, Described
 export function unitOf({ unit, value }: ParameterRow): string {
   const percent = (whole: number) => `= ${Number(((Number(value) / whole) * 100).toFixed(1))}%`;
   if (unit.startsWith("u16 fraction")) return percent(65_535);
-  if (unit === "millionths") return percent(1_000_000);
+  if (unit === "millionths" || unit === "decimal") return percent(1_000_000);
   if (unit.startsWith("thousandths")) return `${percent(1_000)} of the epoch`;
   if (["true or false", "duration", "mode"].includes(unit)) return "";
   const name = unit.replace(/,.*/, "");

@@ -14,6 +14,7 @@ import {
   TimeChart,
   toUnits,
 } from "../../ui/index.ts";
+import { BEFORE_FACTOR, formatDecimal } from "../marking/status.ts";
 
 const POINTS = 100;
 const RANGES = ["100", "25", "1000", "all"] as const;
@@ -75,9 +76,18 @@ const OF_VALIDATORS: Measure[] = [
   PAID,
 ];
 
+const FACTOR: Measure = {
+  label: "Factor",
+  unit: "Cross-marking factor",
+  read: ({ factor }) => (factor == null ? null : factor / FULL),
+  format: (value) => formatDecimal(Math.round(value * FULL)),
+};
+
 function Charts({ points, validator }: { points: HistoryPoint[]; validator: boolean }) {
   const earnsIncentive = points.some(({ incentive }) => incentive > 0);
-  const measures = validator ? [...OF_VALIDATORS, ...(earnsIncentive ? [INCENTIVE] : [])] : OF_MINERS;
+  const isMarked = points.some(({ factor }) => factor != null);
+  const extras = [...(isMarked ? [FACTOR] : []), ...(earnsIncentive ? [INCENTIVE] : [])];
+  const measures = validator ? [...OF_VALIDATORS, ...extras] : OF_MINERS;
   const epochs = points.map(({ epoch }) => epoch);
   return (
     <div class="grid-2">
@@ -115,6 +125,7 @@ export function HistoryCard({ row, epoch }: { row: MetagraphRow; epoch: number }
     validator
       ? "Validators earn dividends, and have no rank."
       : "Miners earn incentive, and have no stake or dividends.",
+    row.marking && BEFORE_FACTOR,
     step > 1 && `One epoch in ${formatCount(step)} is shown.`,
     from === oldest &&
       oldest > Math.max(1, row.registered_at) &&

@@ -6,6 +6,7 @@ import { Async, Badge, Card, Empty, Hash, Notice, PageHeader, RoleBadge, Text } 
 import { Answers } from "./answers.tsx";
 import { HistoryCard } from "./history.tsx";
 import { loadProfile, type Profile } from "./load.ts";
+import { MarkingCard } from "./marking.tsx";
 import "./participant.css";
 import { replacementRisk } from "./replacement.ts";
 import { RoundsCard } from "./rounds.tsx";
@@ -40,6 +41,7 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
       )}
       <Headline {...profile} />
       <Answers profile={profile} rounds={rounds.data} />
+      {row.marking && <MarkingCard marking={row.marking} />}
       <HistoryCard row={row} epoch={epoch} />
       {standing &&
         (row.role === "validator" ? (

@@ -16,6 +16,7 @@ import {
   Stats,
 } from "../../ui/index.ts";
 import { shareDecimals } from "../epoch/matrix.ts";
+import { FactorWithStatus } from "../marking/factor.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
 
@@ -29,9 +30,14 @@ export function Headline({ row, rows, epoch }: Profile) {
       </Stat>
       {row.role === "validator" ? (
         <>
-          <Stat label="Dividends" hint="Of validator rewards">
+          <Stat label="Dividends" hint={row.marking ? "Before the factor" : "Of validator rewards"}>
             {share(row.dividends)}
           </Stat>
+          {row.marking && (
+            <Stat label="Factor" hint="From cross-marking">
+              <FactorWithStatus marking={row.marking} />
+            </Stat>
+          )}
           <Stat label="Stake" hint={`${formatAmount(row.delegated_rao, 2)} units delegated`}>
             <Amount rao={row.stake_rao} decimals={2} unit />
           </Stat>

@@ -1,8 +1,10 @@
 // Why a validator earned what it did, and what would raise it (docs/spec/yuma.md and ledger.md).
 import { formatFraction, formatPercent, FULL, plural, sumRao } from "../../ui/format.ts";
 import { clippedPart, formatShare, shareOf, validates, type Validator } from "../epoch/matrix.ts";
+import { isPenalised } from "../marking/status.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Profile, Standing } from "./load.ts";
+import { factorAdvice, factorStep } from "./marking-rules.ts";
 
 /** Clipping below this part of a weight vector is noise. */
 const NOTABLE_CLIPPING = 0.005;
@@ -39,15 +41,16 @@ function trust({ result, matrix, detail }: Standing, own?: Validator): Finding |
 function paid({ row }: Profile, { result, detail }: Standing): Finding {
   const title = `It earned ${units(result.paid_rao)}`;
   if (result.dividends > 0 && BigInt(result.paid_rao) === 0n && BigInt(detail.emitted_rao) > 0n) {
-    return {
-      title,
-      text: "It forfeited this epoch’s dividends, by signing conflicting weights or by not revealing committed ones.",
-      urgent: true,
-    };
+    const text =
+      result.marking?.factor === 0 && isPenalised(result.marking)
+        ? `Its factor of 0 withheld all of its dividends of ${formatFraction(result.dividends)}.`
+        : "It forfeited this epoch’s dividends, by signing conflicting weights or by not revealing committed ones.";
+    return { title, text, urgent: true };
   }
   const pool = sumRao(detail.rows.filter(validates).map((one) => one.paid_rao));
+  const before = detail.rows.some(({ marking }) => isPenalised(marking)) ? ", before the factors" : "";
   const basis = detail.rows.some((one) => one.incentive + one.dividends > 0)
-    ? `Its bonds and stake give it dividends of ${formatFraction(result.dividends)}. That is its share of the ${units(pool)} paid to validators.`
+    ? `Its bonds and stake give it dividends of ${formatFraction(result.dividends)}. That is its share of the ${units(pool)} paid to validators${before}.`
     : "No miner earned incentive, so validators were paid by stake alone.";
   const shared =
     BigInt(row.paid_delegators_rao) > 0n
@@ -137,11 +140,14 @@ function growth({ row }: Profile): Finding | undefined {
 
 export function assessValidator(profile: Profile, standing: Standing): Assessment {
   const own = standing.matrix.validators.find(({ result }) => result.uid === profile.row.uid);
+  const { marking } = standing.result;
+  const factor = marking ? factorStep(marking, standing.detail.rows) : undefined;
   return {
-    reasons: present([stake(profile, own), trust(standing, own), paid(profile, standing)]),
+    reasons: present([stake(profile, own), trust(standing, own), factor, paid(profile, standing)]),
     advice: present([
       permit(profile),
       activity(profile),
+      ...(marking ? factorAdvice(marking) : []),
       coverage(standing, own),
       agreement(standing, own),
       bonds(standing, own),

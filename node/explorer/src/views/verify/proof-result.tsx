@@ -18,6 +18,8 @@ import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
 import type { Proven } from "../../verify/proof.ts";
 import { Refusal } from "../../verify/refusal.ts";
+import { FactorWithStatus } from "../marking/factor.tsx";
+import { statusOf } from "../marking/status.ts";
 import { download } from "./files.tsx";
 import type { Origin, Outcome } from "./proof-job.ts";
 import { ProofSteps } from "./proof-steps.tsx";
@@ -82,9 +84,14 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
             <Fact label="Incentive">
               <Percent value={figures.incentive} />
             </Fact>
-            <Fact label="Dividends">
+            <Fact label="Dividends" hint={figures.marking && "Yuma’s value, before the factor."}>
               <Percent value={figures.dividends} />
             </Fact>
+            {figures.marking && (
+              <Fact label="Factor" hint={statusOf(figures.marking).meaning}>
+                <FactorWithStatus marking={figures.marking} />
+              </Fact>
+            )}
             <Fact label="Consensus">
               <Percent value={figures.consensus} />
             </Fact>

@@ -38,6 +38,21 @@ export function startDigits() {
   return Testnet.start(tables, untilMinersArePaid);
 }
 
+/** Cross-marking with factors applied. `large` is exempt, and the subnet halts without it. */
+export function startMarking() {
+  const tables = [
+    ...schedule(4),
+    ["[manifest.task]", { batch_size: 16 }],
+    ["[marking]", { tolerance: 0.01, slack: 0.5, warm_up: 2, enforce: true }],
+    node("large", "validator", { stake: "450" }),
+    node("honest", "validator", { stake: "300" }),
+    node("copier", "validator", { stake: "250", behaviour: "copier" }),
+    node("miner", "miner", { worker: "digits-centroid" }),
+    node("weak", "miner", { worker: "digits-majority" }),
+  ];
+  return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(3));
+}
+
 const echoTables = [
   ...schedule(2.5),
   ["[manifest.task]", { type: "echo", scorer: "echo", batch_size: 2 }],

@@ -37,9 +37,9 @@ export function sign(kind, body) {
   return Buffer.from(ed25519.sign(join("ganglion/1 ", hash), SECRET));
 }
 
-/** A proof of `count` links after the epoch `first`, in a subnet of one validator. */
-export function makeProof(count, first = 0n) {
-  const row = message({ 1: 7, 2: HOTKEY, 3: HOTKEY, 4: 2n ** 60n + 1n });
+/** A proof of `count` links after the epoch `first`, in a subnet of one validator. `fields` extend its row. */
+export function makeProof(count, first = 0n, fields = {}) {
+  const row = message({ 1: 7, 2: HOTKEY, 3: HOTKEY, 4: 2n ** 60n + 1n, ...fields });
   const header = digest([0], "header");
   const root = digest([2], bigEndian(2), digest([1], header, digest([0], row)));
   const committeeRoot = tagged("ganglion/committee", join(HOTKEY, bigEndian(5)));
