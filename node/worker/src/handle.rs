@@ -16,8 +16,8 @@ use crate::lines::printable;
 use crate::process::{self, Assignment, Link};
 use crate::protocol::{
     CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Findings, Forward, ForwardReply,
-    Health, MakeTask, MakeTaskReply, Request, Role, SAMPLING, Score, ScoreReply, TASK_RANGES,
-    TASKS_PER_CALL_MAX, WorkerInfo,
+    Health, MakeTask, MakeTaskReply, PROBES, Request, Role, SAMPLING, Score, ScoreReply,
+    TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
 };
 use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
@@ -422,7 +422,7 @@ impl WorkerHandle {
             tracing::debug!(target: "ganglion::worker::handle", worker, notes, "scored");
         }
         // Older scorers may use these names for something else.
-        let mut findings: Findings = match self.has_feature(SAMPLING) {
+        let mut findings: Findings = match self.has_feature(SAMPLING) || self.has_feature(PROBES) {
             true => read("score", &result)?,
             false => Findings::default(),
         };

@@ -117,7 +117,10 @@ impl Served {
             }
             let scorer = Scorer::new(scoring, server, params, output_limit);
             scorer.check().await?;
-            let features = [CANCEL, PROBES, SAMPLING, TASK_RANGES];
+            // The quiz checks every answer, so its scores can be cross-marked.
+            let sampling = scoring.needs_reference().then_some(SAMPLING);
+            let features: Vec<_> =
+                [CANCEL, PROBES, TASK_RANGES].into_iter().chain(sampling).collect();
             let info = json!({"name": self.scorer, "version": version, "tasks": [scoring.task()], "max_concurrency": SCORER_CALLS, "features": features});
             (Ready::Scorer(Box::new(scorer)), info)
         };

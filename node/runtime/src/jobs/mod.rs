@@ -5,6 +5,7 @@
 
 mod blob_answers;
 mod feedback;
+mod marking;
 mod mining;
 mod scoring;
 mod validating;
@@ -45,8 +46,10 @@ struct JobContext {
     network: Network,
     blobs: Blobs,
     fetcher: Fetcher,
-    /// A validator's tasks of the running round.
-    made: Arc<Mutex<Option<Arc<Made>>>>,
+    /// A validator's tasks of the running round, and those that it has drawn again to mark them.
+    made: Arc<Mutex<Vec<Arc<Made>>>>,
+    /// Held exclusively while a scorer is given one answer alone, so that a crash has one suspect.
+    alone: Arc<RwLock<()>>,
     call_bytes: Arc<Semaphore>,
     /// Held for reading by each batch that a miner is answering and that has not crashed the worker.
     batches: Arc<RwLock<()>>,
@@ -74,6 +77,7 @@ pub async fn run(
         blobs,
         fetcher,
         made,
+        alone: Arc::default(),
         call_bytes,
         batches,
         view,
@@ -106,7 +110,26 @@ impl JobContext {
                 Input::Fetched { job, outputs }
             }
             Job::Score { job, made, responses, deadline_ms } => {
-                let scores = self.score(made, &responses, after(deadline_ms.max(1_000))).await;
+                let least = if self.is_marking() { 0 } else { 1_000 };
+                let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
+                let (scores, factors) = self.score(made, &responses, deadline).await;
+                if !factors.is_empty() {
+                    hand_over(
+                        &self.driver,
+                        &self.view,
+                        since,
+                        Input::ServiceFactors { job, factors },
+                    );
+                }
+                Input::Scored { job, scores }
+            }
+            Job::Redraw { job, seed, round, count, as_bundle, deadline_ms } => {
+                let drawn = self.redraw(job, (seed, round), (count, as_bundle), after(deadline_ms));
+                Input::Redrawn { job, inputs: drawn.await.unwrap_or_default() }
+            }
+            Job::Mark { job, made, tasks, responses, deadline_ms } => {
+                let deadline = self.scoring_deadline(after(deadline_ms));
+                let scores = self.mark(made, tasks, &responses, deadline).await;
                 Input::Scored { job, scores }
             }
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
@@ -116,6 +139,17 @@ impl JobContext {
 
     fn task(&self) -> &TaskSpec {
         &self.state.manifest().task
+    }
+
+    fn is_marking(&self) -> bool {
+        self.state.hyperparameters().active_marking().is_some()
+    }
+
+    /// The job's deadline, or with cross-marking a little earlier: the ledger counts a score that
+    /// reaches the participant after the weights are due as not done.
+    fn scoring_deadline(&self, deadline: Instant) -> Instant {
+        let spare = Duration::from_millis((self.schedule().epoch / 100).max(20));
+        deadline.checked_sub(spare).filter(|_| self.is_marking()).unwrap_or(deadline)
     }
 
     fn epoch(&self) -> Epoch {

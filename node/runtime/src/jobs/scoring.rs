@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use ganglion_base::units::show_seconds;
-use ganglion_services::rounds::Cause;
+use ganglion_services::rounds::{Cause, Round};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
 use ganglion_worker::protocol::{PROBES, SAMPLING};
 use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
-use tokio::sync::RwLock;
 use tokio::time::{Instant, timeout_at};
 
 use super::validating::Made;
@@ -23,7 +23,10 @@ use crate::bundles::Bundle;
 /// Bytes that an answer takes in a call beside its own.
 const FRAME_BYTES: usize = 640;
 
-/// The scoring of one round.
+/// Each miner's scores by task, in millionths.
+pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
+
+/// The scoring of one batch.
 struct Scoring<'a> {
     context: &'a JobContext,
     worker: &'a WorkerHandle,
@@ -33,14 +36,12 @@ struct Scoring<'a> {
     /// Round format 1: all answers, by task and miner.
     fetched: Vec<Vec<Answer>>,
     deadline: Instant,
-    /// Held exclusively while answers are tried alone, so that a crash has only one suspect.
-    alone: RwLock<()>,
     tally: Mutex<Tally>,
 }
 
 /// Miners are numbered by their place in `responses`.
 #[derive(Default)]
-struct Tally {
+pub(super) struct Tally {
     /// By miner and task.
     scores: Vec<Vec<Option<i64>>>,
     /// Miners whose answer crashed the scorer; it is given no more of theirs.
@@ -53,6 +54,24 @@ struct Tally {
     disqualified: BTreeSet<usize>,
     /// Why the scorer cannot judge this round.
     void: Option<String>,
+    /// How long the scorer had.
+    time: Duration,
+}
+
+impl Tally {
+    fn unfinished(&self) -> impl Iterator<Item = usize> {
+        (0..self.open.len()).filter(|task| self.open[*task] > 0)
+    }
+
+    pub(super) fn into_scores(mut self, responses: &[Response]) -> Scores {
+        self.disqualified.iter().for_each(|miner| self.scores[*miner].fill(Some(0)));
+        // Which miners' answers to an unfinished task were reached is chance, so it counts for none.
+        let unfinished: Vec<usize> = self.unfinished().collect();
+        for row in &mut self.scores {
+            unfinished.iter().for_each(|task| row[*task] = None);
+        }
+        responses.iter().map(|response| response.hotkey).zip(self.scores).collect()
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -74,103 +93,136 @@ impl ScoreError {
 }
 
 impl JobContext {
-    /// Scores by miner and task, as far as they are there by the deadline.
+    /// Scores of the validator's own tasks, as far as they are there by the deadline. With
+    /// cross-marking the service factors are returned beside them, and otherwise multiplied in.
     pub(super) async fn score(
         &self,
         made: JobId,
         responses: &[Response],
         deadline: Instant,
-    ) -> Vec<(Hotkey, Vec<Option<i64>>)> {
-        let (Some(worker), Some(made)) = (self.workers.running(), self.made_by(made)) else {
-            return Vec::new();
+    ) -> (Scores, Vec<(Hotkey, i64)>) {
+        let Some(made) = self.made_by(made) else { return Default::default() };
+        let tasks = made.inputs.index.count();
+        let Some(tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await else {
+            return Default::default();
         };
-        let (tasks, started) = (made.inputs.index.count(), Instant::now());
-        let fetched = match self.task().uses_bundles() {
-            true => Vec::new(),
-            false => self.answers(responses, tasks, started + (deadline - started) / 2).await,
-        };
-        let scores = vec![vec![None; tasks]; responses.len()];
-        let bundles = std::mem::take(&mut *made.answers());
-        let scoring = Scoring {
-            context: self,
-            worker,
-            made: &made,
-            responses,
-            bundles,
-            fetched,
-            deadline,
-            alone: RwLock::new(()),
-            tally: Mutex::new(Tally { scores, open: vec![0; tasks], ..Tally::default() }),
-        };
-        scoring.report_answers();
-        let time = deadline - Instant::now().min(deadline);
-        let Ok(at_once) = calls_at_once(worker, deadline).await else {
-            self.worker_problem();
-            return Vec::new();
-        };
-        // One at a time, or a miner could choose the sample by making other answers slow to read.
-        let at_once = if worker.has_feature(SAMPLING) { 1 } else { at_once };
-        // What is not finished by then shows in the tally.
-        let _ = timeout_at(deadline, scoring.run(at_once)).await;
-        let Tally { mut scores, open, disqualified, void, .. } =
-            scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
-        if let Some(reason) = void {
-            self.problem(Cause::ScorerFailed, format!("the round is void: {reason}"));
-            return Vec::new();
-        }
-        disqualified.into_iter().for_each(|miner| scores[miner].fill(Some(0)));
-        if worker.has_feature(PROBES) {
-            self.apply_service(responses, &mut scores);
-        }
-        // Which miners' answers to an unfinished task were reached is chance, so it counts for none.
-        let unfinished: Vec<usize> = (0..tasks).filter(|task| open[*task] > 0).collect();
-        for row in &mut scores {
-            unfinished.iter().for_each(|task| row[*task] = None);
-        }
+        let (finished, time) = (tasks - tally.unfinished().count(), tally.time);
+        let mut scores = tally.into_scores(responses);
         let scored =
-            (0..tasks).filter(|task| scores.iter().any(|row| row[*task].is_some())).count();
+            (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
         self.report(|round| round.scored(scored));
-        if !unfinished.is_empty() {
-            let finished = tasks - unfinished.len();
+        if finished < tasks {
             let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
                 "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"
             );
             self.problem(Cause::ScorerSlow, message);
         }
-        responses.iter().map(|response| response.hotkey).zip(scores).collect()
+        let factors = self.service_factors(responses);
+        if self.is_marking() {
+            let factors =
+                factors.into_iter().map(|(miner, factor)| (miner, scaled(1_000_000, factor)));
+            return (scores, factors.collect());
+        }
+        for ((_, factor), (_, row)) in factors.into_iter().zip(&mut scores) {
+            row.iter_mut().flatten().for_each(|score| *score = scaled(*score, factor));
+        }
+        (scores, Vec::new())
     }
 
-    /// Multiplies each miner's scores by its service factor.
-    #[allow(
-        clippy::cast_precision_loss,
-        clippy::cast_possible_truncation,
-        reason = "scores are 0 to 1,000,000"
-    )]
-    fn apply_service(&self, responses: &[Response], scores: &mut [Vec<Option<i64>>]) {
+    /// Has the worker score the answers to `tasks`; `None` if it is down or declares the round void.
+    pub(super) async fn tally(
+        &self,
+        made: &Made,
+        tasks: Vec<usize>,
+        responses: &[Response],
+        deadline: Instant,
+    ) -> Option<Tally> {
+        let worker = self.workers.running()?;
+        let (count, started) = (made.inputs.index.count(), Instant::now());
+        // The blobs of all tasks are fetched, or a miner would see which ones are marked.
+        let fetched = match self.task().uses_bundles() {
+            true => Vec::new(),
+            false => self.answers(responses, count, started + (deadline - started) / 2).await,
+        };
+        let scores = vec![vec![None; count]; responses.len()];
+        let time = deadline.saturating_duration_since(Instant::now());
+        let bundles = std::mem::take(&mut *made.answers());
+        let tally = Mutex::new(Tally { scores, open: vec![0; count], time, ..Tally::default() });
+        let scoring =
+            Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
+        scoring.report_answers();
+        let Ok(at_once) = calls_at_once(worker, deadline).await else {
+            self.worker_problem();
+            return None;
+        };
+        // One at a time, or a miner could choose the sample by making other answers slow to read.
+        let at_once = if worker.has_feature(SAMPLING) { 1 } else { at_once };
+        // What is not finished by then shows in the tally.
+        let _ = timeout_at(deadline, scoring.run(tasks, at_once)).await;
+        let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if let Some(reason) = &tally.void {
+            let (cause, what) = match made.is_own {
+                true => (Cause::ScorerFailed, "the round is void"),
+                false => (Cause::NotMarked, "another validator's tasks could not be scored"),
+            };
+            self.problem(cause, format!("{what}: {reason}"));
+            return None;
+        }
+        Some(tally)
+    }
+
+    /// The service factor of each response; none if the scorer sends no probes.
+    fn service_factors(&self, responses: &[Response]) -> Vec<(Hotkey, f64)> {
+        if !self.workers.running().is_some_and(|worker| worker.has_feature(PROBES)) {
+            return Vec::new();
+        }
         let service = self.workers.service();
         let answered =
             responses.iter().filter(|one| one.outputs.iter().any(|output| !output.is_empty()));
         let answered: BTreeSet<_> = answered.map(|response| response.hotkey).collect();
         service.round_scored(|miner| answered.contains(miner));
-        for (Response { hotkey, .. }, row) in responses.iter().zip(scores) {
+        let factor = |Response { hotkey, .. }: &Response| {
             let (factor, reason) = service.factor(hotkey);
-            row.iter_mut()
-                .flatten()
-                .for_each(|score| *score = (*score as f64 * factor).round() as i64);
             self.report(|round| {
                 round.miner_service(hotkey, factor);
                 if factor < 0.9 {
                     round.miner_problem(hotkey, format!("it failed probes: {reason}"));
                 }
             });
-        }
+            (*hotkey, factor)
+        };
+        responses.iter().map(factor).collect()
     }
+}
+
+#[allow(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    reason = "scores are 0 to 1,000,000"
+)]
+fn scaled(score: i64, factor: f64) -> i64 {
+    (score as f64 * factor).round() as i64
 }
 
 impl Scoring<'_> {
     fn tally(&self) -> MutexGuard<'_, Tally> {
         self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the round report, which is about the validator's own tasks.
+    fn report(&self, change: impl FnOnce(&mut Round)) {
+        if self.made.is_own {
+            self.context.report(change);
+        }
+    }
+
+    /// With cross-marking, an answer that could not be fetched has no score. A miner could otherwise
+    /// make two validators disagree by serving only one of them.
+    fn is_withheld(&self, task: usize, miner: usize) -> bool {
+        let failed = self.fetched.get(task).is_some_and(|row| row[miner].error.is_some());
+        let offered = self.responses[miner].outputs.get(task).is_some_and(|one| !one.is_empty());
+        failed && offered && self.context.is_marking()
     }
 
     fn report_answers(&self) {
@@ -180,7 +232,7 @@ impl Scoring<'_> {
                 self.fetched.iter().zip(&response.outputs).filter(|(_, one)| !one.is_empty());
             let errors: Vec<&String> =
                 errors.filter_map(|(row, _)| row[miner].error.as_ref()).collect();
-            self.context.report(|round| {
+            self.report(|round| {
                 round.miner_answered(&response.hotkey, offered - errors.len());
                 if let Some(error) = errors.first() {
                     round.miner_problem(&response.hotkey, (*error).clone());
@@ -193,8 +245,7 @@ impl Scoring<'_> {
         }
     }
 
-    async fn run(&self, at_once: usize) {
-        let mut tasks: Vec<usize> = (0..self.made.inputs.index.count()).collect();
+    async fn run(&self, mut tasks: Vec<usize>, at_once: usize) {
         if self.worker.has_feature(SAMPLING) {
             // Seeded by the system: a miner that knew the order would know which answers are verified.
             fastrand::Rng::with_seed(getrandom::u64().unwrap_or_else(|_| fastrand::u64(..)))
@@ -245,7 +296,7 @@ impl Scoring<'_> {
     async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
         let is_failing = |miner: &usize| self.tally().failing.contains(miner);
         let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
-        let shared = self.alone.read().await;
+        let shared = self.context.alone.read().await;
         let result = self.call(task, &together).await;
         drop(shared);
         let mut crash = None;
@@ -273,7 +324,7 @@ impl Scoring<'_> {
     async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
         let mut result = None;
         if !after_crash {
-            let _shared = self.alone.read().await;
+            let _shared = self.context.alone.read().await;
             let shared = self.call(task, &[miner]).await;
             result =
                 Some(shared).filter(|result| !result.as_ref().is_err_and(ScoreError::is_crash));
@@ -281,7 +332,7 @@ impl Scoring<'_> {
         let result = match result {
             Some(result) => result,
             None => {
-                let _alone = self.alone.write().await;
+                let _alone = self.context.alone.write().await;
                 let result = self.call(task, &[miner]).await;
                 if result.as_ref().is_err_and(ScoreError::is_crash) {
                     self.tally().excluded.insert(miner);
@@ -295,7 +346,7 @@ impl Scoring<'_> {
         }
         self.tally().failing.insert(miner);
         let Response { hotkey, uid, .. } = &self.responses[miner];
-        self.context.report(|round| {
+        self.report(|round| {
             round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
             let message = format!(
                 "the scorer failed on the answer of uid {uid}: {error}. See the node's log"
@@ -328,11 +379,11 @@ impl Scoring<'_> {
         let mut tally = self.tally();
         tally.void = tally.void.take().or(findings.void);
         for (miner, score) in miners.into_iter().zip(scores) {
-            tally.scores[miner][task] = score;
+            tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
             let Response { hotkey, uid, .. } = &self.responses[miner];
             for rejection in findings.rejected.iter().filter(|one| one.uid == uid.get()) {
                 tally.disqualified.extend(rejection.disqualify.then_some(miner));
-                self.context.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
+                self.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
             }
         }
         Ok(())

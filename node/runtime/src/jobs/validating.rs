@@ -7,6 +7,7 @@ use ganglion_api::params_json;
 use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::JobId;
+use ganglion_types::marking::AUTHORS;
 use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
@@ -18,19 +19,25 @@ use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wan
 #[derive(Debug)]
 pub(super) struct Made {
     job: JobId,
+    /// False for another validator's tasks, which the round report is not about.
+    pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
     pub(super) secrets: Bundle,
     answers: Mutex<BTreeMap<Hotkey, Bundle>>,
 }
 
 impl Made {
+    pub(super) fn new(job: JobId, is_own: bool, (inputs, secrets): (Arc<Bundle>, Bundle)) -> Self {
+        Self { job, is_own, inputs, secrets, answers: Mutex::default() }
+    }
+
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 #[derive(Debug, thiserror::Error)]
-enum MakeError {
+pub(super) enum MakeError {
     #[error(transparent)]
     Worker(#[from] WorkerError),
     #[error(transparent)]
@@ -47,7 +54,7 @@ impl JobContext {
         deadline: Instant,
     ) -> Vec<Payload> {
         // The last round's bundles give their room back first.
-        self.set_made(None);
+        self.made().clear();
         let Some(worker) = self.workers.scorer() else {
             self.worker_problem();
             return Vec::new();
@@ -58,7 +65,7 @@ impl JobContext {
             let (inputs, secrets) = self.draw(worker, seed, count, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
             self.blobs.bundles.set_samples(Arc::clone(&inputs));
-            self.set_made(Some(Made { job, inputs, secrets, answers: Mutex::default() }));
+            self.keep_made(Made::new(job, true, (inputs, secrets)));
             self.report(|round| round.made(count));
             self.workers.service().follow(&self.state);
             self.workers.service().round_began.notify_one();
@@ -71,7 +78,7 @@ impl JobContext {
     }
 
     /// Inputs and secrets. A worker that can is asked for as many at a time as fit into memory.
-    async fn draw(
+    pub(super) async fn draw(
         &self,
         worker: &WorkerHandle,
         (seed, round): (Digest, u32),
@@ -83,7 +90,8 @@ impl JobContext {
         let step = if worker.makes_task_ranges() { CALL_BYTES as usize / each } else { usize::MAX };
         let step = u32::try_from(step).unwrap_or(count).max(1);
         let spool = &self.blobs.bundles.spool;
-        let writer = || BundleWriter::new(spool, count as usize, spool.share(4));
+        let writer =
+            || BundleWriter::new(spool, count as usize, spool.share(4 * self.batches_scored()));
         let (mut inputs, mut secrets) = (writer(), writer());
         for start in (0..count).step_by(step as usize) {
             let range = start..count.min(start.saturating_add(step));
@@ -127,14 +135,23 @@ impl JobContext {
         self.problem(cause, message);
     }
 
-    fn set_made(&self, made: Option<Made>) {
-        *self.made.lock().unwrap_or_else(PoisonError::into_inner) = made.map(Arc::new);
+    /// The batches that share the spool in a round.
+    fn batches_scored(&self) -> usize {
+        if self.is_marking() { 1 + AUTHORS } else { 1 }
+    }
+
+    fn made(&self) -> MutexGuard<'_, Vec<Arc<Made>>> {
+        self.made.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps tasks until the next round.
+    pub(super) fn keep_made(&self, made: Made) {
+        self.made().push(Arc::new(made));
     }
 
     /// The tasks that `job` made, if they are those of the running round.
     pub(super) fn made_by(&self, job: JobId) -> Option<Arc<Made>> {
-        let made = self.made.lock().unwrap_or_else(PoisonError::into_inner);
-        made.clone().filter(|made| made.job == job)
+        self.made().iter().rfind(|made| made.job == job).cloned()
     }
 
     /// Fetches a miner's bundle for scoring. Returns digest and size of each answer, or nothing.
@@ -155,7 +172,7 @@ impl JobContext {
             count: made.inputs.index.count(),
             limit: self.task().output_limit() as usize,
             // The other half is for tasks and secrets.
-            allowance: self.blobs.bundles.spool.share(2 * miners),
+            allowance: self.blobs.bundles.spool.share(2 * miners * self.batches_scored()),
             deadline,
         };
         let fetched = async {
@@ -165,7 +182,9 @@ impl JobContext {
             Ok(outputs)
         };
         fetched.await.unwrap_or_else(|error: FetchError| {
-            self.report(|round| round.miner_problem(&miner, error.to_string()));
+            if made.is_own {
+                self.report(|round| round.miner_problem(&miner, error.to_string()));
+            }
             if let FetchError::Spool(error) = error {
                 let message =
                     format!("a miner's answers cannot be stored: {error}. Free some disk space");
@@ -175,7 +194,7 @@ impl JobContext {
         })
     }
 
-    async fn digests(&self, bundle: &Bundle) -> std::io::Result<Vec<Payload>> {
+    pub(super) async fn digests(&self, bundle: &Bundle) -> std::io::Result<Vec<Payload>> {
         let mut outputs = Vec::with_capacity(bundle.index.count());
         for task in 0..bundle.index.count() {
             let _reserved = self.reserve(bundle.len(task)).await;

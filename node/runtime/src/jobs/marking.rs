@@ -1,0 +1,60 @@
+//! A validator's jobs in cross-marking: draws another validator's tasks again, and scores a sample.
+
+use ganglion_services::rounds::Cause;
+use ganglion_subnet::{JobId, Response};
+use ganglion_types::{Digest, Payload};
+use ganglion_worker::protocol::SAMPLING;
+use tokio::time::Instant;
+
+use super::JobContext;
+use super::scoring::Scores;
+use super::validating::Made;
+
+impl JobContext {
+    /// The digests of the tasks that a seed gives, as one bundle or one by one.
+    pub(super) async fn redraw(
+        &self,
+        job: JobId,
+        seed: (Digest, u32),
+        (count, as_bundle): (u32, bool),
+        deadline: Instant,
+    ) -> Option<Vec<Payload>> {
+        let worker = self.workers.scorer()?;
+        if worker.has_feature(SAMPLING) {
+            let message = "the scorer verifies a random sample, so its scores cannot be compared and this node gives no marks";
+            self.problem(Cause::NotMarked, message.into());
+            return None;
+        }
+        let (inputs, secrets) = match self.draw(worker, seed, count, deadline).await {
+            Ok(drawn) => drawn,
+            Err(error) => {
+                let message =
+                    format!("another validator's tasks could not be drawn again: {error}");
+                self.problem(Cause::NotMarked, message);
+                return None;
+            }
+        };
+        let payloads = if as_bundle {
+            vec![inputs.index.payload()]
+        } else {
+            self.digests(&inputs).await.ok()?
+        };
+        self.keep_made(Made::new(job, false, (inputs, secrets)));
+        Some(payloads)
+    }
+
+    /// Scores by miner and task; only the selected tasks have any.
+    pub(super) async fn mark(
+        &self,
+        made: JobId,
+        tasks: Vec<usize>,
+        responses: &[Response],
+        deadline: Instant,
+    ) -> Scores {
+        let Some(made) = self.made_by(made) else { return Vec::new() };
+        let Some(tally) = self.tally(&made, tasks, responses, deadline).await else {
+            return Vec::new();
+        };
+        tally.into_scores(responses)
+    }
+}
