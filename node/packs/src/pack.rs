@@ -31,6 +31,11 @@ pub trait Pack: std::fmt::Debug + Sync {
         false
     }
 
+    /// Whether its scorer probes miners as a user would, which gives each a service factor.
+    fn has_probes(&self) -> bool {
+        false
+    }
+
     /// How a miner's own input is derived from a round's task, if it is.
     fn prepare(&self) -> Option<Prepare> {
         None

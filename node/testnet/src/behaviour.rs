@@ -1,7 +1,7 @@
 //! Behaviours of testnet nodes: honest, or a deliberate deviation from the protocol.
 
 use ganglion_subnet::Twice;
-use ganglion_types::Epoch;
+use ganglion_types::{Epoch, Uid};
 use serde::{Deserialize, Serialize};
 
 use super::spec::Role;
@@ -47,11 +47,27 @@ pub enum Behaviour {
         /// The first epoch it is not there for; 1 if it is never started.
         from_epoch: u64,
     },
+    /// A validator that scores its own tasks and guesses its marks.
+    #[serde(rename = "mark-guesser")]
+    MarkGuesser,
+    /// A validator that invents the scores of half of its tasks.
+    #[serde(rename = "half-scorer")]
+    HalfScorer,
+    /// A validator that takes the most common answer for the right one.
+    #[serde(rename = "majority-voter")]
+    MajorityVoter,
+    /// A copier whose invented scores and marks match those of the ring's other members.
+    Ring,
+    /// A validator that omits or inverts its marks of another validator.
+    Framer {
+        /// That validator's uid.
+        victim: u16,
+    },
 }
 
 impl Behaviour {
     /// Every one, from the first epoch on.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 16] = [
         Self::Honest,
         Self::Copier,
         Self::Lazy,
@@ -63,6 +79,11 @@ impl Behaviour {
         Self::TwoFaced { sampled_only: false },
         Self::TwoFaced { sampled_only: true },
         Self::Closed,
+        Self::MarkGuesser,
+        Self::HalfScorer,
+        Self::MajorityVoter,
+        Self::Ring,
+        Self::Framer { victim: 0 },
     ];
 
     /// The word for people and files.
@@ -80,6 +101,11 @@ impl Behaviour {
             Self::TwoFaced { sampled_only: false } => "two-faced",
             Self::TwoFaced { sampled_only: true } => "two-faced-sampled",
             Self::Closed => "closed",
+            Self::MarkGuesser => "mark-guesser",
+            Self::HalfScorer => "half-scorer",
+            Self::MajorityVoter => "majority-voter",
+            Self::Ring => "ring",
+            Self::Framer { .. } => "framer",
         }
     }
 
@@ -87,6 +113,29 @@ impl Behaviour {
     #[must_use]
     pub fn named(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|one| one.name() == word)
+    }
+
+    /// Reads the `behaviour` of a node: a name, or `framer@UID`.
+    pub(crate) fn parse(word: &str) -> Result<Self, String> {
+        if let Some(victim) = word.strip_prefix("framer") {
+            let victim = victim.strip_prefix('@').and_then(|uid| uid.parse().ok());
+            let rule = "must name the victim's uid, as in framer@0";
+            return victim.map(|victim| Self::Framer { victim }).ok_or_else(|| rule.into());
+        }
+        Self::named(word).ok_or_else(|| format!("must be one of {}", Self::names()))
+    }
+
+    /// Whether it has a meaning only with cross-marking.
+    #[must_use]
+    pub const fn needs_marking(self) -> bool {
+        matches!(
+            self,
+            Self::MarkGuesser
+                | Self::HalfScorer
+                | Self::MajorityVoter
+                | Self::Ring
+                | Self::Framer { .. }
+        )
     }
 
     /// The names, for a rule.
@@ -100,7 +149,14 @@ impl Behaviour {
     pub const fn role(self) -> Option<Role> {
         match self {
             Self::Honest | Self::Damaged { .. } | Self::Offline { .. } => None,
-            Self::Copier | Self::Equivocator { .. } | Self::Withholder => Some(Role::Validator),
+            Self::Copier
+            | Self::Equivocator { .. }
+            | Self::Withholder
+            | Self::MarkGuesser
+            | Self::HalfScorer
+            | Self::MajorityVoter
+            | Self::Ring
+            | Self::Framer { .. } => Some(Role::Validator),
             Self::Lazy | Self::Clone | Self::TwoFaced { .. } | Self::Closed => Some(Role::Miner),
         }
     }
@@ -142,6 +198,11 @@ impl Behaviour {
             | Self::TwoFaced { .. }
             | Self::Closed => None,
             Self::Copier => Some(Process::Copier),
+            Self::MarkGuesser => Some(Process::MarkGuesser),
+            Self::HalfScorer => Some(Process::HalfScorer),
+            Self::MajorityVoter => Some(Process::MajorityVoter),
+            Self::Ring => Some(Process::Ring),
+            Self::Framer { victim } => Some(Process::Framer { victim: Uid::new(victim) }),
             Self::Lazy => Some(Process::Lazy),
             Self::Withholder => Some(Process::Withholder),
             Self::Damaged { from_epoch } => Some(Process::Damaged { at: Epoch::new(from_epoch) }),

@@ -158,6 +158,12 @@ pub struct RowReport {
     pub paid_rao: Amount,
     /// Tasks that validators scored.
     pub scored: u64,
+    /// A validator's last factor of cross-marking, of 65535; none without marking.
+    #[serde(default)]
+    pub factor: Option<u16>,
+    /// Whether that factor was applied: `enforced`, `observed`, `warming_up`, `exempt` or `suspended`.
+    #[serde(default)]
+    pub marking_status: Option<String>,
 }
 
 impl Report {
@@ -199,6 +205,8 @@ impl Report {
                 dividends: row.dividends,
                 paid_rao: Amount(seen.paid(&row.hotkey, wanted)),
                 scored: seen.scored(&row.hotkey),
+                factor: row.marking.as_ref().map(|marking| marking.factor),
+                marking_status: row.marking.as_ref().map(|marking| marking.status.clone()),
             }
         });
         Self {
@@ -235,6 +243,13 @@ impl Report {
         let others = self.metagraph.iter().filter(|row| row.name.is_none()).count();
         if others > 0 {
             text.push_str(&format!(" and {others} uids that belong to no testnet node\n"));
+        }
+        if self.metagraph.iter().any(|row| row.factor.is_some()) {
+            text.push('\n');
+            text.push_str(&table::plain(
+                &["uid", "validator", "behaviour", "last factor", "cross-marking"],
+                self.metagraph.iter().filter_map(factor_words),
+            ));
         }
         if self.behaviours.iter().any(|group| group.behaviour != "honest") {
             text.push('\n');
@@ -387,6 +402,16 @@ fn row_words(row: &RowReport, measured: bool) -> Vec<String> {
     ]
 }
 
+fn factor_words(row: &RowReport) -> Option<Vec<String>> {
+    Some(vec![
+        row.uid.to_string(),
+        row.name.clone().unwrap_or_default(),
+        row.behaviour.clone(),
+        measure::show(f64::from(row.factor?) / f64::from(u16::MAX)),
+        row.marking_status.as_ref()?.replace('_', " "),
+    ])
+}
+
 fn group_words(group: &Group) -> Vec<String> {
     let figure = |figure: Option<f64>| figure.map(measure::show).unwrap_or_default();
     vec![
@@ -463,6 +488,19 @@ comparison = \"<\"
 against = 0.5
 epochs = \"last\"
 ";
+
+    #[test]
+    fn factors_are_shown_only_with_marking() {
+        let mut seen = observation();
+        let report = |seen: &Observation| Report::of(seen, 1, Vec::new(), Vec::new());
+        assert!(!report(&seen).text().contains("factor"));
+        let marking = Some(crate::table::tests::enforced(13_107));
+        seen.metagraph.as_mut().unwrap().rows[0].marking = marking;
+        let text = report(&seen).text();
+        let line = text.lines().find(|line| line.ends_with("enforced")).expect("a row");
+        assert!(line.split_whitespace().skip(1).eq(["v1", "honest", "0.2", "enforced"]), "{text}");
+        assert_eq!(report(&seen).metagraph[0].factor, Some(13_107));
+    }
 
     #[test]
     fn every_assertion_is_shown_with_its_figure() {

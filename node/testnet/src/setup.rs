@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 use super::behaviour::Behaviour;
 use super::layout::Layout;
 use super::ports::Ports;
-use super::spec::{Model, NodeSpec, Role, Settings, Spec};
+use super::spec::{Model, NodeSpec, Role, Settings, Spec, marking};
 
 /// What stands in `testnet.json` of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -248,6 +248,9 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     };
     let mut document: toml_edit::DocumentMut =
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
+    if spec.marking_line.is_some() {
+        document[marking::TABLE] = toml_edit::table();
+    }
     for one in &spec.overrides {
         document[one.table][one.key] = toml_edit::Item::Value(one.value.clone());
     }
@@ -265,8 +268,12 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
 fn as_written(spec: &Spec, problem: Problem) -> Problem {
     let field = problem.field.clone();
     let cause = spec.overrides.iter().find(|one| field == format!("{}.{}", one.table, one.key));
-    let line = cause.map_or(1, |one| one.line);
-    let field = if cause.is_some() { format!("manifest.{field}") } else { field };
+    // A default that breaks a rule of marking is reported at that table.
+    let is_marking = |text: &str| text.contains(marking::TABLE);
+    let table = spec.marking_line.filter(|_| is_marking(&field) || is_marking(&problem.rule));
+    let line = cause.map(|one| one.line).or(table).unwrap_or(1);
+    let is_nested = (cause.is_some() || table.is_some()) && !is_marking(&field);
+    let field = if is_nested { format!("manifest.{field}") } else { field };
     Problem { line, field, ..problem }
 }
 
@@ -447,6 +454,40 @@ mod tests {
         assert!(KeyFile::read(&config.hotkey).unwrap().address() == miner.hotkey);
         assert_eq!(manifest::load(&config.manifest).unwrap(), manifest);
         assert!(read("bootnode").bootnodes.is_empty());
+    }
+
+    #[test]
+    fn the_marking_table_reaches_the_manifest() {
+        let manifest = |text: &str| {
+            let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
+            let manifest = base_manifest(&spec).map_err(|error| error.to_string());
+            manifest.map(|manifest| manifest.hyperparameters.marking)
+        };
+        let marking = ganglion_types::Marking::for_batch;
+        assert_eq!(manifest(""), Ok(None));
+        assert_eq!(manifest("[manifest.task]\nbatch_size = 24\n[marking]"), Ok(Some(marking(24))));
+        assert_eq!(
+            manifest("[marking]\ntolerance = 0.29 # noisy\nleast_agreement = 0.000001"),
+            Ok(Some(ganglion_types::Marking {
+                tolerance: 290_000,
+                least_agreement: 1,
+                ..marking(64)
+            }))
+        );
+        for (text, start) in [
+            ("\n[marking]\nslack = 0.6", "t.toml:3: marking.slack = 0.6: must be 0.001 to 0.5"),
+            (
+                "[manifest.task]\nbatch_size = 3\n[marking]",
+                "t.toml:3: marking: needs a task.batch_size",
+            ),
+            (
+                "[manifest.task]\nbatch_size = 128\n[marking]",
+                "t.toml:3: manifest.hyperparameters.max_allowed_uids = 256: must be at most 165",
+            ),
+        ] {
+            let error = manifest(text).unwrap_err();
+            assert!(error.starts_with(start), "{error}");
+        }
     }
 
     #[test]

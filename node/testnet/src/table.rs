@@ -370,6 +370,20 @@ pub(super) mod tests {
         .unwrap()
     }
 
+    pub(crate) fn enforced(factor: u16) -> ganglion_api::types::MarkingReport {
+        use ganglion_api::types::{MarkingMeasure, MarkingReport};
+        let unknown = MarkingMeasure { as_author: None, as_marker: None, standard: 0, floor: 0 };
+        MarkingReport {
+            status: "enforced".into(),
+            factor,
+            measured_factor: factor,
+            completion: u16::MAX,
+            agreement: unknown,
+            coverage: unknown,
+            reason: String::new(),
+        }
+    }
+
     fn result(name: &str, paid: u64, incentive: u16) -> ResultRow {
         ResultRow {
             uid: 0,
@@ -383,6 +397,7 @@ pub(super) mod tests {
             stake_weight: 0,
             validator_permit: false,
             active: true,
+            marking: None,
         }
     }
 
@@ -427,6 +442,7 @@ pub(super) mod tests {
             rank: None,
             last_update: 1,
             registered_at: 0,
+            marking: None,
         };
         seen.metagraph = Some(Metagraph {
             epoch: 1,

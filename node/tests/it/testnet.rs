@@ -46,6 +46,21 @@ fn a_node_misbehaves_only_where_a_testnet_made_it() {
 }
 
 #[test]
+fn a_node_cheats_on_sheets_only_in_a_subnet_with_marking() {
+    let ganglion = Ganglion::new();
+    std::fs::create_dir(ganglion.path("node")).unwrap();
+    ganglion.file("node/testnet-node", "", 0o644);
+    let manifest = crate::world::manifest(&[10], 1, ganglion_types::Hyperparameters::default());
+    let manifest = ganglion.file("m.toml", &ganglion::manifest::render(&manifest), 0o644);
+    ganglion.refused(
+        &["run", "--data-dir", "node", "--manifest", &manifest, "--behaviour", "framer@0"],
+        2,
+        "--behaviour framer@0 needs a manifest with [marking]",
+        "Add [marking] to the testnet's file, or choose another behaviour.",
+    );
+}
+
+#[test]
 fn a_run_that_cannot_show_what_is_asserted_does_not_begin() {
     let ganglion = Ganglion::new();
     let dir = ganglion.path("net").display().to_string();

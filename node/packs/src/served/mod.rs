@@ -114,6 +114,10 @@ impl Pack for Scoring {
         *self != Self::ChatQuiz
     }
 
+    fn has_probes(&self) -> bool {
+        true
+    }
+
     fn prepare(&self) -> Option<Prepare> {
         match self {
             Self::ChatFidelity => Some(chat::prompts::prepare),

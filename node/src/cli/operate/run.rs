@@ -55,6 +55,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = manifest::load(&config.manifest)?;
+    require_marking(behaviour, &manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
     let stop = signals::intercept(STOP_GRACE);
     let (withheld, _last_lines) = telemetry::log(&config);
@@ -125,4 +126,25 @@ fn behaviour(wanted: Option<Behaviour>, config: &Config) -> Result<Behaviour, Fa
             ),
         )),
     }
+}
+
+/// Refuses a behaviour that cheats on sheets in a subnet that has none.
+fn require_marking(
+    behaviour: Behaviour,
+    manifest: &ganglion_types::Manifest,
+) -> Result<(), Failure> {
+    let cheats_on_sheets = matches!(
+        behaviour,
+        Behaviour::MarkGuesser
+            | Behaviour::HalfScorer
+            | Behaviour::MajorityVoter
+            | Behaviour::Ring
+            | Behaviour::Framer { .. }
+    );
+    if cheats_on_sheets && manifest.hyperparameters.marking.is_none() {
+        let message = format!("--behaviour {behaviour} needs a manifest with [marking]");
+        return Err(Failure::input(Code::USAGE, message)
+            .with_hint("Add [marking] to the testnet's file, or choose another behaviour."));
+    }
+    Ok(())
 }

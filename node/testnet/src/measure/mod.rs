@@ -48,6 +48,11 @@ pub enum Metric {
     Emitted,
     /// 1 for an epoch of which all nodes that hold it show one cut and equal roots, else 0.
     Agreement,
+    /// Its share of all that validators were paid, by its share of their stake. Unlike
+    /// [`Self::DividendsPerStake`], it includes forfeits and the factors of cross-marking.
+    PaidPerStake,
+    /// A validator's factor of cross-marking, 0 to 1: mean over the epochs.
+    Factor,
 }
 
 /// Who has a figure of a metric.
@@ -93,7 +98,7 @@ impl Scope {
 
 impl Metric {
     /// Every one.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 17] = [
         Self::Incentive,
         Self::Dividends,
         Self::DividendsPerStake,
@@ -109,6 +114,8 @@ impl Metric {
         Self::Certified,
         Self::Emitted,
         Self::Agreement,
+        Self::PaidPerStake,
+        Self::Factor,
     ];
 
     /// The word for it.
@@ -130,6 +137,8 @@ impl Metric {
             Self::Certified => "certified",
             Self::Emitted => "emitted",
             Self::Agreement => "agreement",
+            Self::PaidPerStake => "paid_per_stake",
+            Self::Factor => "factor",
         }
     }
 
@@ -140,6 +149,8 @@ impl Metric {
             Self::Incentive | Self::Accuracy | Self::Consensus => Scope::Miners,
             Self::Dividends
             | Self::DividendsPerStake
+            | Self::PaidPerStake
+            | Self::Factor
             | Self::Missed
             | Self::Stake
             | Self::ValidatorTrust
@@ -350,7 +361,12 @@ impl<'s> Span<'s> {
             Metric::Consensus => share(|row| row.consensus),
             Metric::ValidatorTrust => share(|row| row.validator_trust),
             Metric::Paid => self.sum_of_rows(hotkey, |row| units(row.paid_rao.0)),
-            Metric::DividendsPerStake => self.dividends_per_stake(hotkey)?,
+            Metric::DividendsPerStake => self.per_stake(
+                hotkey,
+                self.sum_of_rows(hotkey, |row| f64::from(row.dividends) / ONE),
+            )?,
+            Metric::PaidPerStake => self.per_stake(hotkey, self.paid_shares(hotkey)?)?,
+            Metric::Factor => self.factor(hotkey)?,
             Metric::Accuracy => node.accuracy?,
             Metric::Missed => count(node.missed.range(self.epochs()).count()),
             Metric::Certified => count(node.held.range(self.epochs()).count()),
@@ -368,7 +384,32 @@ impl<'s> Span<'s> {
         rows.filter(|row| row.hotkey == hotkey).map(of).sum()
     }
 
-    fn dividends_per_stake(&self, hotkey: &str) -> Option<f64> {
+    /// The sum over the epochs of a validator's share of what all validators were paid.
+    fn paid_shares(&self, hotkey: &str) -> Option<f64> {
+        let mut shares = 0.0;
+        for epoch in self.epochs() {
+            let (validators, rows) =
+                (self.seen.validators_at(epoch)?, &self.seen.epochs.get(&epoch)?.rows);
+            let rows = || rows.iter().filter(|row| validators.contains_key(&row.hotkey));
+            let paid = |row: &ResultRow| units(row.paid_rao.0);
+            let all: f64 = rows().map(paid).sum();
+            let own = rows().find(|row| row.hotkey == hotkey).map_or(0.0, paid);
+            shares += if all > 0.0 { own / all } else { 0.0 };
+        }
+        Some(shares)
+    }
+
+    /// Unknown if the validator was not assessed in one of the epochs.
+    fn factor(&self, hotkey: &str) -> Option<f64> {
+        let factors = self.epochs().map(|epoch| {
+            let row = self.seen.epochs.get(&epoch)?.rows.iter().find(|row| row.hotkey == hotkey)?;
+            Some(f64::from(row.marking.as_ref()?.factor) / ONE)
+        });
+        Some(factors.sum::<Option<f64>>()? / self.count())
+    }
+
+    /// Divides a sum of shares over the epochs by the sum of the validator's shares of the stake.
+    fn per_stake(&self, hotkey: &str, shares: f64) -> Option<f64> {
         let mut stake = 0.0;
         for epoch in self.epochs() {
             let standings = self.seen.validators_at(epoch)?;
@@ -376,8 +417,7 @@ impl<'s> Span<'s> {
             let own = standings.get(hotkey).map_or(0.0, |one| units(one.stake_rao.0));
             stake += if all > 0.0 { own / all } else { 0.0 };
         }
-        let dividends = self.sum_of_rows(hotkey, |row| f64::from(row.dividends) / ONE);
-        Some(if stake > 0.0 { dividends / stake } else { 0.0 })
+        Some(if stake > 0.0 { shares / stake } else { 0.0 })
     }
 
     fn weight_age(&self, hotkey: &str) -> Option<f64> {

@@ -31,6 +31,12 @@ fn run() -> Observation {
             detail.rows[at].dividends = dividends;
             detail.rows[at].validator_trust = 65_535;
         }
+        // From epoch 3 on, marking withholds the copier's dividend.
+        let copier = if epoch < 3 { (1_000, u16::MAX) } else { (0, 0) };
+        for (at, (paid, factor)) in [(0, (3_000 - copier.0, u16::MAX)), (2, copier)] {
+            detail.rows[at].paid_rao = Amount(paid);
+            detail.rows[at].marking = Some(crate::table::tests::enforced(factor));
+        }
         detail.rows[1].incentive = if epoch == 4 { 0 } else { 65_535 };
         detail.rows[1].consensus = 13_107;
         detail.rows[1].paid_rao = Amount(1_500_000_000);
@@ -78,6 +84,11 @@ fn every_metric_is_what_it_says() {
         (Metric::Dividends, node("v1"), all, 2.0 / 3.0),
         (Metric::DividendsPerStake, node("v1"), all, 2.0 / 3.0 / 0.75),
         (Metric::DividendsPerStake, node("v2"), all, 1.0 / 3.0 / 0.25),
+        (Metric::PaidPerStake, node("v2"), Epochs::Range(1, 2), 1.0 / 3.0 / 0.25),
+        (Metric::PaidPerStake, node("v2"), Epochs::Range(3, 4), 0.0),
+        (Metric::PaidPerStake, node("v1"), Epochs::Last, 1.0 / 0.75),
+        (Metric::Factor, node("v1"), all, 1.0),
+        (Metric::Factor, node("v2"), all, 0.5),
         (Metric::Paid, node("m1"), all, 6.0),
         (Metric::Paid, node("m1"), Epochs::Last, 1.5),
         (Metric::Accuracy, node("m1"), all, 0.961),
@@ -108,7 +119,7 @@ fn judged(metric: Metric, sign: &str, against: f64) -> (bool, Option<String>) {
                  [[node]]\nname = \"v2\"\nrole = \"validator\"\nbehaviour = \"copier\"\n\
                  [[node]]\nname = \"m1\"\nrole = \"miner\"\nworker = \"digits-knn\"\n";
     let text = format!(
-        "{nodes}[[assert]]\nname = \"claim\"\nmetric = \"{}\"\ncomparison = \"{sign}\"\n\
+        "{nodes}[marking]\n[[assert]]\nname = \"claim\"\nmetric = \"{}\"\ncomparison = \"{sign}\"\n\
          against = {against:?}\nepochs = \"1..4\"\n{}",
         metric.name(),
         if metric == Metric::Accuracy { "node = \"m1\"\n" } else { "" }
@@ -192,6 +203,8 @@ fn what_was_not_seen_does_not_hold() {
     let outcome = judge_one(&seen, &one(Metric::Paid, node("m1"), Epochs::All), 4);
     assert_eq!((outcome.measured, outcome.held), (None, false));
     assert!(outcome.failure().unwrap().contains("is unknown, expected >= 0"), "{outcome:?}");
+    seen.epochs.get_mut(&1).unwrap().rows[0].marking = None;
+    assert_eq!(figures(&seen, Metric::Factor, &node("v1"), (1, 2)), None);
     seen.nodes[1].accuracy = None;
     assert_eq!(figures(&seen, Metric::Accuracy, &node("m1"), (4, 4)), None);
 }

@@ -2,6 +2,7 @@
 
 mod error;
 mod load;
+pub(crate) mod marking;
 mod node;
 mod service;
 mod settings;
@@ -124,7 +125,7 @@ impl Model {
 /// A value of the manifest that differs from the default, and where that is said.
 #[derive(Clone, Debug)]
 pub struct Override {
-    /// `phases`, `task` or `hyperparameters`.
+    /// `phases`, `task`, `hyperparameters` or `marking`.
     pub table: &'static str,
     /// The field.
     pub key: &'static str,
@@ -164,6 +165,8 @@ pub struct Spec {
     pub services: Vec<ServiceSpec>,
     /// Differences from the default manifest.
     pub overrides: Vec<Override>,
+    /// The line of `[marking]`, if the file has that table. Its values are among `overrides`.
+    pub marking_line: Option<usize>,
     /// What the run has to show, if it is one of so many epochs.
     pub assertions: Vec<Assertion>,
     /// Random operations while it runs.
@@ -230,8 +233,9 @@ impl Spec {
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
         general.finish(&mut notes);
         let services = service::read_all(&mut notes, &mut root);
-        let mut nodes = node::read_all(&mut notes, &mut root, &services);
-        let (overrides, task) = read_manifest(&mut notes, &mut root);
+        let (mut overrides, task) = read_manifest(&mut notes, &mut root);
+        let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
+        let mut nodes = node::read_all(&mut notes, &mut root, &services, marking_line.is_some());
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
         let assertions = assertions::read_all(&mut notes, &mut root);
@@ -240,13 +244,9 @@ impl Spec {
         settings.extend(startup_setting(timing.worker_startup));
         root.finish(&mut notes);
         let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
-        for (count, key, role) in
-            [(validators, "validators", Role::Validator), (miners, "miners", Role::Miner)]
-        {
-            if count.is_some() && listed(role) {
-                let rule = format!("cannot be combined with a [[node]] that is a {}", role.name());
-                notes.broken(&format!("testnet.{key}"), rule, "Remove one of the two.".into());
-            }
+        check_counts(&mut notes, (validators, miners), &nodes);
+        if marking_line.is_none() {
+            marking::refuse_assertions(&mut notes, &assertions);
         }
         if !notes.is_clean() {
             return Err(notes.into_problems(file).into());
@@ -274,6 +274,7 @@ impl Spec {
             nodes,
             services,
             overrides,
+            marking_line,
             assertions,
             load,
             settings,
@@ -381,13 +382,7 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
         [("phases", &fields::PHASES), ("task", &task_fields), ("hyperparameters", &rules)];
     for (table, known) in tables {
         let mut section = parent.table(notes, table);
-        for field in known {
-            let value = section.read(notes, field, |found| {
-                found.as_value().cloned().ok_or_else(|| "must be one value".to_owned())
-            });
-            let line = notes.line_of(&format!("manifest.{table}.{}", field.key));
-            overrides.extend(value.map(|value| Override { table, key: field.key, value, line }));
-        }
+        overrides.extend(read_overrides(notes, &mut section, ("manifest.", table), known));
         if table == "task" {
             given = params::read(notes, &mut section, "manifest.task", &fields::TASK_PARAMS);
         }
@@ -408,6 +403,35 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
         task.params.get_or_insert_default().0.extend(given.0);
     }
     (overrides, task)
+}
+
+/// The values that a section gives for a table of the manifest. `prefix` completes its path in the file.
+fn read_overrides(
+    notes: &mut Notes,
+    section: &mut Section<'_>,
+    (prefix, table): (&str, &'static str),
+    known: &[Field],
+) -> Vec<Override> {
+    let read = |field: &Field| {
+        let value = section.read(notes, field, |found| {
+            found.as_value().cloned().ok_or_else(|| "must be one value".to_owned())
+        })?;
+        let line = notes.line_of(&format!("{prefix}{table}.{}", field.key));
+        Some(Override { table, key: field.key, value, line })
+    };
+    known.iter().filter_map(read).collect()
+}
+
+/// A role has either a count or `[[node]]` tables.
+fn check_counts(notes: &mut Notes, counts: (Option<u64>, Option<u64>), nodes: &[NodeSpec]) {
+    for (count, key, role) in
+        [(counts.0, "validators", Role::Validator), (counts.1, "miners", Role::Miner)]
+    {
+        if count.is_some() && nodes.iter().any(|node| node.role == role) {
+            let rule = format!("cannot be combined with a [[node]] that is a {}", role.name());
+            notes.broken(&format!("testnet.{key}"), rule, "Remove one of the two.".into());
+        }
+    }
 }
 
 /// The task in the round format that it will have once the overrides are applied.

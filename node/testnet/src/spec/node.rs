@@ -91,11 +91,7 @@ struct Draft {
 
 impl Draft {
     fn read(notes: &mut Notes, table: &mut Section<'_>, services: &[ServiceSpec]) -> Self {
-        let behaviour = |found: &Found<'_>| {
-            let word = take::text(found)?;
-            let accepted = || format!("must be one of {}", Behaviour::names());
-            Behaviour::named(&word).ok_or_else(accepted)
-        };
+        let behaviour = |found: &Found<'_>| Behaviour::parse(&take::text(found)?);
         Self {
             name: table.require(notes, &NAME, |found| {
                 let name = take::text(found)?;
@@ -124,10 +120,13 @@ pub(super) fn read_all(
     notes: &mut Notes,
     root: &mut Section<'_>,
     services: &[ServiceSpec],
+    has_marking: bool,
 ) -> Vec<NodeSpec> {
     let tables = root.tables(notes, "node").into_iter().enumerate();
-    let nodes: Vec<_> =
-        tables.flat_map(|(index, (_, table))| read(notes, table, index, services)).collect();
+    let groups: Vec<_> =
+        tables.map(|(index, (_, table))| read(notes, table, index, services)).collect();
+    super::marking::check_behaviours(notes, &groups, has_marking);
+    let nodes = groups.concat();
     check_names(notes, &nodes);
     nodes
 }

@@ -182,11 +182,50 @@ fn every_example_is_a_testnet_and_asserts_something() {
     }
     let spec = read("adversaries.toml", adversaries);
     // Those that cheat users need model servers; examples/chat/cheats.py runs them.
-    let needs_none =
-        |one: &Behaviour| !matches!(one, Behaviour::TwoFaced { .. } | Behaviour::Closed);
+    let needs_none = |one: &Behaviour| {
+        !matches!(one, Behaviour::TwoFaced { .. } | Behaviour::Closed) && !one.needs_marking()
+    };
     for behaviour in Behaviour::ALL.into_iter().filter(needs_none).map(Behaviour::name) {
         assert!(spec.nodes.iter().any(|node| node.behaviour.name() == behaviour), "{behaviour}");
     }
+}
+
+#[test]
+fn the_marking_example_enforces_factors_on_every_validator() {
+    let text = include_str!("../../../../examples/marking.toml");
+    let spec = Spec::parse("marking.toml", text, &Flags::default()).unwrap();
+    let manifest = crate::setup::base_manifest(&spec).unwrap();
+    assert!(manifest.hyperparameters.active_marking().unwrap().enforce);
+    let stakes = || spec.nodes.iter().map(|node| node.stake.get());
+    assert!(3 * stakes().max().unwrap() < stakes().sum(), "nobody is exempt");
+}
+
+#[test]
+fn behaviours_that_cheat_on_sheets_need_the_marking_table() {
+    let file = |behaviour: &str, table: &str| {
+        let text = format!(
+            "[[node]]\nname = \"cheat\"\nrole = \"validator\"\nbehaviour = \"{behaviour}\"\n\
+             [[node]]\nname = \"v\"\nrole = \"validator\"\ncount = 2\n{table}"
+        );
+        Spec::parse("t.toml", &text, &Flags::default()).map_err(|error| error.to_string())
+    };
+    for word in ["mark-guesser", "half-scorer", "majority-voter", "ring", "framer@2"] {
+        let behaviour = file(word, "[marking]").unwrap().nodes[1].behaviour;
+        assert_eq!(behaviour.of_process(), word.parse().ok());
+        let expected = format!("t.toml:4: node[0].behaviour = \"{word}\": needs cross-marking");
+        assert_eq!(file(word, "").unwrap_err(), expected);
+    }
+    for (word, rule) in [
+        ("framer", "must name the victim's uid"),
+        ("framer@v-1", "must name the victim's uid"),
+        ("framer@0", "must name the uid of another validator"),
+        ("framer@3", "must name the uid of another validator"),
+    ] {
+        let error = file(word, "[marking]").unwrap_err();
+        assert!(error.contains(rule), "{error}");
+    }
+    let factor = "[[assert]]\nname = \"a\"\nmetric = \"factor\"\ncomparison = \"==\"\nagainst = 1";
+    assert!(file("copier", factor).unwrap_err().ends_with("factor needs cross-marking"));
 }
 
 #[test]

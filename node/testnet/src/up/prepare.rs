@@ -130,7 +130,7 @@ fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), 
         ganglion_base::files::Access::Shared,
         true,
     )?;
-    let has_probes = spec.pack().is_some_and(|pack| pack.samples() == 0);
+    let has_probes = spec.pack().is_some_and(ganglion_packs::Pack::has_probes);
     let audit = has_probes.then(|| Audit::new(made.iter().map(|one| &one.record))).transpose()?;
     for one in made {
         let model = one.record.model.as_ref().map(|model| spec.resolve(model));

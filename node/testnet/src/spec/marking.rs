@@ -1,0 +1,60 @@
+//! `[marking]` of a testnet file, and the behaviours and metrics that need it.
+
+use ganglion_base::document::{Notes, Section};
+use ganglion_config::manifest::fields;
+
+use super::{NodeSpec, Override, Role, read_overrides};
+use crate::assertions::Assertion;
+use crate::behaviour::Behaviour;
+use crate::measure::Metric;
+
+/// The table's name, in a testnet file and in a manifest.
+pub(crate) const TABLE: &str = "marking";
+/// For whatever needs the table.
+const ADD_TABLE: &str = "Add a [marking] table; it may be empty.";
+
+/// Adds the table's values to `overrides`. Returns its line, if the file has it.
+pub(super) fn read(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    overrides: &mut Vec<Override>,
+) -> Option<usize> {
+    let mut section = root.table(notes, TABLE);
+    let line = section.is_there().then(|| notes.line_of(TABLE));
+    overrides.extend(read_overrides(notes, &mut section, ("", TABLE), &fields::MARKING));
+    section.finish(notes);
+    line
+}
+
+/// Checks the behaviours of the nodes of each `[[node]]`.
+pub(super) fn check_behaviours(notes: &mut Notes, groups: &[Vec<NodeSpec>], has_table: bool) {
+    // Validators get the first uids, in the order of the file.
+    let validators: Vec<&NodeSpec> =
+        groups.iter().flatten().filter(|node| node.role == Role::Validator).collect();
+    for (index, group) in groups.iter().enumerate() {
+        let Some(node) = group.first() else { continue };
+        let field = format!("node[{index}].behaviour");
+        if node.behaviour.needs_marking() && !has_table {
+            notes.broken(&field, "needs cross-marking".into(), ADD_TABLE.into());
+        }
+        let Behaviour::Framer { victim } = node.behaviour else { continue };
+        if validators.get(usize::from(victim)).is_none_or(|victim| group.contains(victim)) {
+            let hint = "Validators have the uids from 0, in the order of the file.".into();
+            notes.broken(&field, "must name the uid of another validator".into(), hint);
+        }
+    }
+}
+
+/// Reports the assertions that cannot be measured without the table.
+pub(super) fn refuse_assertions(notes: &mut Notes, assertions: &[Assertion]) {
+    for one in assertions.iter().filter(|one| one.metric == Metric::Factor) {
+        let field = format!("assert {:?}: metric", one.name);
+        notes.problem(
+            one.line,
+            &field,
+            None,
+            "factor needs cross-marking".into(),
+            ADD_TABLE.into(),
+        );
+    }
+}
