@@ -53,6 +53,18 @@ impl ApiArgs {
         flags.map(|(flag, value)| format!(" {flag} {}", shell_word(&value))).collect()
     }
 
+    /// Whether a flag or the environment names a node.
+    pub(crate) fn is_given(&self) -> bool {
+        self.api.is_some() || self.node != "default"
+    }
+
+    /// For a command that also works offline: the client, if a node is named or the default one has
+    /// been started.
+    pub(crate) fn known_client(&self, global: &Global) -> Option<Result<Client, Failure>> {
+        let was_started = || http::announced(&global.home().node(&self.node).ok()?);
+        (self.is_given() || was_started().is_some()).then(|| self.client(global))
+    }
+
     /// The client of that node.
     pub(crate) fn client(&self, global: &Global) -> Result<Client, Failure> {
         if let Some(api) = &self.api {

@@ -1,6 +1,8 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
 mod genesis_keys;
+mod marking;
+mod marking_warnings;
 mod revise;
 mod revisions;
 pub(crate) mod task;
@@ -15,7 +17,9 @@ use ganglion_types::{
 };
 use serde_json::{Value, json};
 
+use self::marking::MarkingView;
 use super::common::address;
+use super::common::api::ApiArgs;
 use super::exit::{Failure, no_randomness};
 use super::keys::PasswordArgs;
 use super::{Global, output};
@@ -35,14 +39,18 @@ A task that is not built in gets round format 2, limits of 64 KiB and an empty [
 
 Examples:
   ganglion subnet new --name demo
+  ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m")]
     New(Box<NewArgs>),
     /// Check a manifest and show its schedule, stake and rules
     #[command(after_help = "\
-For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.")]
-    Show(FileArgs),
+For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
+
+Warns if cross-marking cannot work in the subnet. That section has the values in force if --api or
+--node is a running node of the subnet. Everything else is shown as at genesis.")]
+    Show(ShowArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
     /// Print one participant's table for a manifest
@@ -72,9 +80,13 @@ who can change each parameter.
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
 revision_delay epochs later at the earliest, and each node then passes the params to its worker.
 
+marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
+before you propose any marking parameter.
+
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner
   ganglion subnet revise epoch_length=30s --effective 5000 --coldkey treasury
+  ganglion subnet revise marking.marks=16 marking.tolerance=0.01 --coldkey treasury
   ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
@@ -97,6 +109,14 @@ Examples:
 pub(crate) struct FileArgs {
     /// The manifest
     file: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArgs {
+    /// The manifest
+    file: PathBuf,
+    #[command(flatten)]
+    api: ApiArgs,
 }
 
 #[derive(Debug, Args)]
@@ -137,6 +157,10 @@ pub(crate) struct NewArgs {
     /// current and cannot be revised
     #[arg(long, value_name = "MODE")]
     liquid_alpha_consensus_mode: Option<ConsensusMode>,
+    /// Add cross-marking, in which validators check each other's scores. Its factors are only
+    /// published until you set enforce = true
+    #[arg(long)]
+    marking: bool,
     #[command(flatten)]
     flags: task::TaskFlags,
 }
@@ -201,7 +225,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     args.flags.apply(&mut task)?;
     let schedule = args.flags.schedule(&task, None)?;
     let (epoch_ms, phases) = schedule.unwrap_or_else(|| (args.epoch_length, Phases::default()));
-    let manifest = Manifest {
+    let mut manifest = Manifest {
         name: args.name.clone(),
         salt,
         genesis_time: match args.genesis_time {
@@ -221,6 +245,9 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         parent: None,
         registry: None,
     };
+    if args.marking {
+        marking::switch_on(&mut manifest)?;
+    }
     genesis_keys::require_usable(global, &manifest)?;
     let text = manifest::render(&manifest);
     if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
@@ -229,9 +256,17 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
     let path = args.out.unwrap_or_else(default);
     write_atomic(&path, text.as_bytes(), Access::Shared, args.force)?;
-    let shown = path.display().to_string();
-    // Checked as everybody else will read it, and written all the same: it is there to be edited.
-    match manifest::parse(&shown, &text) {
+    report_written(global, &manifest, &path.display().to_string(), &text)
+}
+
+/// Checks a new file as everybody else will read it. An invalid one is kept, to be edited.
+fn report_written(
+    global: &Global,
+    manifest: &Manifest,
+    shown: &str,
+    text: &str,
+) -> Result<(), Failure> {
+    match manifest::parse(shown, text) {
         Ok(manifest) if global.json => output::print_json(&json!({
             "schema": "ganglion/manifest-file/1",
             "path": shown,
@@ -334,11 +369,12 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
     output::print(manifest::render_genesis(&genesis).trim_start())
 }
 
-fn show(global: &Global, args: &FileArgs) -> Result<(), Failure> {
+fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let manifest = manifest::load(&args.file)?;
     let committee = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
+    let marking = MarkingView::of(global, &args.api, &manifest);
     if global.json {
-        return output::print_json(&manifest_json(&manifest, &committee));
+        return output::print_json(&manifest_json(&manifest, &committee, &marking));
     }
     let mut text = String::new();
     show_head(&mut text, &manifest);
@@ -346,6 +382,7 @@ fn show(global: &Global, args: &FileArgs) -> Result<(), Failure> {
     task::show(&mut text, &manifest);
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
+    marking.show(&mut text);
     output::print(&text)
 }
 
@@ -454,7 +491,8 @@ fn show_rules(text: &mut String, manifest: &Manifest) {
     }
 }
 
-fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
+fn manifest_json(manifest: &Manifest, committee: &Committee, marking: &MarkingView) -> Value {
+    let warnings = [warnings(manifest, committee), marking.warnings()].concat();
     let times: Vec<Value> = timetable(manifest)
         .iter()
         .map(|moment| json!({"name": moment.name, "at_ms": moment.at_ms, "what": moment.what}))
@@ -474,6 +512,7 @@ fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
         "task": task::task_json(&manifest.task),
         "round": task::round_json(manifest),
         "hyperparameters": hyperparameters_json(&manifest.hyperparameters),
+        "marking": marking.json(),
         "participants": participants
             .map(|(uid, one)| participant_json(Some(uid), one))
             .collect::<Vec<_>>(),
@@ -493,7 +532,7 @@ fn manifest_json(manifest: &Manifest, committee: &Committee) -> Value {
             "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
             "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
         },
-        "warnings": warnings(manifest, committee),
+        "warnings": warnings,
     })
 }
 

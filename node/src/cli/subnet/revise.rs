@@ -48,6 +48,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let changes = parameters::parse_all(&args.changes)?;
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
+    super::marking::warn_of_revision(&sender.client, &changes)?;
     let before: Revisions = sender.client.get("/v1/revisions")?;
     let params = if args.task_params.is_given() {
         let now: InForce = sender.client.get("/v1/parameters")?;

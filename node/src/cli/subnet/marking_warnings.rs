@@ -1,0 +1,112 @@
+//! Finds the reasons why cross-marking cannot work in a subnet, or works badly.
+
+use ganglion_types::{Manifest, Marking, Role};
+
+use crate::manifest::Committee;
+use crate::models;
+
+/// With fewer validators, one has a third of the stake.
+const VALIDATORS_MIN: usize = 4;
+/// A noisy scorer needs this many answers to a task for a steady agreement.
+const MINERS_MIN: usize = 4;
+/// Up to this tolerance, in millionths, a scorer is taken to be exact.
+const EXACT_TOLERANCE: u32 = 50_000;
+/// A cheat that registers again after each warm-up earns for `warm_up` of every `warm_up +
+/// unbonding_epochs` epochs. This ratio keeps that to a quarter.
+const UNBONDING_PER_WARM_UP: u64 = 3;
+
+/// The participants whose scores are compared.
+pub(super) struct Members {
+    /// Uid and stake in rao of each active committee member.
+    pub(super) validators: Vec<(usize, u64)>,
+    pub(super) miners: usize,
+}
+
+impl Members {
+    pub(super) fn at_genesis(manifest: &Manifest) -> Self {
+        let all = &manifest.participants;
+        let committee = Committee::of(all, manifest.hyperparameters.max_validators);
+        Self {
+            validators: committee.members.iter().map(|(uid, stake)| (*uid, stake.get())).collect(),
+            miners: all.iter().filter(|one| one.role == Role::Miner).count(),
+        }
+    }
+}
+
+/// One or two sentences for each finding; none if marking is off.
+pub(super) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
+    let Some(marking) = manifest.hyperparameters.active_marking() else { return Vec::new() };
+    let task = &manifest.task;
+    let pack = models::pack_of(&task.task_type, Some(&task.scorer));
+    if pack.is_some_and(models::Pack::needs_reference) {
+        return vec![format!(
+            "cross-marking cannot work: {} verifies a random sample of the answers, so its scores \
+             cannot be repeated. Set marking.marks to 0.",
+            task.scorer
+        )];
+    }
+    let is_noisy = marking.tolerance > EXACT_TOLERANCE;
+    let probes =
+        (pack.is_some_and(models::Pack::has_probes) && !marking.service_factors).then(|| {
+            "probes do not affect weights, so miners can refuse users at no cost. Set \
+         marking.service_factors to true."
+                .into()
+        });
+    let bundles = (task.uses_bundles() && is_noisy).then(|| {
+        "in round format 2, a miner can tell an author which validators mark it. If the scorer \
+         gives identical scores everywhere, set marking.tolerance to 0.01."
+            .into()
+    });
+    let miners = (is_noisy && members.miners < MINERS_MIN).then(|| few_miners(manifest, members));
+    let findings = [stake(members), miners, probes, unbonding(manifest, &marking), bundles];
+    findings.into_iter().flatten().collect()
+}
+
+fn stake(members: &Members) -> Option<String> {
+    let count = members.validators.len();
+    if count < VALIDATORS_MIN {
+        return Some(format!(
+            "cross-marking needs at least {VALIDATORS_MIN} validators, and there {} {count}. A \
+             validator with a third of the stake is exempt.",
+            if count == 1 { "is" } else { "are" }
+        ));
+    }
+    let total: u128 = members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
+    let exempt = members.validators.iter().filter(|(_, stake)| 3 * u128::from(*stake) >= total);
+    let exempt: Vec<String> = exempt.map(|(uid, _)| format!("uid {uid}")).collect();
+    (!exempt.is_empty()).then(|| {
+        format!(
+            "cross-marking exempts {}, with at least a third of the stake. Spread the stake over \
+             more validators.",
+            exempt.join(" and ")
+        )
+    })
+}
+
+fn few_miners(manifest: &Manifest, members: &Members) -> String {
+    let can_grow = manifest.registry.is_some() || manifest.hyperparameters.registration_allowed;
+    let advice = if can_grow {
+        "Keep marking.enforce false until more have registered"
+    } else {
+        "Add miners"
+    };
+    format!(
+        "cross-marking with a noisy scorer needs at least {MINERS_MIN} miners, and the subnet has \
+         {}. {advice}, or set marking.tolerance to 0.01 if the scorer is exact.",
+        members.miners
+    )
+}
+
+fn unbonding(manifest: &Manifest, marking: &Marking) -> Option<String> {
+    let warm_up = u64::from(marking.warm_up);
+    let (epochs, least) =
+        (manifest.hyperparameters.unbonding_epochs, warm_up * UNBONDING_PER_WARM_UP);
+    // With an external registry, that chain's rules decide what registering again costs.
+    (marking.enforce && manifest.registry.is_none() && epochs < least).then(|| {
+        format!(
+            "a copier that registers again after each warm-up is paid in up to {} % of the epochs. \
+             Raise unbonding_epochs to {least}, or lower marking.warm_up.",
+            100 * warm_up / (warm_up + epochs)
+        )
+    })
+}
