@@ -63,18 +63,17 @@ fn show_warns_when_marking_cannot_work() {
     type Change = fn(&mut Manifest);
     let whale: Change = |one| one.participants[1].stake = Rao::new(37 * Rao::PER_UNIT);
     let three_miners: Change = |one| one.participants.truncate(7);
-    let bundles: Change = |one| one.task.max_input_bytes = Some(1_024);
     let cases: [(Change, &str, Option<&str>); 12] = [
         (|one| chat(one, "chat-fidelity"), "", Some("chat-fidelity verifies a random sample")),
         (|one| chat(one, "chat-fidelity"), "marks = 0", None),
         (|one| chat(one, "chat-quiz"), "tolerance = 0.01", Some("probes do not affect weights")),
         (|one| chat(one, "chat-quiz"), "tolerance = 0.01\nservice_factors = true", None),
-        (bundles, "tolerance = 0.01", None),
+        (|_| {}, "enforce = true\nwarm_up = 16", None),
         (|one| one.participants = one.participants[1..].to_vec(), "", Some("4 validators, and")),
         (whale, "", Some("exempts uid 1,")),
         (three_miners, "", Some("has 3. Keep marking.enforce false until more have registered")),
         (three_miners, "tolerance = 0.05", None),
-        (bundles, "", Some("in round format 2")),
+        (|_| {}, "enforce = true\nwarm_up = 15", Some("Raise marking.warm_up to 16")),
         (|_| {}, "enforce = true", Some("39 % of the epochs. Raise unbonding_epochs to 192")),
         (|one| one.hyperparameters.unbonding_epochs = 192, "enforce = true", None),
     ];

@@ -11,6 +11,8 @@ const VALIDATORS_MIN: usize = 4;
 const MINERS_MIN: usize = 4;
 /// Up to this tolerance, in millionths, a scorer is taken to be exact.
 const EXACT_TOLERANCE: u32 = 50_000;
+/// Two validators meet about every `validators / 2` epochs, and their sums need 8 meetings to settle.
+const WARM_UP_PER_VALIDATOR: usize = 4;
 /// A cheat that registers again after each warm-up earns for `warm_up` of every `warm_up +
 /// unbonding_epochs` epochs. This ratio keeps that to a quarter.
 const UNBONDING_PER_WARM_UP: u64 = 3;
@@ -49,16 +51,12 @@ pub(super) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
     let probes =
         (pack.is_some_and(models::Pack::has_probes) && !marking.service_factors).then(|| {
             "probes do not affect weights, so miners can refuse users at no cost. Set \
-         marking.service_factors to true."
+             marking.service_factors to true."
                 .into()
         });
-    let bundles = (task.uses_bundles() && is_noisy).then(|| {
-        "in round format 2, a miner can tell an author which validators mark it. If the scorer \
-         gives identical scores everywhere, set marking.tolerance to 0.01."
-            .into()
-    });
     let miners = (is_noisy && members.miners < MINERS_MIN).then(|| few_miners(manifest, members));
-    let findings = [stake(members), miners, probes, unbonding(manifest, &marking), bundles];
+    let findings =
+        [stake(members), miners, probes, warm_up(members, &marking), unbonding(manifest, &marking)];
     findings.into_iter().flatten().collect()
 }
 
@@ -95,6 +93,17 @@ fn few_miners(manifest: &Manifest, members: &Members) -> String {
          {}. {advice}, or set marking.tolerance to 0.01 if the scorer is exact.",
         members.miners
     )
+}
+
+fn warm_up(members: &Members, marking: &Marking) -> Option<String> {
+    let count = members.validators.len();
+    let least = WARM_UP_PER_VALIDATOR * count;
+    (marking.enforce && usize::from(marking.warm_up) < least).then(|| {
+        format!(
+            "{count} validators are compared too rarely during the warm-up, so honest ones may \
+             be penalised. Raise marking.warm_up to {least}."
+        )
+    })
 }
 
 fn unbonding(manifest: &Manifest, marking: &Marking) -> Option<String> {
