@@ -53,8 +53,9 @@ fn measure(validators: u16, miners: u16, is_marking: bool) -> [f64; 3] {
         run.decide(executed);
         if epoch > SETTLING {
             assert_eq!(items.len(), 2 * usize::from(validators));
-            let cut: usize = items.iter().map(|item| item.encoded_len()).sum();
-            let written: usize = changed.iter().flat_map(|(_, _, row)| row).map(Vec::len).sum();
+            let cut = items.iter().fold(0, |sum, item| sum + item.encoded_len());
+            let written =
+                changed.iter().flat_map(|(_, _, row)| row).fold(0, |sum, row| sum + row.len());
             let each = [cut as f64 / 1e3, time.as_secs_f64() * 1e3, written as f64 / 1e3];
             figures.iter_mut().zip(each).for_each(|(all, one)| all.push(one));
         }

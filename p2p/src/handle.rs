@@ -98,6 +98,7 @@ impl Fault {
 /// What happened. The channel holds 1,024; if the node is slower than that, gossip is dropped as if
 /// ignored and requests are refused as busy, while the other events wait their turn.
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
 pub enum Event {
     /// A message that waits for [`Handle::verdict`], at most 4 s. Never of [`Topic::Peers`], and never
     /// an own one.

@@ -329,6 +329,7 @@ impl Canonical for RoundCertificate {
 /// What travels on the agreement topic and in pushes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each variant is named like the type it holds")]
+#[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
 pub enum AgreementMessage {
     Vote(Vote),
     Proposal(Box<Proposal>),

@@ -122,7 +122,7 @@ impl Cluster {
             }
             Job::Score { job, made, responses, .. } => {
                 self.workers.scored.0 +=
-                    responses.iter().map(|one| one.outputs.len()).sum::<usize>();
+                    responses.iter().fold(0, |sum, one| sum + one.outputs.len());
                 let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
                 let scores = responses.iter().map(|one| (one.hotkey, score(one, &rights)));
                 (50, Input::Scored { job, scores: scores.collect() })
