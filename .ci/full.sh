@@ -69,6 +69,7 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds "0..${GANGLION_CI_SEEDS:-120}"
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
+    run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
     run cargo test "${SIM_TEST[@]}" --test slow
     # A seed gives the same trace with and without optimisation and the injected bugs' code.
     local optimised plain

@@ -193,10 +193,14 @@ complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_see
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l scoring-time -d 'Time for a validator to score all answers [default: 1s]' -r
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l force -d 'Replace an existing file'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l marking -d 'Add cross-marking, in which validators check each other\'s scores. Its factors are only published until you set enforce = true'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -l json -d 'Print JSON for scripts'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -s v -l verbose -d 'Log more detail; repeat for trace logs'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -s q -l quiet -d 'Log errors only'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from new" -s h -l help -d 'Print help'
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -l api -d 'API address of the node, such as 127.0.0.1:7880 [default: the address of --node]' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -l node -d 'Name of a local node; the API address is read from its configuration' -r
+complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -l api-token-file -d 'File with the API token, required to change the node\'s state [default: the local node\'s token]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -l home -d 'Directory of keys and nodes [default: ~/.ganglion]' -r -F
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -l json -d 'Print JSON for scripts'
 complete -c ganglion -n "__fish_ganglion_using_subcommand subnet; and __fish_seen_subcommand_from show" -s v -l verbose -d 'Log more detail; repeat for trace logs'
