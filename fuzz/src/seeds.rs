@@ -205,6 +205,7 @@ fn text(seeds: &mut Seeds) {
         include_str!("../../examples/testnet.toml"),
         include_str!("../../examples/adversaries.toml"),
         include_str!("../../examples/changing.toml"),
+        include_str!("../../examples/marking.toml"),
     ] {
         put(seeds, "testnet_toml", file);
     }
