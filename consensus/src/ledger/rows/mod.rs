@@ -437,11 +437,15 @@ mod tests {
         let (_, mut state) = state();
         let point = ExternalPoint { height: 100, block: Digest::ZERO, digest: Digest::ZERO };
         let external = External { point, permits: [Uid::new(0)].into() };
-        // Without another chain's registry its table is no leaf; with one it is the last.
-        for (external, last) in [(None, "revisions"), (Some(external), "external")] {
-            state.external = external;
-            let tables = Table::ALL.into_iter();
-            let stages = tables.filter(|table| table.number() < 14 || state.external.is_some());
+        // Tables after 13 are leaves up to the last one that has rows.
+        let marking = BTreeMap::from([(Uid::new(0), MarkingRecord::default())]);
+        for (external, marking, count, last) in [
+            (None, BTreeMap::new(), 13, "revisions"),
+            (Some(external), BTreeMap::new(), 14, "external"),
+            (None, marking, 15, "marking"),
+        ] {
+            (state.external, state.marking) = (external, marking);
+            let stages = Table::ALL.into_iter().take(count);
             let stages = stages.map(|table| {
                 let rows =
                     state.rows().into_iter().filter(|((number, _), _)| *number == table.number());
