@@ -111,6 +111,12 @@ const LAYERS: &[Layer] = &[
         build: &[],
     },
     Layer {
+        name: "ganglion-sandbox",
+        ours: &["ganglion-worker"],
+        others: &["tar", "thiserror"],
+        build: &[],
+    },
+    Layer {
         name: "ganglion-openai",
         ours: &[],
         others: &[

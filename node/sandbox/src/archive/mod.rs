@@ -1,0 +1,117 @@
+//! The form in which a submission travels: one uncompressed tar archive.
+//!
+//! Equal files give equal bytes: entries are sorted, and carry no time, owner or permission except
+//! the executable bit. Contents are streamed, so only the names are held in memory. All functions
+//! block.
+
+mod pack;
+#[cfg(test)]
+mod tests;
+mod unpack;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use ganglion_worker::printable;
+
+pub use pack::{pack, packed_size};
+pub use unpack::unpack;
+
+/// Most files and directories in a submission.
+pub const ENTRIES_MAX: usize = 10_000;
+/// Most components in a path.
+pub const DEPTH_MAX: usize = 32;
+/// Longest path within a submission.
+pub const PATH_BYTES_MAX: usize = 1_024;
+/// Longest component that common file systems accept.
+const NAME_BYTES_MAX: usize = 255;
+const BLOCK_BYTES: u64 = 512;
+const COPY_BYTES: usize = 64 * 1024;
+
+/// Why a submission could not be packed or unpacked.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ArchiveError {
+    /// The archive is larger than allowed.
+    #[error("the submission takes at least {bytes} bytes as an archive; the limit is {max_bytes}")]
+    TooLarge {
+        /// Its size, or as much of it as was known.
+        bytes: u64,
+        /// The limit.
+        max_bytes: u64,
+    },
+    /// The submission breaks a rule of the format. The text is printable and meant for the author.
+    #[error("the submission {0}")]
+    Invalid(String),
+    /// This machine could not read or write, for example because its disk is full.
+    #[error("cannot {action} {}: {error}", path.display())]
+    Io {
+        /// What was tried.
+        action: &'static str,
+        /// The file or directory.
+        path: PathBuf,
+        /// What the system said.
+        error: io::Error,
+    },
+}
+
+impl ArchiveError {
+    /// Whether this machine failed. Otherwise the submission is at fault, on every machine.
+    pub fn is_machine_fault(&self) -> bool {
+        matches!(self, Self::Io { .. })
+    }
+
+    /// A stable name: `too_large`, `bad_archive` or `io`.
+    pub fn code(&self) -> &'static str {
+        match self {
+            Self::TooLarge { .. } => "too_large",
+            Self::Invalid(_) => "bad_archive",
+            Self::Io { .. } => "io",
+        }
+    }
+}
+
+fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> ArchiveError {
+    move |error| ArchiveError::Io { action, path: path.to_owned(), error }
+}
+
+/// Refuses the entry `name`; `what` completes "the submission contains".
+fn refuse(what: &str, name: &[u8]) -> ArchiveError {
+    ArchiveError::Invalid(format!("contains {what}: {}", printable(name, 80)))
+}
+
+fn too_many() -> ArchiveError {
+    ArchiveError::Invalid(format!("has more than {ENTRIES_MAX} files and directories"))
+}
+
+fn no_file() -> ArchiveError {
+    ArchiveError::Invalid("contains no file".to_owned())
+}
+
+/// Checks that a path stays inside the submission and can be created on any machine.
+fn checked_name(name: &[u8]) -> Result<&str, ArchiveError> {
+    let text = str::from_utf8(name).map_err(|_| refuse("a name that is not UTF-8", name))?;
+    let parts = || text.split('/');
+    let what = if text.starts_with('/') {
+        "an absolute path".to_owned()
+    } else if parts().any(|part| part == "..") {
+        "a path with `..`".to_owned()
+    } else if parts().any(|part| matches!(part, "" | ".")) {
+        "a path with an empty or `.` component".to_owned()
+    } else if text.contains(|c: char| c.is_control() || c == '\\') {
+        "a name with a control character or backslash".to_owned()
+    } else if text.len() > PATH_BYTES_MAX {
+        format!("a path of more than {PATH_BYTES_MAX} bytes")
+    } else if parts().any(|part| part.len() > NAME_BYTES_MAX) {
+        format!("a name of more than {NAME_BYTES_MAX} bytes")
+    } else if parts().count() > DEPTH_MAX {
+        format!("a path more than {DEPTH_MAX} levels deep")
+    } else {
+        return Ok(text);
+    };
+    Err(refuse(&what, name))
+}
+
+fn mode(executable: bool) -> u32 {
+    if executable { 0o755 } else { 0o644 }
+}

@@ -1,0 +1,174 @@
+//! Turns a file or directory into an archive.
+
+use std::fs::{self, File, Metadata};
+use std::io::{self, Read as _, Write};
+use std::path::{Path, PathBuf};
+
+use tar::{EntryType, Header};
+
+use super::{
+    ArchiveError, BLOCK_BYTES, COPY_BYTES, ENTRIES_MAX, checked_name, failed, mode, no_file,
+    refuse, too_many,
+};
+
+const SKIPPED: [&str; 2] = ["__pycache__", ".git"];
+/// A longer path goes into an entry of its own, before the header.
+const HEADER_NAME_BYTES: usize = 100;
+const END: [u8; 2 * BLOCK_BYTES as usize] = [0; _];
+
+struct Entry {
+    name: String,
+    source: PathBuf,
+    /// `None` for a directory.
+    bytes: Option<u64>,
+    executable: bool,
+}
+
+/// The number of bytes that [`pack`] would write. Reads no contents.
+///
+/// # Errors
+/// As for [`pack`], except that any size is accepted.
+pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
+    Ok(size(&list(path)?))
+}
+
+/// Writes the archive of a file or directory and returns its size. `__pycache__` and `.git` are left
+/// out. `path` itself may be a symbolic link.
+///
+/// # Errors
+/// If the submission breaks a rule or its archive would exceed `max_bytes`, nothing is written.
+pub fn pack(path: &Path, mut writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
+    let entries = list(path)?;
+    let bytes = size(&entries);
+    if bytes > max_bytes {
+        return Err(ArchiveError::TooLarge { bytes, max_bytes });
+    }
+    let unwritten = |error| failed("write the archive of", path)(error);
+    let mut write = |bytes: &[u8]| writer.write_all(bytes).map_err(unwritten);
+    for entry in &entries {
+        write(&entry.headers())?;
+        entry.copy(&mut write)?;
+    }
+    write(&END)?;
+    writer.flush().map_err(unwritten)?;
+    Ok(bytes)
+}
+
+fn size(entries: &[Entry]) -> u64 {
+    entries.iter().fold(END.len() as u64, |sum, entry| {
+        let contents = entry.bytes.unwrap_or(0).next_multiple_of(BLOCK_BYTES);
+        sum.saturating_add(entry.headers().len() as u64).saturating_add(contents)
+    })
+}
+
+fn list(path: &Path) -> Result<Vec<Entry>, ArchiveError> {
+    let metadata = fs::metadata(path).map_err(failed("read", path))?;
+    let mut entries = Vec::new();
+    if metadata.is_dir() {
+        walk(path, "", &mut entries)?;
+    } else {
+        let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+        entries.push(Entry::new(name, path.to_owned(), &metadata)?);
+    }
+    entries.sort_unstable_by(|one, other| one.name.cmp(&other.name));
+    if entries.iter().all(|entry| entry.bytes.is_none()) {
+        return Err(no_file());
+    }
+    Ok(entries)
+}
+
+/// The recursion is bounded by the depth that [`checked_name`] allows.
+fn walk(dir: &Path, prefix: &str, entries: &mut Vec<Entry>) -> Result<(), ArchiveError> {
+    for found in fs::read_dir(dir).map_err(failed("read", dir))? {
+        let found = found.map_err(failed("read", dir))?;
+        let (name, source) = (found.file_name(), found.path());
+        if SKIPPED.iter().any(|skipped| name == *skipped) {
+            continue;
+        }
+        if entries.len() == ENTRIES_MAX {
+            return Err(too_many());
+        }
+        let metadata = found.metadata().map_err(failed("read", &source))?;
+        let name = [prefix.as_bytes(), name.as_encoded_bytes()].concat();
+        let entry = Entry::new(&name, source.clone(), &metadata)?;
+        let prefix = format!("{}/", entry.name);
+        entries.push(entry);
+        if metadata.is_dir() {
+            walk(&source, &prefix, entries)?;
+        }
+    }
+    Ok(())
+}
+
+impl Entry {
+    fn new(name: &[u8], source: PathBuf, metadata: &Metadata) -> Result<Self, ArchiveError> {
+        if metadata.is_symlink() {
+            return Err(refuse("a link, where the file itself is needed", name));
+        }
+        if !metadata.is_dir() && !metadata.is_file() {
+            return Err(refuse("a device, pipe or socket", name));
+        }
+        #[cfg(unix)]
+        let executable = std::os::unix::fs::MetadataExt::mode(metadata) & 0o100 != 0;
+        #[cfg(not(unix))]
+        let executable = false;
+        Ok(Self {
+            name: checked_name(name)?.to_owned(),
+            source,
+            bytes: metadata.is_file().then_some(metadata.len()),
+            executable: executable || metadata.is_dir(),
+        })
+    }
+
+    /// The blocks that precede the contents.
+    fn headers(&self) -> Vec<u8> {
+        let name = self.name.as_bytes();
+        let mut blocks = Vec::new();
+        if name.len() > HEADER_NAME_BYTES {
+            let bytes = name.len() as u64 + 1;
+            blocks.extend(header(b"././@LongLink", EntryType::GNULongName, bytes, false));
+            blocks.extend(name);
+            blocks.resize((BLOCK_BYTES + bytes.next_multiple_of(BLOCK_BYTES)) as usize, 0);
+        }
+        let kind = if self.bytes.is_some() { EntryType::Regular } else { EntryType::Directory };
+        blocks.extend(header(name, kind, self.bytes.unwrap_or(0), self.executable));
+        blocks
+    }
+
+    fn copy(
+        &self,
+        write: &mut impl FnMut(&[u8]) -> Result<(), ArchiveError>,
+    ) -> Result<(), ArchiveError> {
+        let Some(bytes) = self.bytes else { return Ok(()) };
+        let unread = |error| failed("read", &self.source)(error);
+        let mut file = File::open(&self.source).map_err(unread)?;
+        let mut buffer = vec![0; COPY_BYTES];
+        let mut copied = 0;
+        loop {
+            let read = file.read(&mut buffer).map_err(unread)?;
+            copied += read as u64;
+            if read == 0 || copied > bytes {
+                break;
+            }
+            write(&buffer[..read])?;
+        }
+        if copied != bytes {
+            return Err(unread(io::Error::other("it changed while it was being packed")));
+        }
+        write(&END[..(bytes.next_multiple_of(BLOCK_BYTES) - bytes) as usize])
+    }
+}
+
+pub(super) fn header(name: &[u8], kind: EntryType, bytes: u64, executable: bool) -> [u8; 512] {
+    let mut header = Header::new_gnu();
+    let name = &name[..name.len().min(HEADER_NAME_BYTES)];
+    header.as_old_mut().name[..name.len()].copy_from_slice(name);
+    header.set_entry_type(kind);
+    header.set_size(bytes);
+    header.set_mode(mode(executable));
+    header.set_uid(0);
+    header.set_gid(0);
+    header.set_mtime(0);
+    header.set_cksum();
+    *header.as_bytes()
+}
