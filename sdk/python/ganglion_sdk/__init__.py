@@ -4,7 +4,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from . import _stdio
-from ._decorators import configure, feedback, health, make_task, miner, score, setup
+from ._decorators import configure, feedback, health, make_task, miner, runner, score, setup
 from ._server import serve
 from .context import Caller, Context, Feedback, Participant
 from .errors import (
@@ -48,6 +48,7 @@ __all__ = [
     "health",
     "make_task",
     "miner",
+    "runner",
     "score",
     "serve",
     "setup",

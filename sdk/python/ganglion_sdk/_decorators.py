@@ -95,6 +95,15 @@ def miner(
     return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 
+def runner(function: F, /) -> F:
+    """Marks `(path) -> Callable[[input], output]` as the function that loads a submission.
+
+    `path` is the submitted file or directory, and the returned function answers tasks. A
+    validator runs both in a sandbox, in a new process for each submission and round.
+    """
+    return _mark(function, Mark("runner"))
+
+
 def make_task(function: F, /) -> F:
     """Marks `(rng) -> (input, secret)` as the function that draws one task.
 

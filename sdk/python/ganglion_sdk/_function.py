@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 # For each decorator: the least and the most arguments that it passes, and their names.
 _SIGNATURES = {
     "miner": (1, 1, "input"),
+    "runner": (1, 1, "path"),
     "make_task": (1, 1, "rng"),
     "score": (1, 3, "answer, secret[, input]"),
     "setup": (0, 1, "[params]"),

@@ -52,8 +52,19 @@ def serve(
     except DefinitionError as error:
         raise SystemExit(f"invalid worker: {error}") from None
     if os.isatty(0) or not _Server(worker, *_stdio.claim()).run():
-        log(_usage(is_miner=worker.miner is not None))
+        log(_runner_usage() if worker.runner else _usage(is_miner=worker.miner is not None))
         raise SystemExit(2)
+
+
+def _runner_usage() -> str:
+    command = shlex.join(["python3", *sys.argv])
+    return (
+        "This is the runner of a Ganglion competition. A validator starts it in a sandbox, with "
+        "one submission.\n"
+        "  Test it:    ganglion worker check --validator 'python3 validator.py' "
+        f"--submission PATH -- {command}\n"
+        "  Run a competition on this machine:    ganglion testnet up testnet.toml"
+    )
 
 
 def _usage(*, is_miner: bool) -> str:

@@ -10,10 +10,11 @@ from ._decorators import CONCURRENCY_MAX, Marked
 from ._function import Function
 from ._hints import Mismatch, converter
 from ._miner import Miner
+from ._runner import load_submission
 from ._text import describe, log_traceback, printable
 from ._validator import Scorer, TaskMaker
 from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
-from .errors import DefinitionError, InvalidInput, InvalidRequest, UnknownMethod
+from .errors import DefinitionError, InvalidInput, InvalidRequest, NoAnswer, UnknownMethod
 
 PROTOCOL = 1
 # The task type in hello when `ganglion worker check` accepts whichever the worker serves.
@@ -57,10 +58,14 @@ class Worker:
     def __init__(self, marked: Marked, scope: dict[str, Any], options: Options) -> None:
         if ("make_task" in marked) != ("score" in marked):
             raise DefinitionError("a validator needs both a @make_task and a @score function")
-        if "miner" not in marked and "score" not in marked:
+        if "runner" in marked and marked.keys() & {"miner", "score"}:
+            raise DefinitionError(
+                "a @runner needs its own script, without @miner or @score: submissions can read it"
+            )
+        if not marked.keys() & {"miner", "runner", "score"}:
             raise DefinitionError(
                 "serve() found no function decorated with @ganglion_sdk.miner, "
-                "or with @ganglion_sdk.make_task and @ganglion_sdk.score"
+                "with @ganglion_sdk.runner, or with @ganglion_sdk.make_task and @ganglion_sdk.score"
             )
         self.options = options
         functions = {kind: Function(value, kind, scope) for kind, (value, _) in marked.items()}
@@ -68,6 +73,7 @@ class Worker:
         self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
         self._maker = TaskMaker(functions["make_task"]) if "score" in marked else None
         self._scorer = Scorer(functions["score"]) if "score" in marked else None
+        self.runner = functions.get("runner")
         self.context: Context | None = None
         """None until `hello` has succeeded. Replaced as a whole, so calls see one version."""
 
@@ -98,6 +104,8 @@ class Worker:
             return self._maker.make_task(call.params, context)
         if call.method == "score" and self._scorer:
             return self._scorer.score(call.params, context)
+        if call.method == "forward" and self.runner:
+            raise NoAnswer("the runner was started without a submission")
         if call.method == "health":
             return _json.encode(self._health(context))
         if call.method == "configure" and "configure" in self._functions:
@@ -113,7 +121,7 @@ class Worker:
         if call.params.get("protocol") != PROTOCOL:
             raise InvalidInput(f"unsupported protocol: this worker speaks version {PROTOCOL}")
         hello = _read(_Hello, call.params)
-        if hello.role == "miner" and not self.miner:
+        if hello.role == "miner" and not (self.miner or self.runner):
             raise InvalidInput("the node is a miner, but this worker has no @miner function")
         if hello.role == "validator" and not self._scorer:
             raise InvalidInput("the node is a validator, but this worker has no @score function")
@@ -131,7 +139,10 @@ class Worker:
             max_output_bytes=hello.max_output_bytes,
         )
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
-            self.context = self._load("setup", context)
+            context = self._load("setup", context)
+            if self.runner:
+                self.miner = load_submission(self.runner, context)
+            self.context = context
         miner = self.miner if hello.role == "miner" else None
         offered = {
             "configure": "configure" in self._functions,

@@ -108,6 +108,10 @@ class Client:
         """Returns the latest certified epochs, newest first."""
         return list(self.get("/v1/epochs", limit=limit))
 
+    def competition(self) -> dict[str, Any]:
+        """Returns the leader, its challengers and the state of all submissions."""
+        return dict(self.get("/v1/competition"))
+
     def rounds(self, limit: int | None = None) -> dict[str, Any]:
         """Returns the node's latest `rounds`, newest first, and its current `problem`."""
         return dict(self.get("/v1/rounds", limit=limit))
