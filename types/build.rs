@@ -1,5 +1,11 @@
 //! Compiles the published protobuf files into the wire types.
 
+/// Messages that may gain fields and variants without breaking a program.
+const OPEN_MESSAGES: &str = "
+    Extensions PayoutRules Competition ExtensionOp SetRecord Submit
+    LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
+";
+
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let root = "../docs/spec/proto";
     let files = ["items.proto", "agreement.proto", "proofs.proto", "rpc.proto", "state.proto"];
@@ -11,6 +17,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // prost leaves these two out wherever a message repeats another, and `Task` must keep them.
     for message in ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"] {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[derive(Eq, Hash)]");
+    }
+    for message in OPEN_MESSAGES.split_whitespace() {
+        config.type_attribute(format!(".ganglion.v1.{message}"), "#[non_exhaustive]");
     }
     config.btree_map(["."]).compile_fds(descriptors)?;
     Ok(())

@@ -28,6 +28,7 @@ pub mod bundle;
 pub mod codec;
 pub mod cut;
 pub mod evidence;
+pub mod extensions;
 pub mod ids;
 pub mod injected;
 pub mod item;
@@ -69,6 +70,7 @@ pub use amount::Rao;
 pub use codec::{Canonical, DecodeError};
 pub use cut::{Certificate, Cut, EpochBundle};
 pub use evidence::{Evidence, Proof, ProposalHead};
+pub use extensions::{Competition, ExtensionOp, Extensions, PayoutRules};
 pub use ids::{
     Coldkey, CutId, Digest, Epoch, Hotkey, ItemId, Round, Signature, SubnetId, Uid, hex,
 };

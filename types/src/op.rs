@@ -6,7 +6,7 @@ use crate::manifest::Role;
 use crate::parameters::Change;
 use crate::registry::{ExternalPoint, ExternalRegistry};
 use crate::sign::{self, tagged_hash};
-use crate::{Rao, TaskParams, limits, proto};
+use crate::{ExtensionOp, Rao, TaskParams, limits, proto};
 
 /// A signed operation. Who must sign is fixed by the operation, see `docs/spec/operations.md`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,6 +141,8 @@ pub enum Operation {
         /// The complete new table.
         params: TaskParams,
     },
+    /// An operation of the optional rules in [`crate::Extensions`].
+    Extension(ExtensionOp),
 }
 
 /// What a hotkey signs, before it has a uid, to say that it belongs to a coldkey:
@@ -170,7 +172,7 @@ impl Operation {
     /// Whether the hotkey it is about signs it, with the nonces of its tenancy.
     #[must_use]
     pub const fn is_of_hotkey(&self) -> bool {
-        matches!(self, Self::Deregister | Self::Serve { .. })
+        matches!(self, Self::Deregister | Self::Serve { .. } | Self::Extension(_))
     }
 
     /// Whether it says something of another chain's registry: signed by the hotkey of a member for one epoch, without a nonce.
@@ -199,6 +201,7 @@ impl Operation {
             Self::ObserveRegistry { .. } => "observe_registry",
             Self::ProvideRegistry { .. } => "provide_registry",
             Self::ReviseTaskParams { .. } => "revise_task_params",
+            Self::Extension(op) => op.name(),
         }
     }
 }
@@ -232,6 +235,31 @@ impl PowChallenge {
                 seed_tail.map_or(&[], |tail| tail.as_bytes().as_slice()),
             ],
         );
+        Self::of(&head)
+    }
+
+    /// The challenge of one submission, in the hotkey's operation with this nonce.
+    #[must_use]
+    pub fn for_submission(
+        subnet: &SubnetId,
+        hotkey: &Hotkey,
+        nonce: u64,
+        commitment: &Digest,
+        size: u64,
+    ) -> Self {
+        Self::of(&tagged_hash(
+            "ganglion/submission-pow",
+            &[
+                subnet.as_bytes(),
+                hotkey.as_bytes(),
+                &nonce.to_be_bytes(),
+                commitment.as_bytes(),
+                &size.to_be_bytes(),
+            ],
+        ))
+    }
+
+    fn of(head: &Digest) -> Self {
         let mut hasher = blake3::Hasher::new();
         hasher.update(head.as_bytes());
         Self { hasher }
@@ -309,6 +337,7 @@ impl Operation {
                     consent: consent.as_bytes().to_vec(),
                 })
             }
+            Self::Extension(op) => Op::Extension(op.to_proto()),
             Self::Deregister => Op::Deregister(proto::Deregister {}),
             Self::Serve { role, seed_tail } => Op::Serve(proto::Serve {
                 role: role.number(),
@@ -385,6 +414,7 @@ impl Operation {
                 max_price: Rao::new(op.max_price),
                 consent: consent(&op.consent)?,
             },
+            Op::Extension(op) => Self::Extension(ExtensionOp::from_proto(op)?),
             Op::Deregister(proto::Deregister {}) => Self::Deregister,
             Op::Serve(op) => Self::Serve {
                 role: Role::from_number(op.role)?,

@@ -2,10 +2,11 @@
 //! 64-bit value.
 //!
 //! The number is the field number in the published `Hyperparameters`; 100 is the epoch length, 101
-//! to 108 are the phases, and 110 to 116 are `[marking]` (`docs/spec/manifest.md`).
+//! to 108 are the phases, 110 to 116 are `[marking]` (`docs/spec/manifest.md`), and those from 120
+//! are `[payout]`, `[records]` and `[competition]` (`docs/spec/competitions.md`).
 
 use crate::manifest::{ConsensusMode, Hyperparameters, Manifest, Timing, Violation};
-use crate::{Marking, Rao, proto};
+use crate::{Marking, PayoutRules, Rao, proto};
 
 /// One parameter's new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -247,6 +248,47 @@ macro_rules! marking {
     };
 }
 
+/// A field of `[payout]`. Setting one adds the table to a subnet that has none.
+macro_rules! payout {
+    ($number:literal, $name:literal, $($field:tt)+) => {
+        Parameter {
+            number: $number,
+            name: concat!("payout.", $name),
+            class: ParameterClass::Committee,
+            read: |all| {
+                all.hyperparameters.extensions.payout.unwrap_or(PayoutRules::OFF).$($field)+.to_word()
+            },
+            write: |all, word| {
+                let table = &mut all.hyperparameters.extensions.payout;
+                let mut rules = table.unwrap_or(PayoutRules::OFF);
+                let is_set = rules.$($field)+.put(word);
+                if is_set {
+                    *table = Some(rules);
+                }
+                is_set
+            },
+        }
+    };
+}
+
+/// A field of `[competition]`. Without the table it reads as 0 and cannot be set.
+macro_rules! competition {
+    ($number:literal, $name:literal, $field:ident) => {
+        Parameter {
+            number: $number,
+            name: concat!("competition.", $name),
+            class: ParameterClass::Committee,
+            read: |all| {
+                all.hyperparameters.extensions.competition.map_or(0, |rules| rules.$field.to_word())
+            },
+            write: |all, word| {
+                let table = all.hyperparameters.extensions.competition.as_mut();
+                table.is_some_and(|rules| rules.$field.put(word))
+            },
+        }
+    };
+}
+
 impl Parameter {
     /// Every parameter, rising by number.
     pub const ALL: &[Self] = &[
@@ -312,6 +354,25 @@ impl Parameter {
         marking!(114, warm_up),
         marking!(115, enforce),
         marking!(116, service_factors),
+        payout!(120, "burn", burn),
+        payout!(121, "leader", leader),
+        payout!(122, "margin", margin),
+        payout!(123, "hold", hold),
+        payout!(124, "margin_floor", margin_floor),
+        payout!(125, "margin_decay", margin_decay),
+        payout!(126, "share_1", shares[0]),
+        payout!(127, "share_2", shares[1]),
+        payout!(128, "share_3", shares[2]),
+        payout!(129, "share_4", shares[3]),
+        parameter!(130, "records.per_uid", Committee, hyperparameters.extensions.records_per_uid),
+        competition!(140, "max_bytes", max_bytes),
+        competition!(141, "trials", trials),
+        competition!(142, "fetch_epochs", fetch_epochs),
+        competition!(143, "work", work),
+        competition!(144, "time_limit", time_limit_ms),
+        competition!(145, "memory", memory_bytes),
+        competition!(146, "processes", processes),
+        competition!(147, "scratch", scratch_bytes),
     ];
 
     /// The parameter of a number.
@@ -336,7 +397,9 @@ mod tests {
 
     fn parameters() -> Parameters {
         let timing = Timing { epoch_ms: 10_000, phases: Phases::default() };
+        let competition = Some(crate::Competition::DEFAULT);
         let hyperparameters = Hyperparameters {
+            extensions: crate::Extensions { competition, ..Default::default() },
             liquid_alpha_consensus_mode: Some(ConsensusMode::Current),
             ..Hyperparameters::default()
         };
@@ -366,6 +429,11 @@ mod tests {
     /// A hyperparameter's number is the tag that it is encoded under.
     #[test]
     fn numbers_are_those_of_the_published_fields() {
+        let parameters = || {
+            let mut plain = parameters();
+            plain.hyperparameters.extensions = crate::Extensions::default();
+            plain
+        };
         let before = parameters().hyperparameters.to_proto().encode_to_vec();
         for one in Parameter::ALL.iter().filter(|one| one.number < 100) {
             let mut changed = parameters();

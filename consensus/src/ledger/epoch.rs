@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use ganglion_types::{Coldkey, Rao, Uid, limits};
 
+use super::contest::{self, Evaluations, ResultExtensions};
 use super::marking::{self, Assessment};
 use super::result::{EpochResult, ResultHeader, ResultRow};
 use super::split::split;
@@ -20,7 +21,7 @@ pub const OWNER_CUT: u64 = 11_796;
 pub struct Payout {
     /// What validators were paid by.
     pub basis: Basis,
-    /// What was shared out: the emission without the owner's part.
+    /// What was shared out: the emission without the owner's part and without burned pay.
     pub shared: Rao,
     /// One per uid held, rising by uid.
     pub shares: Vec<Share>,
@@ -40,7 +41,7 @@ pub enum Basis {
 pub struct Share {
     /// The uid.
     pub uid: Uid,
-    /// Incentive in steps of 2^-32.
+    /// Incentive, or the claim that `[payout]` gives in its place, in steps of 2^-32.
     pub mining: u64,
     /// Dividends, or the stake that stands for them, in steps of 2^-32, after the factors of
     /// cross-marking.
@@ -60,7 +61,11 @@ pub(super) struct Closed {
 /// Runs Yuma on `state` for the epoch after its own, stores bonds and permits, pays.
 ///
 /// Validators in `forfeits` are paid nothing for validating; the others share it.
-pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Closed, YumaError> {
+pub(super) fn close(
+    state: &mut State,
+    forfeits: &BTreeSet<Uid>,
+    evaluations: &Evaluations,
+) -> Result<Closed, YumaError> {
     let budget = state.hyperparameters().emission;
     let owner_part = state.manifest.owner.map_or(0, |_| fraction(budget.get(), OWNER_CUT));
     let shared = budget.get().saturating_sub(owner_part);
@@ -69,15 +74,21 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
     let assessments = marking::assess(state);
     let mut payout = claims(state, &output, forfeits);
     marking::withhold(&mut payout, &assessments);
+    let standings = contest::advance(state, &output, evaluations);
+    let burned = contest::redistribute(state, &mut payout, &output.consensus);
     let claimed: Vec<u64> =
         payout.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
     let reached = state.supply().saturating_add(u128::from(budget.get()));
     // The supply bound protects every sum over stakes; a subnet that reaches it emits no more.
-    let emits = claimed.iter().any(|claim| *claim > 0)
+    let claims = claimed.iter().copied().fold(0, u64::saturating_add);
+    let emits = (claims > 0 || burned > 0)
         && reached < u128::from(Rao::SUPPLY_MAX.get())
         && !budget.is_zero();
     let (emitted, owner_part, shared) =
         if emits { (budget.get(), owner_part, shared) } else { (0, 0, 0) };
+    let burned_pay = if burned > 0 { split(shared, &[claims, burned]).pop() } else { None };
+    let burned_pay = Rao::new(burned_pay.unwrap_or(0));
+    let shared = shared.saturating_sub(burned_pay.get());
     let paid = split(shared, &claimed);
 
     state.bonds = std::mem::take(&mut output.bonds);
@@ -95,6 +106,7 @@ pub(super) fn close(state: &mut State, forfeits: &BTreeSet<Uid>) -> Result<Close
         // Operations come after this.
         burned: Rao::ZERO,
         slashed: Rao::ZERO,
+        extensions: ResultExtensions { burned_pay, standings },
     };
     let payments: Vec<Payment> =
         payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
@@ -293,4 +305,6 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
     }
     let emitted = state.chain.emitted.get().saturating_add(header.emitted.get());
     state.chain.emitted = Rao::new(emitted);
+    let burned = state.chain.burned.get().saturating_add(header.extensions.burned_pay.get());
+    state.chain.burned = Rao::new(burned);
 }

@@ -25,6 +25,7 @@
 mod admission;
 mod commits;
 mod committee;
+mod contest;
 mod epoch;
 mod execute;
 mod external;
@@ -35,7 +36,9 @@ mod former;
 mod hotkey_changes;
 mod marking;
 mod preflight;
+mod pruning;
 mod receipt;
+mod records;
 mod result;
 mod revision;
 mod rows;
@@ -49,6 +52,10 @@ mod state;
 pub use admission::{Inadmissible, NONCE_WINDOW, RowRules, VALID_AHEAD_MAX, admissible};
 pub use commits::{Commit, CommitKey};
 pub use committee::{Member, committee_root};
+pub use contest::{
+    Contender, FORMER_LEADERS_MAX, Reign, ResultExtensions, Standings, Streak, Submission,
+    SubmissionStatus, Tally,
+};
 pub use epoch::{Basis, OWNER_CUT, Payout, Share};
 pub use execute::{
     DELEGATORS_MAX, ExecuteError, Executed, Roots, TAKE_RAISE_EPOCHS, execute, next_difficulty,
@@ -59,7 +66,8 @@ pub use former::Former;
 pub use hotkey_changes::HotkeyChanges;
 pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
-pub use receipt::{Failure, Outcome, Receipt};
+pub use receipt::{ExtensionRefusal, Failure, Outcome, Receipt};
+pub use records::Record;
 pub use result::{EpochResult, ResultHeader, ResultRow};
 pub use revision::{
     OWNER_DELAY, OWNER_REVISIONS_MAX, REVISION_AHEAD_MAX, REVISION_EPOCHS, REVISIONS_MAX, Revision,
@@ -72,3 +80,13 @@ pub use split::split;
 pub use stake::Standing;
 pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
+
+/// Builds a generated message that is `#[non_exhaustive]`, and so has no literal.
+macro_rules! message {
+    ($name:ident { $($field:ident: $value:expr),* $(,)? }) => {{
+        let mut message = ganglion_types::proto::$name::default();
+        $(message.$field = $value;)*
+        message
+    }};
+}
+use message;

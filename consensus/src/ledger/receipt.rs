@@ -198,6 +198,70 @@ pub enum Failure {
         /// The number named.
         number: u64,
     },
+    /// An operation that breaks one of the optional rules.
+    #[error(transparent)]
+    Extension(ExtensionRefusal),
+}
+
+/// Why an operation of the optional rules is inadmissible or fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ExtensionRefusal {
+    /// `records.per_uid` is 0.
+    #[error("the subnet has no records: the committee can enable them by revising records.per_uid")]
+    NoRecords,
+    /// A new record beyond the limit.
+    #[error("the participant already has the maximum of {max} records: delete one first")]
+    RecordLimit {
+        /// The subnet's `records.per_uid`.
+        max: u16,
+    },
+    /// A second change of a record in one epoch.
+    #[error("the record was already set in this epoch: set it again in the next")]
+    RecordRate,
+    /// A submission in a subnet without `[competition]`.
+    #[error("the subnet is not a competition, so it takes no submissions")]
+    NoCompetition,
+    /// A submission above the size limit.
+    #[error("the submission has {size} bytes, but the competition allows {max}")]
+    SubmissionSize {
+        /// Its size.
+        size: u64,
+        /// The subnet's `competition.max_bytes`.
+        max: u64,
+    },
+    /// A submission of a validator.
+    #[error("only miners can submit")]
+    NotMiner,
+    /// A submission in place of one that validators run.
+    #[error(
+        "the miner's submission {}",
+        if *is_leading {
+            "leads and cannot be replaced: submit an improvement with a second hotkey"
+        } else {
+            "is on trial and cannot be replaced until that is decided"
+        }
+    )]
+    Frozen {
+        /// Whether it leads; otherwise it is on trial.
+        is_leading: bool,
+    },
+}
+
+impl ExtensionRefusal {
+    /// The name in JSON, logs and metrics.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::NoRecords => "no_records",
+            Self::RecordLimit { .. } => "record_limit",
+            Self::RecordRate => "record_rate",
+            Self::NoCompetition => "no_competition",
+            Self::SubmissionSize { .. } => "submission_size",
+            Self::NotMiner => "not_miner",
+            Self::Frozen { .. } => "frozen",
+        }
+    }
 }
 
 impl Failure {
@@ -228,6 +292,7 @@ impl Failure {
             Self::Revisions { .. } => "revisions",
             Self::NoRevision { .. } => "no_revision",
             Self::Approved { .. } => "approved",
+            Self::Extension(refusal) => refusal.name(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid, merkle, proto};
 use prost::Message as _;
 
+use super::contest::ResultExtensions;
 use super::marking::Assessment;
 
 /// The result of one epoch.
@@ -25,10 +26,12 @@ pub struct ResultHeader {
     pub emitted: Rao,
     /// How much of it went to the subnet's owner.
     pub owner_part: Rao,
-    /// Paid for registrations in it, out of supply.
+    /// Paid for registrations in it, and miners' pay that `[payout]` burned; out of supply.
     pub burned: Rao,
     /// Taken for equivocation in it, out of supply.
     pub slashed: Rao,
+    /// What optional rules add.
+    pub extensions: ResultExtensions,
 }
 
 /// What an epoch decided for one uid.
@@ -95,6 +98,7 @@ impl ResultHeader {
             owner_part: self.owner_part.get(),
             burned: self.burned.get(),
             slashed: self.slashed.get(),
+            extensions: self.extensions.to_proto(),
         }
     }
 
@@ -115,6 +119,7 @@ impl ResultHeader {
             owner_part: Rao::new(proto.owner_part),
             burned: Rao::new(proto.burned),
             slashed: Rao::new(proto.slashed),
+            extensions: ResultExtensions::from_proto(proto.extensions.unwrap_or_default()),
         };
         (header.to_bytes() == bytes).then_some(header)
     }

@@ -61,9 +61,20 @@ impl Revision {
 }
 
 impl State {
+    /// Who decides a change of `class` in this subnet. Under the leader rule that is always the
+    /// committee, so that the owner cannot pick the winner.
+    #[must_use]
+    pub fn deciding_class(&self, class: ParameterClass) -> ParameterClass {
+        match self.hyperparameters().extensions.leader_rule() {
+            Some(_) => ParameterClass::Committee,
+            None => class,
+        }
+    }
+
     /// Whether a revision needs nobody but its proposer, the owner.
     fn is_of_owner(&self, revision: &Revision) -> bool {
-        revision.class() == ParameterClass::Owner && self.manifest.owner == Some(revision.proposer)
+        self.deciding_class(revision.class()) == ParameterClass::Owner
+            && self.manifest.owner == Some(revision.proposer)
     }
 
     /// Whether a coldkey may propose revisions: the owner's, and those of members.

@@ -12,9 +12,11 @@ use ganglion_types::{
 
 use super::commits::{Commit, CommitKey};
 use super::committee::{Member, committee_root};
+use super::contest::{Lead, Submission};
 use super::external::External;
 use super::former::Former;
 use super::marking::MarkingRecord;
+use super::records::Record;
 use super::result::EpochResult;
 use super::revision::Revision;
 use crate::yuma::SparseRow;
@@ -193,6 +195,9 @@ pub struct State {
     pub(super) revisions: BTreeMap<u64, Revision>,
     pub(super) external: Option<External>,
     pub(super) marking: BTreeMap<Uid, MarkingRecord>,
+    pub(super) lead: Lead,
+    pub(super) submissions: BTreeMap<Uid, Submission>,
+    pub(super) records: BTreeMap<(Uid, String), Record>,
     /// Derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
 }
@@ -262,6 +267,9 @@ impl State {
             revisions: BTreeMap::new(),
             external: None,
             marking: BTreeMap::new(),
+            lead: Lead::default(),
+            submissions: BTreeMap::new(),
+            records: BTreeMap::new(),
             uids: index(&slots),
             slots,
             manifest,
@@ -439,28 +447,6 @@ impl State {
         (uid < self.hyperparameters().max_allowed_uids).then_some(Uid::new(uid))
     }
 
-    /// The uid that the next registration takes from its holder if none is vacant: the lowest by last
-    /// payment, epoch of registration and uid, sparing newcomers as long as there are enough others.
-    ///
-    /// Never taken are members of the committee, the owner's uid, and who holds a uid only since the last epochs.
-    #[must_use]
-    pub fn prunable(&self) -> Option<Uid> {
-        let (rules, epoch, owner) = (self.hyperparameters(), self.next_epoch(), self.owner_uid());
-        let (mut immune, mut others) = (Vec::new(), Vec::new());
-        for (uid, one) in self.participants() {
-            if one.is_member() || Some(uid) == owner || epoch < one.leaves_from() {
-                continue;
-            }
-            let age = epoch.get().saturating_sub(one.registered_at.get());
-            let side = if age < rules.immunity_period { &mut immune } else { &mut others };
-            side.push((one.emission, one.registered_at, uid));
-        }
-        let spare = others.len() <= usize::from(rules.min_non_immune_uids);
-        let (immune, others) = (immune.into_iter().min(), others.into_iter().min());
-        let taken = if spare { immune.or(others) } else { others };
-        taken.map(|(_, _, uid)| uid)
-    }
-
     /// The uid that stands for the subnet's owner: the first registered of its validators. Only one that it put stake on: a
     /// registration by work names any coldkey, without asking.
     #[must_use]
@@ -541,6 +527,8 @@ impl State {
     pub(super) fn forget(&mut self, uid: Uid) {
         self.silence(uid);
         self.forget_marking(uid);
+        self.forget_contest(uid);
+        self.records.retain(|(of, _), _| *of != uid);
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
             *value = 0;
         }

@@ -1,9 +1,10 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
 //! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner`, `marking`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
+//! `miner`, `marking`, `evaluation`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
 
 pub mod commit_reveal;
+mod evaluation;
 pub mod event;
 pub(crate) mod marking;
 mod miner;
@@ -17,7 +18,7 @@ mod withdrawal;
 use ganglion_consensus::ledger::EpochResult;
 use ganglion_types::{Epoch, Role};
 
-use self::event::RoundEvent;
+use self::event::{RoundEvent, VoidReason};
 use crate::effect::{Report, Timer};
 use crate::input::{EpochPerformance, Feedback};
 use crate::participant::Participant;
@@ -34,6 +35,7 @@ impl Participant {
         // Without a permit there is no round whose seed must stay secret.
         self.maintain_seed_chain(!permit);
         match role {
+            Role::Miner if self.is_competition() => {}
             Role::Miner => {
                 self.set_timer(Timer::Commit, commit);
                 self.set_timer(Timer::Batches, batches);
@@ -41,7 +43,9 @@ impl Participant {
             Role::Validator if permit && self.may_sign() => {
                 self.set_timer(Timer::Score, score);
                 self.set_timer(Timer::Weights, weights);
-                if self.now.mono < commit {
+                if self.is_competition() && self.state.contestants().is_empty() {
+                    self.report_round(RoundEvent::Void(VoidReason::NoMiners));
+                } else if self.now.mono < commit {
                     self.make_tasks();
                 } else {
                     self.report_round(RoundEvent::NoTasks(

@@ -49,6 +49,8 @@ pub struct Round {
     pub scoring: Option<JobId>,
     /// Validator: every single score of the round, as the leaves of a score root.
     pub scored: Vec<[u8; SCORE_LEAF_BYTES]>,
+    /// Validator, in a competition: the weights that this round gives, unless it is void.
+    pub(crate) evaluated: Option<Vec<(u16, u16)>>,
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, Asked>,
     /// Miner: what it has committed to.
@@ -98,6 +100,7 @@ impl Round {
             fetches: BTreeMap::new(),
             scoring: None,
             scored: Vec::new(),
+            evaluated: None,
             asked: BTreeMap::new(),
             committed: None,
         }

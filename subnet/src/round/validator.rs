@@ -30,6 +30,9 @@ impl Participant {
         if inputs.is_empty() || late || self.round.made.is_some() {
             return self.report_round(RoundEvent::NoTasks("the worker generated no tasks in time"));
         }
+        if self.is_competition() {
+            return self.evaluate(job);
+        }
         let count = self.round.count(&inputs);
         let body = Body::TaskBatch(TaskBatch {
             signer,
@@ -108,6 +111,9 @@ impl Participant {
     pub(crate) fn on_scored(&mut self, job: JobId, scores: &[(Hotkey, Vec<Option<i64>>)]) {
         if self.round.scoring != Some(job) {
             return self.on_marked(job, scores);
+        }
+        if self.is_competition() {
+            return self.on_evaluated(scores);
         }
         let asked = self.miners();
         let responses = self.round.responses(&asked);

@@ -5,7 +5,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Body, Weights};
 
 use super::scores::fitted;
-use super::withdrawal::withdrawal_row;
+use super::withdrawal::{rules_with_unused_uids, withdrawal_row};
 use crate::behaviour::Behaviour;
 use crate::effect::Report;
 use crate::input::Channel;
@@ -22,13 +22,23 @@ impl Participant {
         if self.is_marking() {
             return self.commit_to_sheet(uid, task_preimage);
         }
+        let rules = self.state.hyperparameters();
+        // The ledger takes plain weights for a new evaluation, having no score root to check.
+        let would_recount = rules.extensions.leader_rule().is_some()
+            && !rules.commit_reveal_weights_enabled
+            && self.round.scored.is_empty();
         let entries = if self.scores.is_silent() {
             withdrawal_row(&self.state, uid, self.scores.silent_epochs())
+        } else if would_recount {
+            Vec::new()
         } else if self.round.made.is_none() && self.round.is_unanswered() {
             // Without tasks of its own, a validator sees silence only in the others' rounds.
             Vec::new()
         } else {
-            let rules = RowRules::to_write(&self.state, uid);
+            let rules = match self.is_competition() {
+                true => rules_with_unused_uids(&self.state, uid),
+                false => RowRules::to_write(&self.state, uid),
+            };
             let row = self.row_to_publish(&rules);
             if row.is_empty() || self.is_fit(&row, &rules) { row } else { Vec::new() }
         };
@@ -70,6 +80,8 @@ impl Participant {
     fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
         let row = if matches!(self.config.behaviour, Behaviour::Copier | Behaviour::Ring) {
             self.copied_row()
+        } else if self.is_competition() {
+            self.evaluated_row()
         } else {
             self.scores.weights(&self.miners(), &self.config.manifest.task, rules.limit)
         };

@@ -46,13 +46,19 @@ fn pays_a_miner(state: &State, validator: Uid) -> bool {
     state.weights(validator).iter().any(|(uid, weight)| *weight > 0 && is_miner(*uid))
 }
 
-/// An admissible vector that gives weight only to vacant uids, which the ledger drops from it.
-fn vacant_row(state: &State, signer: Uid) -> Option<Vec<(u16, u16)>> {
+/// The rules for a vector that may name vacant uids.
+pub(super) fn rules_with_unused_uids(state: &State, signer: Uid) -> RowRules {
     let mut rules = RowRules::to_write(state, signer);
     if state.hyperparameters().commit_reveal_weights_enabled {
         // A reveal may also name uids that do not exist yet.
         rules.count = rules.count.max(state.parameters_to_come().hyperparameters.max_allowed_uids);
     }
+    rules
+}
+
+/// An admissible vector that gives weight only to vacant uids, which the ledger drops from it.
+fn vacant_row(state: &State, signer: Uid) -> Option<Vec<(u16, u16)>> {
+    let rules = rules_with_unused_uids(state, signer);
     let needed = usize::try_from(rules.least_sum().div_ceil(u16::MAX.into())).ok()?;
     // The highest are the last to be registered.
     let vacant = (0..rules.count).rev().filter(|uid| state.participant(Uid::new(*uid)).is_none());

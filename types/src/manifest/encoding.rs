@@ -4,7 +4,7 @@ use super::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey};
 use crate::registry::RegistrySource;
-use crate::{Marking, PROTOCOL_VERSION, Rao, TaskParams, proto};
+use crate::{Extensions, Marking, PROTOCOL_VERSION, Rao, TaskParams, proto};
 
 impl Canonical for Manifest {
     type Proto = proto::Manifest;
@@ -208,6 +208,7 @@ impl Hyperparameters {
                 .map(ConsensusMode::number),
             registry_max_uids: self.registry_max_uids.map(u32::from),
             marking: self.marking.as_ref().map(Marking::to_proto),
+            extensions: self.extensions.to_proto(),
         }
     }
 
@@ -260,6 +261,7 @@ impl Hyperparameters {
             liquid_alpha_consensus_mode: proto.liquid_alpha_consensus_mode.map(mode).transpose()?,
             registry_max_uids: proto.registry_max_uids.map(max_uids).transpose()?,
             marking: proto.marking.map(Marking::from_proto).transpose()?,
+            extensions: Extensions::from_proto(proto.extensions.unwrap_or_default())?,
         })
     }
 }

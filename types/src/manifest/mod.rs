@@ -5,6 +5,7 @@
 
 mod consensus_mode;
 mod encoding;
+mod extension_rules;
 mod marking_rules;
 mod rules;
 
@@ -15,7 +16,7 @@ use crate::codec::{Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey, SubnetId};
 use crate::registry::RegistrySource;
 use crate::sign::tagged_hash;
-use crate::{Marking, Rao, TaskParams, limits};
+use crate::{Extensions, Marking, Rao, TaskParams, limits};
 
 /// What a participant does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -240,6 +241,8 @@ pub struct Hyperparameters {
     pub registry_max_uids: Option<u16>,
     /// The table `[marking]`; see [`Self::active_marking`].
     pub marking: Option<Marking>,
+    /// All other optional rules.
+    pub extensions: Extensions,
 }
 
 impl Hyperparameters {
@@ -293,6 +296,7 @@ impl Default for Hyperparameters {
             liquid_alpha_consensus_mode: None,
             registry_max_uids: None,
             marking: None,
+            extensions: Extensions::default(),
         }
     }
 }

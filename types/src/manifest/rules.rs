@@ -50,6 +50,7 @@ impl Manifest {
         self.check_registration(found);
         self.check_stake(found);
         self.check_marking(found);
+        self.check_extensions(found);
     }
     fn check_head(&self, found: &mut Vec<Violation>) {
         let printable = |c: char| c.is_ascii_graphic() || c == ' ';

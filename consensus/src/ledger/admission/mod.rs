@@ -6,10 +6,11 @@ use ganglion_types::{
     SubnetId, Uid, seed,
 };
 
-use super::receipt::again;
+use super::receipt::{ExtensionRefusal, again};
 use super::state::{State, TAKE_MAX};
 
 mod evidence;
+mod extensions;
 mod operations;
 mod reveals;
 mod weights;
@@ -412,6 +413,9 @@ pub enum Inadmissible {
         /// The rule that it breaks.
         reason: DecodeError,
     },
+    /// An operation that breaks one of the optional rules.
+    #[error(transparent)]
+    Extension(ExtensionRefusal),
 }
 
 impl Inadmissible {
@@ -469,6 +473,7 @@ impl Inadmissible {
             Self::NoTaskParams => "no_task_params",
             Self::RegistrySize { .. } => "registry_size",
             Self::Sheet { .. } => "sheet",
+            Self::Extension(refusal) => refusal.name(),
         }
     }
 
@@ -487,6 +492,7 @@ impl Inadmissible {
                 | Self::RegisteredElsewhere
                 | Self::NoRegistry
                 | Self::NoTaskParams
+                | Self::Extension(ExtensionRefusal::NoCompetition)
                 | Self::OtherRegistry { .. }
                 | Self::RegistrySize { .. }
                 | Self::Take { .. }

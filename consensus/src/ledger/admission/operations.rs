@@ -8,6 +8,7 @@ use ganglion_types::{
 
 use super::super::revision::REVISION_AHEAD_MAX;
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
+use super::extensions::admit_extension;
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
 pub(in crate::ledger) fn admit_operation(
@@ -62,6 +63,7 @@ const fn changes_registry(operation: &Operation) -> bool {
         | Operation::Revise { .. }
         | Operation::ReviseTaskParams { .. }
         | Operation::Approve { .. }
+        | Operation::Extension(_)
         | Operation::ObserveRegistry { .. }
         | Operation::ProvideRegistry { .. } => false,
     }
@@ -113,6 +115,7 @@ fn admit_terms(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
             sound("hotkey", hotkey.as_bytes())
         }
         Operation::Serve { role, seed_tail } => admit_tail(*role, seed_tail.as_ref()),
+        Operation::Extension(extension) => admit_extension(state, op, extension),
         Operation::SetTake { take, .. } if *take > TAKE_MAX => {
             Err(Inadmissible::Take { take: *take })
         }

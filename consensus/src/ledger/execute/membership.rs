@@ -33,6 +33,9 @@ impl Execution {
             self.state.silence(uid);
             self.state.return_entering(hotkey);
         }
+        if role == Role::Validator && was != Some(role) {
+            self.state.withdraw_miner(uid);
+        }
         let epoch = self.epoch;
         if let Some(one) = self.state.participant_mut(uid) {
             one.role = role;

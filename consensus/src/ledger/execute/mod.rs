@@ -12,6 +12,7 @@ use ganglion_types::{
 };
 
 use super::admission::{Inadmissible, Registration, admissible};
+use super::contest::Evaluations;
 use super::epoch::{self, Payout};
 use super::external::Observed;
 use super::marking::{self, Revealed};
@@ -63,7 +64,7 @@ pub struct Terms {
     pub before: Supply,
     /// Paid out in it.
     pub emitted: Rao,
-    /// Paid for registrations in it.
+    /// Paid for registrations in it, and burned pay.
     pub burned: Rao,
     /// Taken for equivocation in it.
     pub slashed: Rao,
@@ -161,12 +162,13 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.expire();
     run.compare_sheets(state);
     let weights = run.state.derived_weights();
-    let mut closed = epoch::close(&mut run.state, &run.forfeits).map_err(ExecuteError::Yuma)?;
+    let mut closed = run.close().map_err(ExecuteError::Yuma)?;
     run.execute_operations(&inputs);
     run.follow(state, &inputs);
     run.relieve();
     run.churn();
     run.revise();
+    run.state.advance_queue();
     run.state.chain.epoch = run.epoch;
 
     let header = &mut closed.result.header;
@@ -202,7 +204,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
 pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, YumaError> {
     let mut run = Execution::new(state, state.chain.time);
     run.expire();
-    epoch::close(&mut run.state, &run.forfeits)?;
+    run.close()?;
     let mut inputs = Inputs::default();
     let id = ItemId::default();
     inputs.operation(state, id, op);
@@ -319,6 +321,8 @@ struct Execution {
     receipts: BTreeMap<ItemId, Outcome>,
     /// Validators that are paid nothing for validating this epoch.
     forfeits: BTreeSet<Uid>,
+    /// Validators whose weights of this cut come from a new evaluation.
+    evaluations: Evaluations,
     /// The sheets of the epoch before, by validator.
     sheets: BTreeMap<Uid, Revealed>,
     /// Registrations taken in this epoch, whatever paid for them.
@@ -341,6 +345,7 @@ impl Execution {
             epoch,
             receipts: BTreeMap::new(),
             forfeits: BTreeSet::new(),
+            evaluations: Evaluations::new(),
             sheets: BTreeMap::new(),
             registered: 0,
             worked: 0,
@@ -356,6 +361,13 @@ impl Execution {
 }
 
 impl Execution {
+    /// Yuma, the leader rule and the emission.
+    fn close(&mut self) -> Result<epoch::Closed, YumaError> {
+        // A forfeit may have cleared the weights.
+        self.evaluations.retain(|uid, _| !self.forfeits.contains(uid));
+        epoch::close(&mut self.state, &self.forfeits, &self.evaluations)
+    }
+
     /// Operations of accounts, then of hotkeys, then registrations by work.
     fn execute_operations(&mut self, inputs: &Inputs<'_>) {
         for (coldkey, operations) in &inputs.operations {

@@ -1,7 +1,7 @@
 //! Step 6: operations of accounts, then those of hotkeys.
 
 use ganglion_types::injected::{self, Bug};
-use ganglion_types::{Coldkey, Hotkey, ItemId, Operation, Rao, Uid};
+use ganglion_types::{Coldkey, ExtensionOp, Hotkey, ItemId, Operation, Rao, Uid};
 
 use super::super::receipt::{Failure, Outcome};
 use super::super::state::Newcomer;
@@ -82,6 +82,7 @@ impl Execution {
             Operation::Register { .. }
             | Operation::Deregister
             | Operation::Serve { .. }
+            | Operation::Extension(_)
             | Operation::ObserveRegistry { .. }
             | Operation::ProvideRegistry { .. } => Ok(()),
         }
@@ -92,6 +93,12 @@ impl Execution {
         match operation {
             Operation::Deregister => self.deregister(uid, by),
             Operation::Serve { role, seed_tail } => self.serve(uid, by, *role, *seed_tail),
+            Operation::Extension(ExtensionOp::SetRecord { name, value }) => {
+                self.state.set_record(uid, name, value).map_err(Failure::Extension)
+            }
+            Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
+                self.state.submit((uid, by), *commitment, *size).map_err(Failure::Extension)
+            }
             _ => Ok(()),
         }
     }

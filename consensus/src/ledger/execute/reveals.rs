@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::{Epoch, Sheet, Uid, WeightReveal};
+use ganglion_types::{Epoch, Sheet, Uid, WeightReveal, weights};
 
 use super::super::commits::CommitKey;
 use super::super::marking::Revealed;
@@ -35,6 +35,7 @@ impl Execution {
         if key.epoch < row {
             return Outcome::Outdated { row };
         }
+        self.note_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
         let derived = (commit.marks > 0).then(|| self.open_sheet(key, reveal, commit.marks));
         let (entries, preimage) =
             (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
@@ -43,10 +44,20 @@ impl Execution {
         Outcome::Applied
     }
 
+    /// Notes whether the weights that a validator revealed last come from a round that it scored.
+    fn note_evaluation(&mut self, key: CommitKey, is_new: bool) {
+        if is_new {
+            self.evaluations.insert(key.uid, key.epoch);
+        } else {
+            self.evaluations.remove(&key.uid);
+        }
+    }
+
     /// Returns the weights that a sheet gives, and keeps it for comparison unless it is late.
     fn open_sheet(&mut self, key: CommitKey, reveal: &WeightReveal, marks: u16) -> Vec<(u16, u16)> {
         // The reveal is admissible, so its sheet decodes.
         let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();
+        self.note_evaluation(key, sheet.own.is_some());
         let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet);
         if key.epoch.next() == self.epoch {
             self.sheets.insert(key.uid, Revealed { sheet, element: reveal.task_preimage, marks });

@@ -14,6 +14,7 @@ impl Execution {
             let Some((id, row)) = self.counting(*uid, rows, |row| &row.signer) else { continue };
             let epoch = self.epoch;
             self.set_row(*uid, epoch, &row.entries, row.task_preimage, |_| true);
+            self.evaluations.insert(*uid, epoch);
             self.receipts.insert(id, Outcome::Applied);
         }
     }

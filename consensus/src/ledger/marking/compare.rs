@@ -93,10 +93,9 @@ struct Importance {
 impl Importance {
     fn of(state: &State) -> Self {
         let miners = || state.participants().filter(|(_, one)| one.role == Role::Miner);
-        let is_paid = miners().any(|(_, one)| !one.emission.is_zero());
-        let by_miner: BTreeMap<Uid, u64> = miners()
-            .map(|(uid, one)| (uid, if is_paid { one.emission.get() } else { 1 }))
-            .collect();
+        let is_paid = miners().any(|(uid, _)| state.merit(uid) > 0);
+        let by_miner: BTreeMap<Uid, u64> =
+            miners().map(|(uid, _)| (uid, if is_paid { state.merit(uid) } else { 1 })).collect();
         Self { total: total(by_miner.values().copied()), by_miner }
     }
 }

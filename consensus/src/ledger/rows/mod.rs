@@ -15,19 +15,23 @@ use ganglion_types::{
 };
 
 use super::commits::{Commit, CommitKey};
+use super::contest::{Lead, Submission};
 use super::external::External;
 use super::former::Former;
 use super::marking::MarkingRecord;
+use super::records::Record;
 use super::revision::Revision;
 use super::state::{Account, Chain, Participant, State};
 use crate::yuma::SparseRow;
 
+mod extensions;
 mod keys;
 mod marking;
 mod read;
 mod sparse;
 mod values;
 
+use extensions::ExtensionKey;
 use keys::{CONSENSUS, Key, TASK_PARAMS};
 use values::Value;
 
@@ -35,7 +39,7 @@ use values::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Table {
     /// One row with an empty key: [`Chain`]. If the manifest has a consensus mode, the last epoch's
-    /// consensus is a second row, with the key `0x02`.
+    /// consensus is a second row, with the key `0x02`. The leader, submissions and records follow.
     Chain,
     /// By coldkey: [`Account`].
     Accounts,
@@ -153,6 +157,7 @@ impl Table {
         }
         let shown = match self {
             Self::Chain if key == CONSENSUS => Some("consensus".into()),
+            Self::Chain if !key.is_empty() => ExtensionKey::parse(key).map(|key| key.show()),
             Self::Parameters if key == TASK_PARAMS => Some("task params".into()),
             Self::Chain | Self::Parameters | Self::External => show::<()>(key),
             Self::Accounts => show::<Coldkey>(key),
@@ -238,6 +243,9 @@ enum Cell<'a> {
     Revision(&'a Revision),
     External(&'a External),
     Marking(&'a MarkingRecord),
+    Lead(&'a Lead),
+    Submission(&'a Submission),
+    Record(&'a Record),
 }
 
 impl Cell<'_> {
@@ -256,6 +264,9 @@ impl Cell<'_> {
             Self::Revision(value) => value.to_bytes(),
             Self::External(value) => value.to_bytes(),
             Self::Marking(value) => value.to_bytes(),
+            Self::Lead(value) => value.to_bytes(),
+            Self::Submission(value) => value.to_bytes(),
+            Self::Record(value) => value.to_bytes(),
         }
     }
 }
@@ -312,7 +323,9 @@ impl State {
             Table::Chain => {
                 let stored = self.consensus.iter();
                 let stored = stored.map(|values| (CONSENSUS.to_vec(), Cell::Consensus(values)));
-                Box::new(only_row(Cell::Chain(&self.chain)).chain(stored))
+                Box::new(
+                    only_row(Cell::Chain(&self.chain)).chain(stored).chain(self.extension_rows()),
+                )
             }
             Table::Accounts => rows_of(&self.accounts, Cell::Account),
             Table::Participants => {

@@ -13,6 +13,7 @@ use super::super::former::Former;
 use super::super::marking::MarkingRecord;
 use super::super::revision::Revision;
 use super::super::state::{Account, Chain, Participant, State, index};
+use super::extensions::{ExtensionKey, ExtensionRows};
 use super::keys::{CONSENSUS, Key, TASK_PARAMS};
 use super::values::Value;
 use super::{RowKey, StateError, Table};
@@ -40,6 +41,7 @@ struct Reader {
     revisions: BTreeMap<u64, Revision>,
     external: BTreeMap<(), External>,
     marking: BTreeMap<Uid, MarkingRecord>,
+    extensions: ExtensionRows,
 }
 
 fn put<K: Key, V: Value>(
@@ -58,7 +60,10 @@ impl Reader {
                 self.consensus = Some(Value::from_bytes(bytes)?);
                 Ok(())
             }
-            Table::Chain => put(&mut self.chain, key, bytes),
+            Table::Chain => match ExtensionKey::parse(key) {
+                Some(key) => self.extensions.put(key, bytes),
+                None => put(&mut self.chain, key, bytes),
+            },
             Table::Accounts => put(&mut self.accounts, key, bytes),
             Table::Participants => put(&mut self.participants, key, bytes),
             Table::Weights => put(&mut self.weights, key, bytes),
@@ -104,6 +109,9 @@ impl Reader {
             revisions: self.revisions,
             external: self.external.remove(&()),
             marking: self.marking,
+            lead: self.extensions.lead,
+            submissions: self.extensions.submissions,
+            records: self.extensions.records,
             uids: index(&slots),
             slots,
             manifest,
@@ -142,6 +150,7 @@ impl State {
         self.check_task_params()?;
         self.check_consensus()?;
         self.check_marking()?;
+        self.check_extensions()?;
         if self.external.is_some() && !self.follows() {
             return Err(bad(Table::External, &(), "is in a subnet that keeps its own registry"));
         }

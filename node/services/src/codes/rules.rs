@@ -1,6 +1,6 @@
 //! Error codes for ledger rule violations. A rule without a code does not compile.
 
-use ganglion_consensus::ledger::{Failure, Inadmissible};
+use ganglion_consensus::ledger::{ExtensionRefusal, Failure, Inadmissible};
 
 use ganglion_base::diagnostics::Code;
 
@@ -58,6 +58,7 @@ pub const fn inadmissible(rule: &Inadmissible) -> Code {
         Inadmissible::StaleWork { .. } => Code::RULE_STALE_WORK,
         Inadmissible::LittleWork { .. } => Code::RULE_LITTLE_WORK,
         Inadmissible::Sheet { .. } => Code::RULE_SHEET,
+        Inadmissible::Extension(rule) => extension(rule),
     }
 }
 
@@ -88,6 +89,20 @@ pub const fn failed(rule: &Failure) -> Code {
         Failure::Revisions { .. } => Code::RULE_REVISIONS,
         Failure::NoRevision { .. } => Code::RULE_NO_REVISION,
         Failure::Approved { .. } => Code::RULE_APPROVED,
+        Failure::Extension(rule) => extension(rule),
+    }
+}
+
+const fn extension(rule: &ExtensionRefusal) -> Code {
+    match rule {
+        ExtensionRefusal::NoRecords => Code::RULE_NO_RECORDS,
+        ExtensionRefusal::RecordLimit { .. } => Code::RULE_RECORD_LIMIT,
+        ExtensionRefusal::RecordRate => Code::RULE_RECORD_RATE,
+        ExtensionRefusal::NoCompetition => Code::RULE_NO_COMPETITION,
+        ExtensionRefusal::SubmissionSize { .. } => Code::RULE_SUBMISSION_SIZE,
+        ExtensionRefusal::NotMiner => Code::RULE_NOT_MINER,
+        ExtensionRefusal::Frozen { .. } => Code::RULE_FROZEN,
+        _ => Code::RULE_RULES,
     }
 }
 
@@ -121,8 +136,10 @@ mod tests {
         let admission = include_str!("../../../../consensus/src/ledger/admission/mod.rs");
         let receipt = include_str!("../../../../consensus/src/ledger/receipt.rs");
         let mut seen = 0;
-        for (source, head) in [(admission, "Inadmissible::"), (receipt, "Failure::")] {
-            for (variant, constant) in arms(here, head) {
+        for (source, head) in
+            [(admission, "Inadmissible::"), (receipt, "Failure::"), (receipt, "ExtensionRefusal::")]
+        {
+            for (variant, constant) in arms(here, head).filter(|arm| arm.0 != "Extension(rule)") {
                 let named = arms(source, "Self::").find(|arm| arm.0 == variant);
                 let name = named.map(|arm| arm.1).unwrap_or_default();
                 assert_eq!(constant, format!("Code::RULE_{}", name.to_uppercase()), "{variant}");

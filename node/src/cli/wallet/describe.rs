@@ -1,6 +1,6 @@
 //! Human-readable descriptions of operations.
 
-use ganglion_types::{Canonical as _, Change, Epoch, Operation, Parameter};
+use ganglion_types::{Canonical as _, Change, Epoch, ExtensionOp, Operation, Parameter};
 
 use crate::parameters;
 
@@ -31,6 +31,16 @@ pub(crate) fn sentence(operation: &Operation) -> String {
                 params.encoded_len()
             )
         }
+        Operation::Extension(ExtensionOp::SetRecord { name, value }) if value.is_empty() => {
+            format!("delete the record {name}")
+        }
+        Operation::Extension(ExtensionOp::SetRecord { name, value }) => {
+            format!("set the record {name} ({} bytes)", value.len())
+        }
+        Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
+            format!("submit {commitment} ({size} bytes)")
+        }
+        Operation::Extension(other) => other.name().replace('_', " "),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {
             format!("observe the registry of block {} of another chain", point.height)

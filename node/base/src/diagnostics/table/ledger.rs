@@ -144,6 +144,20 @@ area! { RULES "Ledger rules"
         "Run the command again to compute a new proof of work.";
     RULE_NO_TASK_PARAMS "rule-no-task-params" "The subnet was created without task params, so they cannot be revised."
         "Create a subnet with `ganglion subnet new --param KEY=VALUE`, or with [task.params] in its manifest.";
+    RULE_NO_RECORDS "rule-no-records" "The subnet does not have records."
+        "The committee can enable them with `ganglion subnet revise records.per_uid=4`.";
+    RULE_RECORD_LIMIT "rule-record-limit" "The participant has the maximum number of records."
+        "List them with `ganglion record list`, and delete one.";
+    RULE_RECORD_RATE "rule-record-rate" "The record was already set in this epoch."
+        "Set it again in the next epoch.";
+    RULE_NO_COMPETITION "rule-no-competition" "The subnet is not a competition, so it takes no submissions."
+        "Mine with a running worker, or create a subnet with `ganglion subnet new --competition`.";
+    RULE_SUBMISSION_SIZE "rule-submission-size" "The submission is larger than the competition allows."
+        "Make it smaller; `ganglion subnet parameters` shows competition.max_bytes.";
+    RULE_NOT_MINER "rule-not-miner" "Only miners can submit."
+        "Submit with a hotkey that is registered as a miner.";
+    RULE_FROZEN "rule-frozen" "The miner's submission leads or is on trial, so it cannot be replaced."
+        "Wait for the verdict, which `ganglion submission status` shows, or submit with a second hotkey.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."

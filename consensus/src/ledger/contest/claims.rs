@@ -1,0 +1,66 @@
+//! Divides the miners' part of the emission by `[payout]` (`docs/spec/competitions.md`, section 2).
+
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{PayoutRules, Uid};
+
+use super::super::epoch::Share;
+use super::super::split::split;
+use super::super::state::State;
+
+/// The sum of Yuma's incentives when there are any, but for rounding.
+const WHOLE_PART: u64 = 1 << 32;
+
+/// Replaces the mining claims in `shares`. Returns the claim that is burned.
+pub(in crate::ledger) fn redistribute(
+    state: &State,
+    shares: &mut [Share],
+    consensus: &[u16],
+) -> u64 {
+    let Some(rules) = state.hyperparameters().extensions.active_payout() else { return 0 };
+    let incentives: Vec<u64> = shares.iter().map(|share| share.mining).collect();
+    let part = match total(incentives.iter().copied()) {
+        0 if rules.leader => WHOLE_PART,
+        part => part,
+    };
+    let kept = [MILLION.saturating_sub(rules.burn), rules.burn].map(u64::from);
+    let kept = split(part, &kept).first().copied().unwrap_or(0);
+    let (prizes, proportional) =
+        if rules.leader { prizes(state, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
+    for (share, claim) in shares.iter_mut().zip(split(proportional, &incentives)) {
+        share.mining = claim.saturating_add(prizes.get(&share.uid).copied().unwrap_or(0));
+    }
+    part.saturating_sub(total(shares.iter().map(|share| share.mining)))
+}
+
+/// The claims of the leader and of former leaders, and what is left to split by incentive.
+fn prizes(
+    state: &State,
+    rules: &PayoutRules,
+    amount: u64,
+    consensus: &[u16],
+) -> (BTreeMap<Uid, u64>, u64) {
+    let mut prizes = BTreeMap::new();
+    let Some(leader) = state.leader_uid() else { return (prizes, 0) };
+    let mut shares = rules.shares.map(u64::from).to_vec();
+    shares.push(u64::from(MILLION).saturating_sub(total(shares.iter().copied())));
+    let mut parts = split(amount, &shares);
+    let proportional = parts.pop().unwrap_or(0);
+    // Validators do not run the submissions of former leaders, so those have no weight.
+    let is_competition = state.hyperparameters().extensions.competition.is_some();
+    let former = state.lead.former.iter().map(|reign| reign.uid).chain(std::iter::repeat(None));
+    for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
+        let uid = uid.unwrap_or(leader);
+        let has_weight = consensus.get(uid.index()).is_some_and(|weight| *weight > 0);
+        if has_weight || (is_competition && uid != leader) {
+            let prize: &mut u64 = prizes.entry(uid).or_default();
+            *prize = prize.saturating_add(part);
+        }
+    }
+    (prizes, proportional)
+}
+
+fn total(claims: impl Iterator<Item = u64>) -> u64 {
+    claims.fold(0, u64::saturating_add)
+}

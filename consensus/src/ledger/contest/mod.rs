@@ -1,0 +1,221 @@
+//! The leader rule, the burn and the queue of submissions (`docs/spec/competitions.md`).
+//!
+//! ```text
+//! Yuma ──► streaks (live miners) or trials (submissions) ──► leader ──► claims on the emission
+//! end of the epoch: the queue advances
+//! ```
+
+mod claims;
+mod queue;
+mod standings;
+mod streaks;
+mod trials;
+
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
+
+pub(super) use claims::redistribute;
+pub use queue::{Submission, SubmissionStatus, Tally};
+pub use standings::{Contender, ResultExtensions, Standings};
+pub use streaks::Streak;
+
+use super::external::stake_of;
+use super::state::State;
+use crate::yuma::EpochOutput;
+
+/// Former leaders that the state remembers.
+pub const FORMER_LEADERS_MAX: usize = 32;
+
+/// The validators that brought a new evaluation in this cut, with the epoch in which they made it.
+pub(super) type Evaluations = BTreeMap<Uid, Epoch>;
+
+/// One period as leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reign {
+    /// `None` once the membership has ended, or the participant is no longer a miner.
+    pub uid: Option<Uid>,
+    /// Its hotkey when it took the lead.
+    pub hotkey: Hotkey,
+    /// The first epoch for which it was paid.
+    pub since: Epoch,
+    /// The epoch in which the lead ended.
+    pub until: Option<Epoch>,
+    /// By how much it won, in millionths; 0 if there was no leader to beat.
+    pub lead: i32,
+    /// The commitment of its submission; `None` for a live miner.
+    pub submission: Option<Digest>,
+}
+
+/// The state of `[payout]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Lead {
+    /// Always has a uid.
+    pub(super) leader: Option<Reign>,
+    /// Newest first.
+    pub(super) former: Vec<Reign>,
+    pub(super) streaks: BTreeMap<Uid, Streak>,
+    /// Yuma's incentives in the last epoch, where above 0.
+    pub(super) incentives: BTreeMap<Uid, u16>,
+}
+
+impl State {
+    /// The current lead.
+    #[must_use]
+    pub const fn leader(&self) -> Option<&Reign> {
+        self.lead.leader.as_ref()
+    }
+
+    /// The uid of the leader.
+    #[must_use]
+    pub fn leader_uid(&self) -> Option<Uid> {
+        self.lead.leader?.uid
+    }
+
+    /// The last [`FORMER_LEADERS_MAX`] leads, newest first.
+    #[must_use]
+    pub fn former_leaders(&self) -> &[Reign] {
+        &self.lead.former
+    }
+
+    /// The margin that a challenger must exceed in the next epoch, in millionths; 0 without a leader.
+    #[must_use]
+    pub fn margin(&self) -> u32 {
+        let rules = self.hyperparameters().extensions.leader_rule();
+        rules.zip(self.lead.leader).map_or(0, |(rules, reign)| {
+            rules.margin_at(self.next_epoch().get().saturating_sub(reign.since.get()))
+        })
+    }
+
+    /// What a uid's work was worth in the last epoch: its pay, or with `[payout]` its incentive.
+    pub(super) fn merit(&self, uid: Uid) -> u64 {
+        if self.hyperparameters().extensions.active_payout().is_some() {
+            self.lead.incentives.get(&uid).copied().unwrap_or(0).into()
+        } else {
+            self.participant(uid).map_or(0, |one| one.emission.get())
+        }
+    }
+
+    /// Whether a uid is a former leader that has a share of the pay.
+    pub(super) fn is_paid_former(&self, uid: Uid) -> bool {
+        let Some(rules) = self.hyperparameters().extensions.leader_rule() else { return false };
+        let mut paid = self.lead.former.iter().zip(rules.shares.into_iter().skip(1));
+        paid.any(|(reign, share)| share > 0 && reign.uid == Some(uid))
+    }
+
+    /// Removes what a uid has as a miner: its lead, its shares, its streak and its submission.
+    pub(super) fn withdraw_miner(&mut self, uid: Uid) {
+        if self.leader_uid() == Some(uid) {
+            self.end_lead();
+        }
+        for reign in self.lead.former.iter_mut().filter(|reign| reign.uid == Some(uid)) {
+            reign.uid = None;
+        }
+        self.lead.streaks.remove(&uid);
+        self.lead.incentives.remove(&uid);
+        self.submissions.remove(&uid);
+    }
+
+    /// Removes every trace of a uid that changes hands.
+    pub(super) fn forget_contest(&mut self, uid: Uid) {
+        self.withdraw_miner(uid);
+        for submission in self.submissions.values_mut() {
+            submission.tallies.remove(&uid);
+        }
+    }
+
+    /// Ends the current lead, if any. All challenges begin again.
+    fn end_lead(&mut self) {
+        if let Some(reign) = self.lead.leader.take() {
+            self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
+            self.lead.former.truncate(FORMER_LEADERS_MAX);
+        }
+        self.lead.streaks.clear();
+        for submission in self.submissions.values_mut() {
+            match submission.status {
+                SubmissionStatus::Leading => submission.status = SubmissionStatus::Replaced,
+                SubmissionStatus::OnTrial => submission.restart(),
+                _ => {}
+            }
+        }
+    }
+
+    fn take_lead(&mut self, uid: Uid, lead: i32) {
+        let lead = if self.lead.leader.is_some() { lead } else { 0 };
+        self.end_lead();
+        self.lead.leader = self.participant(uid).map(|one| Reign {
+            uid: Some(uid),
+            hotkey: one.hotkey,
+            since: self.next_epoch(),
+            until: None,
+            lead,
+            submission: self.submissions.get(&uid).map(|submission| submission.commitment),
+        });
+    }
+
+    /// Whether the members among `uids` have over half of the committee's stake.
+    fn is_majority(&self, uids: impl Iterator<Item = Uid>) -> bool {
+        let stake = stake_of(uids.map(|uid| self.voting_stake(uid)));
+        stake.saturating_mul(2) > u128::from(self.committee_stake().get())
+    }
+
+    fn voting_stake(&self, uid: Uid) -> u64 {
+        self.participant(uid).filter(|one| one.is_member()).map_or(0, |one| one.stake.get())
+    }
+
+    fn is_miner(&self, uid: Uid) -> bool {
+        self.participant(uid).is_some_and(|one| one.role == Role::Miner)
+    }
+}
+
+/// Updates the leader after Yuma. Returns the standings if the leader rule is on.
+pub(super) fn advance(
+    state: &mut State,
+    output: &EpochOutput,
+    evaluations: &Evaluations,
+) -> Option<Standings> {
+    let extensions = state.hyperparameters().extensions;
+    let incentives = (0..=u16::MAX).map(Uid::new).zip(output.incentive.iter().copied());
+    state.lead.incentives = match extensions.active_payout() {
+        Some(_) => incentives.filter(|(_, incentive)| *incentive > 0).collect(),
+        None => BTreeMap::new(),
+    };
+    let Some(rules) = extensions.leader_rule() else {
+        state.end_lead();
+        return None;
+    };
+    let counted = state.is_majority(evaluations.keys().copied());
+    let challenger = if extensions.competition.is_some() {
+        trials::advance(state, &rules, evaluations);
+        trials::foremost(state)
+    } else {
+        if counted {
+            streaks::advance(state, &rules, &output.consensus);
+        }
+        streaks::foremost(state, &output.consensus)
+    };
+    Some(standings(state, &rules, counted, challenger))
+}
+
+fn standings(
+    state: &State,
+    rules: &PayoutRules,
+    counted: bool,
+    challenger: Option<Contender>,
+) -> Standings {
+    let leader = state.lead.leader.and_then(|reign| {
+        let age = state.next_epoch().get().saturating_sub(reign.since.get());
+        Some(Contender { uid: reign.uid?, epochs: age.saturating_add(1), lead: reign.lead })
+    });
+    Standings { counted, margin: state.margin(), hold: rules.hold, leader, challenger }
+}
+
+/// `(weight − other) / base` in millionths, saturating; as large as possible if `base` is 0.
+fn relative(weight: u16, other: u16, base: u16) -> i32 {
+    let difference = i64::from(weight).saturating_sub(other.into());
+    let lead = difference.saturating_mul(MILLION.into()).checked_div(base.into());
+    let extreme = if difference < 0 { i32::MIN } else { i32::MAX };
+    lead.and_then(|lead| i32::try_from(lead).ok()).unwrap_or(extreme)
+}

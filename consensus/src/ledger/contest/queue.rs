@@ -1,0 +1,207 @@
+//! The queue of submissions (`docs/spec/competitions.md`, section 5).
+
+use std::collections::BTreeMap;
+
+use ganglion_types::{Digest, Epoch, Hotkey, Uid};
+
+use super::super::receipt::ExtensionRefusal;
+use super::super::state::State;
+
+/// A miner's submission, from its record until the miner submits again or leaves.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Submission {
+    /// The hotkey that the commitment is bound to. After a rotation the uid has another.
+    pub author: Hotkey,
+    /// Names the content.
+    pub commitment: Digest,
+    /// Bytes of the packed submission.
+    pub size: u64,
+    /// The epoch of the cut that contains its record.
+    pub submitted_at: Epoch,
+    /// How far it has come.
+    pub status: SubmissionStatus,
+    /// The first epoch of its trial; while it is queued, the earliest one, once that is scheduled.
+    pub starts: Option<Epoch>,
+    /// Counted epochs of its trial.
+    pub epochs: u16,
+    /// Its lead over the leader so far, or at the verdict, in millionths.
+    pub lead: i32,
+    /// The epoch in which it won or lost.
+    pub decided_at: Option<Epoch>,
+    /// On trial, each validator's comparisons.
+    pub tallies: BTreeMap<Uid, Tally>,
+}
+
+/// The stage that a submission has reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SubmissionStatus {
+    /// It waits for its trial.
+    Queued,
+    /// Validators compare it with the leader.
+    OnTrial,
+    /// It won its trial and is paid.
+    Leading,
+    /// It led until another one won.
+    Replaced,
+    /// It lost its trial.
+    Lost,
+}
+
+/// One validator's comparisons of a submission with the leader.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Tally {
+    /// How many.
+    pub epochs: u16,
+    /// The sum of the leads, in millionths.
+    pub sum: i64,
+}
+
+impl Tally {
+    /// The mean lead, in millionths.
+    #[must_use]
+    pub fn mean(&self) -> i32 {
+        let mean = self.sum.checked_div(self.epochs.into());
+        mean.and_then(|mean| i32::try_from(mean).ok()).unwrap_or(0)
+    }
+}
+
+impl SubmissionStatus {
+    /// All of them, in the order of their numbers from 1.
+    pub const ALL: &[Self] =
+        &[Self::Queued, Self::OnTrial, Self::Leading, Self::Replaced, Self::Lost];
+
+    /// The name in JSON and metrics.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Queued => "queued",
+            Self::OnTrial => "on_trial",
+            Self::Leading => "leading",
+            Self::Replaced => "replaced",
+            Self::Lost => "lost",
+        }
+    }
+
+    /// Whether validators run it. Its record cannot be changed then.
+    #[must_use]
+    pub const fn is_evaluated(self) -> bool {
+        matches!(self, Self::OnTrial | Self::Leading)
+    }
+
+    /// Whether it has a place in the queue, which includes the trials.
+    #[must_use]
+    pub const fn is_pending(self) -> bool {
+        matches!(self, Self::Queued | Self::OnTrial)
+    }
+}
+
+impl Submission {
+    /// Discards the comparisons made so far.
+    pub(super) fn restart(&mut self) {
+        (self.epochs, self.lead) = (0, 0);
+        self.tallies.clear();
+    }
+}
+
+impl State {
+    /// Every miner's latest submission, by uid.
+    #[must_use]
+    pub const fn submissions(&self) -> &BTreeMap<Uid, Submission> {
+        &self.submissions
+    }
+
+    /// The uids whose submissions are on trial or wait for it, in order.
+    #[must_use]
+    pub fn queue(&self) -> Vec<Uid> {
+        let pending = self.submissions.iter().filter(|(_, one)| one.status.is_pending());
+        let mut queue: Vec<_> = pending.map(|(uid, one)| (one.submitted_at, *uid)).collect();
+        queue.sort_unstable();
+        queue.into_iter().map(|(_, uid)| uid).collect()
+    }
+
+    /// The uids whose submissions validators run in the next epoch: the leader, then the trials in order.
+    #[must_use]
+    pub fn contestants(&self) -> Vec<Uid> {
+        let leader = self.leader_uid().filter(|uid| self.submissions.contains_key(uid));
+        leader.into_iter().chain(self.on_trial()).collect()
+    }
+
+    /// Expected hashes for a submission in the next cut; `None` outside a competition.
+    #[must_use]
+    pub fn submission_difficulty(&self) -> Option<u64> {
+        let rules = self.hyperparameters().extensions.competition?;
+        let pending = self.submissions.values().filter(|one| one.status.is_pending());
+        Some(rules.difficulty(pending.count()))
+    }
+
+    pub(super) fn on_trial(&self) -> Vec<Uid> {
+        let mut queue = self.queue();
+        queue.retain(|uid| self.submission_status(*uid) == Some(SubmissionStatus::OnTrial));
+        queue
+    }
+
+    pub(in crate::ledger) fn submission_status(&self, uid: Uid) -> Option<SubmissionStatus> {
+        self.submissions.get(&uid).map(|one| one.status)
+    }
+
+    /// Executes `submit`.
+    pub(in crate::ledger) fn submit(
+        &mut self,
+        (uid, author): (Uid, Hotkey),
+        commitment: Digest,
+        size: u64,
+    ) -> Result<(), ExtensionRefusal> {
+        if !self.is_miner(uid) {
+            return Err(ExtensionRefusal::NotMiner);
+        }
+        if let Some(status) = self.submission_status(uid).filter(|status| status.is_evaluated()) {
+            return Err(ExtensionRefusal::Frozen {
+                is_leading: status == SubmissionStatus::Leading,
+            });
+        }
+        let submission = Submission {
+            author,
+            commitment,
+            size,
+            submitted_at: self.next_epoch(),
+            status: SubmissionStatus::Queued,
+            starts: None,
+            epochs: 0,
+            lead: 0,
+            decided_at: None,
+            tallies: BTreeMap::new(),
+        };
+        self.submissions.insert(uid, submission);
+        Ok(())
+    }
+
+    /// At the end of an epoch, schedules the submissions near the head and starts the trials that are due.
+    pub(in crate::ledger) fn advance_queue(&mut self) {
+        let Some(rules) = self.hyperparameters().extensions.competition else { return };
+        let (next, trials) = (self.next_epoch().next(), usize::from(rules.trials));
+        let fetched = Epoch::new(next.get().saturating_add(rules.fetch_epochs.into()));
+        let mut may_run = true;
+        for (place, uid) in self.queue().into_iter().enumerate() {
+            let Some(one) = self.submissions.get_mut(&uid) else { continue };
+            if place < trials.saturating_mul(2) {
+                one.starts.get_or_insert(fetched);
+            }
+            let is_due = one.starts.is_some_and(|starts| starts <= next);
+            may_run &= place < trials && is_due;
+            match (one.status, may_run) {
+                (SubmissionStatus::Queued, true) => {
+                    (one.status, one.starts) = (SubmissionStatus::OnTrial, Some(next));
+                }
+                // A revision has lowered `trials`.
+                (SubmissionStatus::OnTrial, false) => {
+                    one.status = SubmissionStatus::Queued;
+                    one.restart();
+                }
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! What `[payout]` adds to the header of an epoch's result.
+
+use ganglion_types::{Rao, Uid, proto};
+
+use super::super::message;
+
+/// The part of a result's header that comes from optional rules. The default adds no bytes to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ResultExtensions {
+    /// Miners' pay that was burned. It is part of both `emitted` and `burned`.
+    pub burned_pay: Rao,
+    /// Under the leader rule, who leads and who challenges.
+    pub standings: Option<Standings>,
+}
+
+/// The state of the contest when an epoch was paid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Standings {
+    /// Whether over half of the stake brought a new evaluation.
+    pub counted: bool,
+    /// The lead that a challenger must exceed, in millionths; 0 without a leader.
+    pub margin: u32,
+    /// The counted epochs that a challenger needs.
+    pub hold: u16,
+    /// The leader.
+    pub leader: Option<Contender>,
+    /// The live miner with the longest streak, or the first submission on trial.
+    pub challenger: Option<Contender>,
+}
+
+/// A leader or a challenger. The result's row of its uid has its keys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Contender {
+    /// Its uid.
+    pub uid: Uid,
+    /// A leader's epochs in the lead, including this one; a challenger's counted epochs.
+    pub epochs: u64,
+    /// In millionths: the lead by which a leader won, or a challenger's lead over the leader.
+    pub lead: i32,
+}
+
+impl ResultExtensions {
+    pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
+        let contender = |one: Contender| {
+            message!(Contender { uid: one.uid.get().into(), epochs: one.epochs, lead: one.lead })
+        };
+        let table = self.standings.map(|one| {
+            message!(Standings {
+                counted: one.counted,
+                margin: one.margin,
+                hold: one.hold.into(),
+                leader: one.leader.map(contender),
+                challenger: one.challenger.map(contender),
+            })
+        });
+        (self != Self::default()).then(|| {
+            message!(ResultExtensions { burned_pay: self.burned_pay.get(), standings: table })
+        })
+    }
+
+    /// A field that is out of range is dropped, and so fails the caller's comparison of the bytes.
+    pub(in crate::ledger) fn from_proto(proto: proto::ResultExtensions) -> Self {
+        let contender = |one: proto::Contender| {
+            let uid = Uid::new(one.uid.try_into().ok()?);
+            Some(Contender { uid, epochs: one.epochs, lead: one.lead })
+        };
+        let standings = proto.standings.and_then(|one| {
+            Some(Standings {
+                counted: one.counted,
+                margin: one.margin,
+                hold: one.hold.try_into().ok()?,
+                leader: one.leader.and_then(contender),
+                challenger: one.challenger.and_then(contender),
+            })
+        });
+        Self { burned_pay: Rao::new(proto.burned_pay), standings }
+    }
+}

@@ -1,0 +1,78 @@
+//! The leader rule for live miners (`docs/spec/competitions.md`, section 3).
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{PayoutRules, Uid};
+
+use super::super::state::State;
+use super::{Contender, relative};
+
+/// A live miner's run of epochs in which it was ahead of the leader by more than the margin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Streak {
+    /// Counted epochs in a row, above 0.
+    pub epochs: u16,
+    /// Its lead in the last of them, in millionths and at most 1; 0 without a leader.
+    pub lead: i32,
+}
+
+impl State {
+    /// The live miners that are ahead of the leader, by uid.
+    #[must_use]
+    pub const fn streaks(&self) -> &BTreeMap<Uid, Streak> {
+        &self.lead.streaks
+    }
+}
+
+fn weight(consensus: &[u16], uid: Uid) -> u16 {
+    consensus.get(uid.index()).copied().unwrap_or(0)
+}
+
+/// The miners other than the leader that have a consensus weight.
+fn rivals<'a>(state: &'a State, consensus: &'a [u16]) -> impl Iterator<Item = Uid> + 'a {
+    let uids = state.participants().map(|(uid, _)| uid);
+    uids.filter(|uid| {
+        state.is_miner(*uid) && Some(*uid) != state.leader_uid() && weight(consensus, *uid) > 0
+    })
+}
+
+fn lead_of(state: &State, consensus: &[u16], uid: Uid) -> i32 {
+    state.leader_uid().map_or(0, |leader| {
+        let leader = weight(consensus, leader);
+        relative(weight(consensus, uid), leader, leader).min(MILLION.cast_signed())
+    })
+}
+
+/// Orders miners whose streaks are equally long.
+fn rank(state: &State, consensus: &[u16], uid: Uid) -> impl Ord + use<> {
+    let registered = state.participant(uid).map(|one| one.registered_at);
+    (weight(consensus, uid), Reverse(registered), Reverse(uid))
+}
+
+/// Applies an epoch that counts.
+pub(super) fn advance(state: &mut State, rules: &PayoutRules, consensus: &[u16]) {
+    let leader = state.leader_uid().map_or(0, |uid| weight(consensus, uid));
+    let bar = u64::from(leader).saturating_mul(MILLION.saturating_add(state.margin()).into());
+    let is_ahead =
+        |uid: &Uid| u64::from(weight(consensus, *uid)).saturating_mul(MILLION.into()) > bar;
+    let longer = |uid| {
+        let epochs = state.lead.streaks.get(&uid).map_or(0, |streak| streak.epochs);
+        (uid, Streak { epochs: epochs.saturating_add(1), lead: lead_of(state, consensus, uid) })
+    };
+    state.lead.streaks = rivals(state, consensus).filter(is_ahead).map(longer).collect();
+    let complete = state.lead.streaks.iter().filter(|(_, streak)| streak.epochs >= rules.hold);
+    if let Some((uid, streak)) = complete.max_by_key(|(uid, _)| rank(state, consensus, **uid)) {
+        state.take_lead(*uid, streak.lead);
+    }
+}
+
+/// The rival with the longest streak, and among those the highest consensus weight.
+pub(super) fn foremost(state: &State, consensus: &[u16]) -> Option<Contender> {
+    let epochs = |uid: &Uid| state.lead.streaks.get(uid).map_or(0, |streak| streak.epochs);
+    let uid =
+        rivals(state, consensus).max_by_key(|uid| (epochs(uid), rank(state, consensus, *uid)))?;
+    Some(Contender { uid, epochs: epochs(&uid).into(), lead: lead_of(state, consensus, uid) })
+}

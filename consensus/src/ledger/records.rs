@@ -1,0 +1,48 @@
+//! Records: small named values that participants publish (`docs/spec/competitions.md`, section 4).
+
+use ganglion_types::{Epoch, Uid};
+
+use super::receipt::ExtensionRefusal;
+use super::state::State;
+
+/// A published value. It comes from its participant, so treat it as untrusted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Record {
+    /// 1 to 512 bytes.
+    pub value: Vec<u8>,
+    /// The epoch of the cut that set it.
+    pub epoch: Epoch,
+}
+
+impl State {
+    /// A participant's records, ascending by name.
+    pub fn records(&self, uid: Uid) -> impl Iterator<Item = (&str, &Record)> {
+        let records = self.records.range((uid, String::new())..);
+        records.take_while(move |((of, _), _)| *of == uid).map(|(key, one)| (key.1.as_str(), one))
+    }
+
+    /// Executes `set_record`.
+    pub(super) fn set_record(
+        &mut self,
+        uid: Uid,
+        name: &str,
+        value: &[u8],
+    ) -> Result<(), ExtensionRefusal> {
+        let (key, epoch) = ((uid, name.to_owned()), self.next_epoch());
+        let max = self.hyperparameters().extensions.records_per_uid;
+        match self.records.get(&key) {
+            Some(record) if record.epoch == epoch => return Err(ExtensionRefusal::RecordRate),
+            None if !value.is_empty() && self.records(uid).count() >= usize::from(max) => {
+                return Err(ExtensionRefusal::RecordLimit { max });
+            }
+            _ => {}
+        }
+        if value.is_empty() {
+            self.records.remove(&key);
+        } else {
+            self.records.insert(key, Record { value: value.to_vec(), epoch });
+        }
+        Ok(())
+    }
+}

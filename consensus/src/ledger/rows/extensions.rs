@@ -1,0 +1,264 @@
+//! The rows of the leader, of submissions and of records. They share the chain table, under key prefixes.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
+use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Role, Uid, proto};
+
+use super::super::contest::{
+    FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally,
+};
+use super::super::message;
+use super::super::records::Record;
+use super::super::state::State;
+use super::keys::Key;
+use super::values::Value;
+use super::{Cell, Rows, StateError, Table};
+
+const LEAD: u8 = 3;
+const SUBMISSION: u8 = 4;
+const RECORD: u8 = 5;
+
+/// The key of one of these rows.
+pub(super) enum ExtensionKey {
+    Lead,
+    Submission(Uid),
+    Record(Uid, String),
+}
+
+impl ExtensionKey {
+    pub(super) fn parse(key: &[u8]) -> Option<Self> {
+        match key.split_first()? {
+            (&LEAD, []) => Some(Self::Lead),
+            (&SUBMISSION, uid) => Uid::from_key(uid).map(Self::Submission),
+            (&RECORD, rest) => {
+                let (uid, name) = rest.split_first_chunk::<2>()?;
+                let name = std::str::from_utf8(name).ok().filter(|name| is_record_name(name))?;
+                Some(Self::Record(Uid::from_key(uid)?, name.to_owned()))
+            }
+            _ => None,
+        }
+    }
+
+    fn to_bytes(&self) -> Vec<u8> {
+        match self {
+            Self::Lead => vec![LEAD],
+            Self::Submission(uid) => [&[SUBMISSION][..], &uid.to_key()].concat(),
+            Self::Record(uid, name) => [&[RECORD][..], &uid.to_key(), name.as_bytes()].concat(),
+        }
+    }
+
+    pub(super) fn show(&self) -> String {
+        match self {
+            Self::Lead => "the leader".into(),
+            Self::Submission(uid) => format!("the submission of uid {uid}"),
+            Self::Record(uid, name) => format!("record {name} of uid {uid}"),
+        }
+    }
+
+    fn error(&self, rule: &'static str) -> StateError {
+        StateError::Row { table: Table::Chain, key: self.to_bytes(), rule }
+    }
+}
+
+/// These rows while a state is read.
+#[derive(Default)]
+pub(super) struct ExtensionRows {
+    pub(super) lead: Lead,
+    pub(super) submissions: BTreeMap<Uid, Submission>,
+    pub(super) records: BTreeMap<(Uid, String), Record>,
+}
+
+impl ExtensionRows {
+    pub(super) fn put(&mut self, key: ExtensionKey, bytes: &[u8]) -> Result<(), &'static str> {
+        match key {
+            ExtensionKey::Lead if bytes.is_empty() => return Err("is empty"),
+            ExtensionKey::Lead => self.lead = Value::from_bytes(bytes)?,
+            ExtensionKey::Submission(uid) => {
+                self.submissions.insert(uid, Value::from_bytes(bytes)?);
+            }
+            ExtensionKey::Record(uid, name) => {
+                self.records.insert((uid, name), Value::from_bytes(bytes)?);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    /// Ascending by key.
+    pub(super) fn extension_rows(&self) -> Rows<'_> {
+        let lead = Some(&self.lead).filter(|lead| **lead != Lead::default());
+        let lead = lead.map(|lead| (ExtensionKey::Lead, Cell::Lead(lead)));
+        let submissions = self.submissions.iter();
+        let submissions =
+            submissions.map(|(uid, one)| (ExtensionKey::Submission(*uid), Cell::Submission(one)));
+        let records = self.records.iter().map(|((uid, name), one)| {
+            (ExtensionKey::Record(*uid, name.clone()), Cell::Record(one))
+        });
+        let rows = lead.into_iter().chain(submissions).chain(records);
+        Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
+    }
+
+    pub(super) fn check_extensions(&self) -> Result<(), StateError> {
+        let is_miner = |uid: Uid| self.participant(uid).is_some_and(|one| one.role == Role::Miner);
+        let is_vacant = |uid: &Uid| self.participant(*uid).is_none();
+        let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|one| one.uid);
+        if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
+            || self.lead.incentives.keys().any(is_vacant)
+        {
+            return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
+        }
+        let is_competition = self.hyperparameters().extensions.competition.is_some();
+        for (uid, one) in &self.submissions {
+            let is_leading = one.status == SubmissionStatus::Leading;
+            let rule = if !is_competition {
+                "is in a subnet without a competition"
+            } else if !is_miner(*uid) || one.tallies.keys().any(is_vacant) {
+                "names a uid that is vacant or not a miner"
+            } else if is_leading != (self.leader_uid() == Some(*uid)) {
+                "contradicts the row of the leader"
+            } else {
+                continue;
+            };
+            return Err(ExtensionKey::Submission(*uid).error(rule));
+        }
+        let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
+        match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {
+            Some((uid, name)) => Err(ExtensionKey::Record(*uid, name.clone())
+                .error("belongs to a vacant uid, or to one with too many records")),
+            None => Ok(()),
+        }
+    }
+}
+
+fn uid(number: u32) -> Option<Uid> {
+    number.try_into().ok().map(Uid::new)
+}
+
+/// 0 stands for none.
+fn epoch(number: u64) -> Option<Epoch> {
+    (number > 0).then_some(Epoch::new(number))
+}
+
+// In all of these, an entry that is repeated, out of order or dropped as invalid does not encode to
+// the same bytes again, and so is refused.
+
+impl Value for Reign {
+    type Proto = proto::Reign;
+
+    fn to_proto(&self) -> proto::Reign {
+        message!(Reign {
+            uid: self.uid.map(|uid| uid.get().into()),
+            hotkey: self.hotkey.as_bytes().to_vec(),
+            since: self.since.get(),
+            until: self.until.map_or(0, Epoch::get),
+            lead: self.lead,
+            submission: self.submission.map(|one| one.as_bytes().to_vec()).unwrap_or_default(),
+        })
+    }
+
+    fn from_proto(proto: proto::Reign) -> Option<Self> {
+        Some(Self {
+            uid: proto.uid.and_then(uid),
+            hotkey: Hotkey::from_slice(&proto.hotkey)?,
+            since: Epoch::new(proto.since),
+            until: epoch(proto.until),
+            lead: proto.lead,
+            submission: Digest::from_slice(&proto.submission),
+        })
+    }
+}
+
+impl Value for Lead {
+    type Proto = proto::LeadRow;
+
+    fn to_proto(&self) -> proto::LeadRow {
+        let streaks = self.streaks.iter().map(|(uid, one)| {
+            message!(Streak { uid: uid.get().into(), epochs: one.epochs.into(), lead: one.lead })
+        });
+        let sparse = (!self.incentives.is_empty()).then(|| proto::SparseRow {
+            uids: self.incentives.keys().map(|uid| uid.get().into()).collect(),
+            values: self.incentives.values().copied().map(u32::from).collect(),
+        });
+        message!(LeadRow {
+            leader: self.leader.as_ref().map(Reign::to_proto),
+            former: self.former.iter().map(Reign::to_proto).collect(),
+            streaks: streaks.collect(),
+            incentives: sparse,
+        })
+    }
+
+    fn from_proto(proto: proto::LeadRow) -> Option<Self> {
+        let streaks = proto.streaks.into_iter().filter(|one| one.epochs > 0).map(|one| {
+            Some((uid(one.uid)?, Streak { epochs: one.epochs.try_into().ok()?, lead: one.lead }))
+        });
+        let proto::SparseRow { uids, values } = proto.incentives.unwrap_or_default();
+        let incentives = uids.into_iter().zip(values).filter(|(_, value)| *value > 0);
+        let incentives = incentives.map(|(of, value)| Some((uid(of)?, value.try_into().ok()?)));
+        let former = proto.former.into_iter().take(FORMER_LEADERS_MAX).map(Reign::from_proto);
+        Some(Self {
+            leader: proto.leader.and_then(Reign::from_proto).filter(|one| one.uid.is_some()),
+            former: former.collect::<Option<_>>()?,
+            streaks: streaks.collect::<Option<_>>()?,
+            incentives: incentives.collect::<Option<_>>()?,
+        })
+    }
+}
+
+fn statuses() -> impl Iterator<Item = (u32, SubmissionStatus)> {
+    (1..=u32::MAX).zip(SubmissionStatus::ALL.iter().copied())
+}
+
+impl Value for Submission {
+    type Proto = proto::SubmissionRow;
+
+    fn to_proto(&self) -> proto::SubmissionRow {
+        let tallies = self.tallies.iter().map(|(uid, one)| {
+            message!(Tally { validator: uid.get().into(), epochs: one.epochs.into(), sum: one.sum })
+        });
+        message!(SubmissionRow {
+            author: self.author.as_bytes().to_vec(),
+            commitment: self.commitment.as_bytes().to_vec(),
+            size: self.size,
+            submitted_at: self.submitted_at.get(),
+            status: statuses().find(|one| one.1 == self.status).map_or(0, |one| one.0),
+            starts: self.starts.map_or(0, Epoch::get),
+            epochs: self.epochs.into(),
+            lead: self.lead,
+            decided_at: self.decided_at.map_or(0, Epoch::get),
+            tallies: tallies.collect(),
+        })
+    }
+
+    fn from_proto(proto: proto::SubmissionRow) -> Option<Self> {
+        let tallies = proto.tallies.into_iter().filter(|one| one.epochs > 0).map(|one| {
+            Some((uid(one.validator)?, Tally { epochs: one.epochs.try_into().ok()?, sum: one.sum }))
+        });
+        Some(Self {
+            author: Hotkey::from_slice(&proto.author)?,
+            commitment: Digest::from_slice(&proto.commitment)?,
+            size: Some(proto.size).filter(|size| *size > 0)?,
+            submitted_at: Epoch::new(proto.submitted_at),
+            status: statuses().find(|one| one.0 == proto.status)?.1,
+            starts: epoch(proto.starts),
+            epochs: proto.epochs.try_into().ok()?,
+            lead: proto.lead,
+            decided_at: epoch(proto.decided_at),
+            tallies: tallies.collect::<Option<_>>()?,
+        })
+    }
+}
+
+impl Value for Record {
+    type Proto = proto::RecordRow;
+
+    fn to_proto(&self) -> proto::RecordRow {
+        message!(RecordRow { value: self.value.clone(), epoch: self.epoch.get() })
+    }
+
+    fn from_proto(proto: proto::RecordRow) -> Option<Self> {
+        let is_valid = (1..=RECORD_VALUE_BYTES).contains(&proto.value.len());
+        is_valid.then_some(Self { value: proto.value, epoch: Epoch::new(proto.epoch) })
+    }
+}

@@ -1,0 +1,111 @@
+//! The table `[competition]`: the queue of submissions, and the limits within which they run.
+
+use crate::codec::{self, Canonical, DecodeError};
+use crate::proto;
+
+/// The parameters of a competition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Competition {
+    /// The largest packed submission.
+    pub max_bytes: u64,
+    /// Submissions on trial at once.
+    pub trials: u16,
+    /// Epochs in which validators fetch a submission that nears the head of the queue.
+    pub fetch_epochs: u16,
+    /// Expected hashes for a submission to an empty queue.
+    pub work: u64,
+    /// Time for one submission to load and to answer all tasks of a round.
+    pub time_limit_ms: u64,
+    /// Memory of a running submission.
+    pub memory_bytes: u64,
+    /// Its processes and threads.
+    pub processes: u16,
+    /// Its temporary files.
+    pub scratch_bytes: u64,
+}
+
+impl Competition {
+    /// The values of omitted fields. The subnet id covers them, so they never change.
+    pub const DEFAULT: Self = Self {
+        max_bytes: 256 << 20,
+        trials: 3,
+        fetch_epochs: 10,
+        work: 10_000_000,
+        time_limit_ms: 10_000,
+        memory_bytes: 2 << 30,
+        processes: 64,
+        scratch_bytes: 256 << 20,
+    };
+
+    /// The upper bound of [`Self::max_bytes`].
+    pub const BYTES_MAX: u64 = 16 << 30;
+
+    /// The upper bound of [`Self::trials`].
+    pub const TRIALS_MAX: u16 = 8;
+
+    /// Expected hashes for a submission while `queued` others are queued or on trial.
+    #[must_use]
+    pub fn difficulty(&self, queued: usize) -> u64 {
+        let factor = u128::try_from(queued).unwrap_or(u128::MAX).saturating_add(4);
+        let work = u128::from(self.work).saturating_mul(factor).saturating_mul(factor) / 16;
+        u64::try_from(work).unwrap_or(u64::MAX)
+    }
+
+    /// The time that the leader and all trials may take in one round.
+    #[must_use]
+    pub fn round_ms(&self) -> u64 {
+        self.time_limit_ms.saturating_mul(u64::from(self.trials).saturating_add(1))
+    }
+
+    /// The most epochs from a submission's record to its trial, with `ahead` others before it and
+    /// `changes` changes of leader meanwhile, if every epoch counts.
+    #[must_use]
+    pub fn longest_wait(&self, hold: u16, ahead: u64, changes: u64) -> u64 {
+        let turns = ahead.checked_div(self.trials.into()).unwrap_or(0).saturating_add(changes);
+        let turn = u64::from(hold.max(self.fetch_epochs)).saturating_add(1);
+        turns.saturating_mul(turn).saturating_add(self.fetch_epochs.into()).saturating_add(1)
+    }
+}
+
+impl Canonical for Competition {
+    type Proto = proto::Competition;
+
+    fn to_proto(&self) -> proto::Competition {
+        proto::Competition {
+            max_bytes: self.max_bytes,
+            trials: self.trials.into(),
+            fetch_epochs: self.fetch_epochs.into(),
+            work: self.work,
+            time_limit_ms: self.time_limit_ms,
+            memory_bytes: self.memory_bytes,
+            processes: self.processes.into(),
+            scratch_bytes: self.scratch_bytes,
+        }
+    }
+
+    fn from_proto(proto: proto::Competition) -> Result<Self, DecodeError> {
+        Ok(Self {
+            max_bytes: proto.max_bytes,
+            trials: codec::u16_field("trials", proto.trials)?,
+            fetch_epochs: codec::u16_field("fetch_epochs", proto.fetch_epochs)?,
+            work: proto.work,
+            time_limit_ms: proto.time_limit_ms,
+            memory_bytes: proto.memory_bytes,
+            processes: codec::u16_field("processes", proto.processes)?,
+            scratch_bytes: proto.scratch_bytes,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_figures_of_the_specification_hold() {
+        let rules = Competition::DEFAULT;
+        assert_eq!([0, 4, 96].map(|queued| rules.difficulty(queued) / rules.work), [1, 4, 625]);
+        assert_eq!(rules.longest_wait(48, 99, 0), 1_628);
+    }
+}

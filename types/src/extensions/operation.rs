@@ -1,0 +1,108 @@
+//! The operations that publish records and submissions.
+
+use crate::codec::{self, Canonical, DecodeError};
+use crate::ids::Digest;
+use crate::proto;
+use crate::proto::extension_op::Op;
+
+/// The longest name of a record.
+pub const RECORD_NAME_BYTES: usize = 32;
+/// The largest value of a record.
+pub const RECORD_VALUE_BYTES: usize = 512;
+
+/// An operation of the optional rules. A participant's hotkey signs it, with the nonces of its membership.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ExtensionOp {
+    /// Publishes a named value.
+    SetRecord {
+        /// See [`is_record_name`].
+        name: String,
+        /// At most [`RECORD_VALUE_BYTES`]; an empty value deletes the record.
+        value: Vec<u8>,
+    },
+    /// Puts a submission at the back of the queue, in place of the signer's earlier one.
+    Submit {
+        /// Binds the content to the signer's hotkey.
+        commitment: Digest,
+        /// Bytes of the packed submission, above 0.
+        size: u64,
+        /// Solves [`crate::op::PowChallenge::for_submission`].
+        pow_nonce: u64,
+    },
+}
+
+/// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
+#[must_use]
+pub fn is_record_name(name: &str) -> bool {
+    let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'.' | b'-');
+    (1..=RECORD_NAME_BYTES).contains(&name.len()) && name.bytes().all(is_allowed)
+}
+
+impl ExtensionOp {
+    /// The name in logs and receipts.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::SetRecord { .. } => "set_record",
+            Self::Submit { .. } => "submit",
+        }
+    }
+}
+
+impl Canonical for ExtensionOp {
+    type Proto = proto::ExtensionOp;
+
+    fn to_proto(&self) -> proto::ExtensionOp {
+        let op = match self {
+            Self::SetRecord { name, value } => {
+                Op::SetRecord(proto::SetRecord { name: name.clone(), value: value.clone() })
+            }
+            Self::Submit { commitment, size, pow_nonce } => Op::Submit(proto::Submit {
+                commitment: commitment.as_bytes().to_vec(),
+                size: *size,
+                pow_nonce: *pow_nonce,
+            }),
+        };
+        proto::ExtensionOp { op: Some(op) }
+    }
+
+    fn from_proto(proto: proto::ExtensionOp) -> Result<Self, DecodeError> {
+        match proto.op.ok_or(DecodeError::field("extension", "is empty"))? {
+            Op::SetRecord(op) if !is_record_name(&op.name) => {
+                Err(DecodeError::field("name", "must be 1 to 32 of a-z, 0-9, _, . and -"))
+            }
+            Op::SetRecord(op) if op.value.len() > RECORD_VALUE_BYTES => {
+                Err(DecodeError::field("value", "must be at most 512 bytes"))
+            }
+            Op::SetRecord(op) => Ok(Self::SetRecord { name: op.name, value: op.value }),
+            Op::Submit(op) if op.size == 0 => Err(DecodeError::field("size", "must be above 0")),
+            Op::Submit(op) => Ok(Self::Submit {
+                commitment: codec::hash32("commitment", &op.commitment, Digest::new)?,
+                size: op.size,
+                pow_nonce: op.pow_nonce,
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_values_and_sizes_are_bounded() {
+        let decodes = |op: ExtensionOp| ExtensionOp::from_bytes(&op.to_bytes(), 1_024) == Ok(op);
+        let record = |name: &str, bytes| ExtensionOp::SetRecord {
+            name: name.into(),
+            value: vec![0xff; bytes],
+        };
+        assert!(decodes(record(&"a".repeat(32), 512)) && decodes(record("axon.ip-4_", 0)));
+        for name in ["", "Name", "a b", "é", &"a".repeat(33)] {
+            assert!(!decodes(record(name, 1)), "{name}");
+        }
+        assert!(!decodes(record("name", 513)));
+        let submit = |size| ExtensionOp::Submit { commitment: Digest::ZERO, size, pow_nonce: 0 };
+        assert!(decodes(submit(1)) && !decodes(submit(0)));
+    }
+}

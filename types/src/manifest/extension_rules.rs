@@ -1,0 +1,198 @@
+//! Validation rules of the tables `[payout]`, `[records]` and `[competition]`.
+
+use super::rules::reject;
+use super::{Manifest, Violation};
+use crate::extensions::MILLION;
+use crate::{Competition, Extensions, PayoutRules};
+
+const MIB: u64 = 1 << 20;
+const TIB: u64 = 1 << 40;
+
+impl Manifest {
+    pub(super) fn check_extensions(&self, found: &mut Vec<Violation>) {
+        let extensions = self.hyperparameters.extensions;
+        if let Some(payout) = &extensions.payout {
+            check_payout(payout, found);
+        }
+        if extensions.leader_rule().is_some() {
+            self.check_leader_prerequisites(found);
+        }
+        if extensions.records_per_uid > Extensions::RECORDS_MAX {
+            reject(found, "records.per_uid", "must be 0 to 8", "use 4");
+        }
+        if let Some(competition) = &extensions.competition {
+            check_competition(competition, found);
+            self.check_competition_prerequisites(competition, found);
+        }
+    }
+
+    fn check_leader_prerequisites(&self, found: &mut Vec<Violation>) {
+        let rules = &self.hyperparameters;
+        for (field, is_met, value) in [
+            ("hyperparameters.kappa", rules.kappa == 32_767, "32767"),
+            ("hyperparameters.max_weights_limit", rules.max_weights_limit == u16::MAX, "65535"),
+            ("hyperparameters.weights_rate_limit", rules.weights_rate_limit == 1, "1"),
+            ("task.equal_answers_expected", self.task.equal_answers_expected, "true"),
+        ] {
+            if !is_met {
+                let rule = format!("must be {value} with the leader rule");
+                reject(found, field, &rule, &format!("set it to {value}"));
+            }
+        }
+    }
+
+    fn check_competition_prerequisites(&self, table: &Competition, found: &mut Vec<Violation>) {
+        let rules = &self.hyperparameters;
+        for (field, is_met, value) in [
+            ("payout.leader", rules.extensions.leader_rule().is_some(), "true"),
+            (
+                "hyperparameters.commit_reveal_weights_enabled",
+                rules.commit_reveal_weights_enabled,
+                "true",
+            ),
+            ("marking.marks", rules.active_marking().is_none(), "0"),
+        ] {
+            if !is_met {
+                let rule = format!("must be {value} with [competition]");
+                reject(found, field, &rule, &format!("set it to {value}"));
+            }
+        }
+        // Beside the committee, the owner's permit, the leader and the trials, one uid must be left
+        // for the weights of a round in which every submission scores 0.
+        let least = rules.max_validators.saturating_add(table.trials).saturating_add(3);
+        if rules.max_allowed_uids < least {
+            let rule = format!("must be at least {least} with [competition]");
+            let hint = "raise it, or lower max_validators or competition.trials";
+            reject(found, "hyperparameters.max_allowed_uids", &rule, hint);
+        }
+        let available = self.epoch_ms.saturating_mul(self.phases.commit_deadline.into()) / 1_000;
+        if table.round_ms() > available {
+            let each = available.checked_div(u64::from(table.trials).saturating_add(1));
+            let rule = format!(
+                "must be at most {} ms, for the leader and {} trials to run before commit_deadline",
+                each.unwrap_or(0),
+                table.trials
+            );
+            let hint = "lower it or competition.trials, or use longer epochs";
+            reject(found, "competition.time_limit", &rule, hint);
+        }
+    }
+}
+
+fn check_payout(rules: &PayoutRules, found: &mut Vec<Violation>) {
+    let total = rules.shares.iter().fold(0u32, |sum, share| sum.saturating_add(*share));
+    let [first, ..] = rules.shares;
+    let floors = 10_000..=rules.margin.max(10_000);
+    for (field, is_met, rule, hint) in [
+        ("payout.burn", rules.burn <= MILLION, "must be 0 to 1", "use 0.25 to burn a quarter"),
+        (
+            "payout.margin",
+            (10_000..=500_000).contains(&rules.margin),
+            "must be 0.01 to 0.5",
+            "use 0.02",
+        ),
+        ("payout.hold", (1..=10_000).contains(&rules.hold), "must be 1 to 10000 epochs", "use 48"),
+        (
+            "payout.margin_floor",
+            floors.contains(&rules.margin_floor),
+            "must be at least 0.01 and at most payout.margin",
+            "use 0.01",
+        ),
+        (
+            "payout.margin_decay",
+            rules.margin_decay <= MILLION,
+            "must be 0 to 1000000 epochs",
+            "use 0 for a constant margin",
+        ),
+        (
+            "payout.shares",
+            first > 0 && total <= MILLION && rules.shares.is_sorted_by(|a, b| a >= b),
+            "must begin above 0, not rise, and add up to at most 1",
+            "use [1] or [0.8, 0.15, 0.05]",
+        ),
+    ] {
+        if !is_met {
+            reject(found, field, rule, hint);
+        }
+    }
+}
+
+fn check_competition(rules: &Competition, found: &mut Vec<Violation>) {
+    let trials = 1..=Competition::TRIALS_MAX.into();
+    for (field, value, range, bounds, hint) in [
+        ("max_bytes", rules.max_bytes, 4_096..=Competition::BYTES_MAX, "4 KiB to 16 GiB", "256MiB"),
+        ("trials", rules.trials.into(), trials, "1 to 8", "3"),
+        ("fetch_epochs", rules.fetch_epochs.into(), 1..=10_000, "1 to 10000 epochs", "10"),
+        ("work", rules.work, 1..=1 << 48, "1 to 2^48 hashes", "10000000"),
+        ("time_limit", rules.time_limit_ms, 100..=86_400_000, "100 ms to 24 h", "10s"),
+        ("memory", rules.memory_bytes, 64 * MIB..=TIB, "64 MiB to 1 TiB", "2GiB"),
+        ("processes", rules.processes.into(), 8..=4_096, "8 to 4096", "64"),
+        ("scratch", rules.scratch_bytes, MIB..=TIB, "1 MiB to 1 TiB", "256MiB"),
+    ] {
+        if !range.contains(&value) {
+            let (field, rule) = (format!("competition.{field}"), format!("must be {bounds}"));
+            reject(found, &field, &rule, &format!("use {hint}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::manifest;
+    use crate::{
+        Canonical as _, Change, Competition, Manifest, Parameter, Parameters, PayoutRules,
+    };
+
+    fn competition() -> Manifest {
+        let mut manifest = manifest();
+        manifest.epoch_ms = 120_000;
+        manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+        manifest.hyperparameters.extensions.competition = Some(Competition::DEFAULT);
+        manifest
+    }
+
+    #[test]
+    fn the_defaults_are_valid_and_part_of_the_id() {
+        let with = competition();
+        assert_eq!(with.violations(), []);
+        assert_eq!(Manifest::from_bytes(&with.to_bytes(), 1 << 20).as_ref(), Ok(&with));
+        assert_ne!(with.subnet_id(), Manifest { epoch_ms: 120_000, ..manifest() }.subnet_id());
+    }
+
+    #[test]
+    fn each_broken_rule_names_its_field() {
+        for (name, value, field) in [
+            ("kappa", 0, "hyperparameters.kappa"),
+            ("max_weights_limit", 30_000, "hyperparameters.max_weights_limit"),
+            ("weights_rate_limit", 2, "hyperparameters.weights_rate_limit"),
+            ("commit_reveal_weights_enabled", 0, "hyperparameters.commit_reveal_weights_enabled"),
+            ("max_allowed_uids", 69, "hyperparameters.max_allowed_uids"),
+            ("marking.marks", 4, "marking.marks"),
+            ("payout.leader", 0, "payout.leader"),
+            ("payout.burn", 1_000_001, "payout.burn"),
+            ("payout.margin", 9_999, "payout.margin"),
+            ("payout.margin_floor", 9_999, "payout.margin_floor"),
+            ("payout.margin_floor", 20_001, "payout.margin_floor"),
+            ("payout.hold", 0, "payout.hold"),
+            ("payout.share_1", 0, "payout.shares"),
+            ("payout.share_2", 1, "payout.shares"),
+            ("records.per_uid", 9, "records.per_uid"),
+            ("competition.trials", 0, "competition.trials"),
+            ("competition.trials", 4, "competition.time_limit"),
+            ("competition.max_bytes", 0, "competition.max_bytes"),
+        ] {
+            let manifest = competition();
+            let mut parameters = Parameters::of(&manifest);
+            let parameter = Parameter::named(name).unwrap().number;
+            assert!(parameters.set(&Change { parameter, value }));
+            let found = parameters.violations(&manifest);
+            assert_eq!(found.iter().map(|one| &one.field).collect::<Vec<_>>(), [field], "{name}");
+        }
+    }
+
+    #[test]
+    fn a_revision_cannot_add_a_competition() {
+        let parameter = Parameter::named("competition.trials").unwrap().number;
+        assert!(!Parameters::of(&manifest()).set(&Change { parameter, value: 1 }));
+    }
+}
