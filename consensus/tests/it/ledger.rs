@@ -67,7 +67,8 @@ pub(crate) fn check(before: &State, executed: &Executed, items: &[Item]) {
     assert_eq!(supply(after), income - lost);
     assert_eq!(after.chain().burned.get(), before.chain().burned.get() + header.burned.get());
     let paid = executed.result.rows.iter().fold(0, |sum, row| sum + row.paid.get());
-    assert_eq!(paid + header.owner_part.get(), header.emitted.get());
+    let burned_pay = header.extensions.burned_pay.get();
+    assert_eq!(paid + burned_pay + header.owner_part.get(), header.emitted.get());
     assert!(!after.committee().is_empty());
     let receipts: Vec<ItemId> = executed.receipts.iter().map(|receipt| receipt.item).collect();
     let mut ids: Vec<ItemId> = items.iter().map(Item::id).collect();

@@ -2,6 +2,7 @@
 
 mod agreement;
 mod commit_reveal;
+mod contest;
 #[path = "../fixture/mod.rs"]
 mod fixture;
 mod frozen;

@@ -5,8 +5,8 @@ use std::sync::{Arc, LazyLock};
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use ganglion_consensus::ledger::{State, admissible, execute as run};
 use ganglion_types::{
-    Body, Change, CutId, Digest, Epoch, Item, Operation, Rao, RegistryOp, Role, TaskParams,
-    WeightReveal, Weights,
+    Body, Change, Competition, CutId, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules,
+    Rao, RegistryOp, Role, TaskParams, WeightReveal, Weights,
 };
 
 #[path = "../../../consensus/tests/fixture/mod.rs"]
@@ -24,6 +24,36 @@ pub(crate) struct World {
 pub(crate) static WORLD: LazyLock<World> = LazyLock::new(|| world(None));
 /// The same with task params, which its owner can revise within a run.
 static REVISABLE: LazyLock<World> = LazyLock::new(|| world(Some(model("first"))));
+/// A competition in which uid 3 leads and uid 4 is on trial.
+static COMPETITION: LazyLock<World> = LazyLock::new(competition);
+
+fn competition() -> World {
+    let unit = Rao::PER_UNIT;
+    let subnet = Subnet::with(&[50 * unit, 40 * unit, 10 * unit], 4, |manifest| {
+        let (mut payout, mut competition) = (PayoutRules::LEADER, Competition::DEFAULT);
+        (payout.hold, payout.burn, payout.shares) = (1, 100_000, [600_000, 300_000, 0, 0]);
+        (competition.trials, competition.fetch_epochs) = (1, 1);
+        (competition.work, competition.time_limit_ms) = (1, 100);
+        let rules = &mut manifest.hyperparameters;
+        (rules.max_allowed_uids, rules.max_validators, rules.revision_delay) = (7, 3, 2);
+        rules.commit_reveal_weights_enabled = true;
+        rules.extensions.records_per_uid = 2;
+        (rules.extensions.payout, rules.extensions.competition) = (Some(payout), Some(competition));
+    });
+    let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
+    let row = [(3, 50_000), (4, u16::MAX)];
+    for epoch in 1..=5 {
+        let mut items: Vec<Item> = (0..3).map(|of| subnet.commit_scored(of, epoch, &row)).collect();
+        match epoch {
+            1 => items.extend((3..6).map(|miner| subnet.submit(miner, 0, 1, 1))),
+            _ => items.extend((0..3).map(|of| subnet.reveal_scored(of, epoch - 1, &row))),
+        }
+        let executed = run(&state, epoch * 10_000, &items).expect("admissible items");
+        state = executed.into_state(CutId::new([u8::try_from(epoch).unwrap_or(0); 32]));
+    }
+    assert_eq!(state.contestants().len(), 2);
+    World { subnet, state }
+}
 
 fn world(params: Option<TaskParams>) -> World {
     let unit = Rao::PER_UNIT;
@@ -90,7 +120,7 @@ fn role(u: &mut Unstructured<'_>) -> Result<(Role, Option<Digest>)> {
 fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<Operation> {
     let other = who(u)?;
     let hot_key = hotkey(other);
-    Ok(match u.int_in_range(0..=12)? {
+    Ok(match u.int_in_range(0..=14)? {
         0 => {
             let (role, seed_tail) = role(u)?;
             let prev = CutId::new([u.int_in_range(0..=4)?; 32]);
@@ -118,6 +148,15 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
             Operation::RotateHotkey { from: hotkey(signer), to, consent }
         }
         11 => revision(u)?,
+        13 => Operation::Extension(ExtensionOp::SetRecord {
+            name: (*u.choose(&["name", "axon", "a"])?).to_owned(),
+            value: vec![7; u.int_in_range(0..=2)?],
+        }),
+        14 => Operation::Extension(ExtensionOp::Submit {
+            commitment: Digest::new([u.arbitrary()?; 32]),
+            size: amount(u)?.get().max(1),
+            pow_nonce: u.arbitrary()?,
+        }),
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
     })
 }
@@ -125,7 +164,10 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
 fn revision(u: &mut Unstructured<'_>) -> Result<Operation> {
     let effective = Epoch::new(u.int_in_range(0..=40)?);
     let changes: Vec<Change> = (0..u.int_in_range(0..=3)?)
-        .map(|_| Ok(Change { parameter: u.int_in_range(0..=36)?, value: amount(u)?.get() }))
+        .map(|_| {
+            let parameter = u.int_in_range(0..=64).map(|n| if n > 36 { n + 83 } else { n })?;
+            Ok(Change { parameter, value: amount(u)?.get() })
+        })
         .collect::<Result<_>>()?;
     Ok(if changes.is_empty() {
         Operation::ReviseTaskParams { effective, params: model(&effective.to_string()) }
@@ -148,7 +190,9 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
     let number = who(u)?;
     let epoch = if u.ratio(7_u8, 8)? { closing } else { u.int_in_range(0..=closing + 3)? };
     let seq = u.int_in_range(0..=6)?;
-    Ok(match u.int_in_range(0..=9)? {
+    Ok(match u.int_in_range(0..=11)? {
+        10 => subnet.commit_scored(number, epoch, &[(3, 50_000), (4, u16::MAX)]),
+        11 => subnet.reveal_scored(number, epoch.saturating_sub(1), &[(3, 50_000), (4, u16::MAX)]),
         0 => {
             let body = Weights {
                 signer: hotkey(number),
@@ -218,7 +262,7 @@ fn epochs(u: &mut Unstructured<'_>, World { subnet, state }: &World) -> Result<(
 
 pub(super) fn execute(bytes: &[u8]) {
     // An input that ends early has been used up: nothing is wrong with it.
-    for world in [&*WORLD, &*REVISABLE] {
+    for world in [&*WORLD, &*REVISABLE, &*COMPETITION] {
         let _ = epochs(&mut Unstructured::new(bytes), world);
     }
 }

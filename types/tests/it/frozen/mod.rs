@@ -24,6 +24,7 @@ use ganglion_types::{
 
 use crate::vectors::{self, Line};
 
+mod competitions;
 mod marking;
 mod proofs;
 mod rpc;
@@ -326,6 +327,7 @@ fn lines() -> Vec<Line> {
     let id = Digest::new(*extended.subnet_id().as_bytes());
     lines.push(line("manifest/consensus_mode_and_max_uids", &extended, Some(id)));
     lines.extend(marking::lines());
+    lines.extend(competitions::lines());
     lines
 }
 

@@ -1,0 +1,26 @@
+//! The optional tables of a manifest, and their operations.
+
+use ganglion_types::op::PowChallenge;
+use ganglion_types::{Competition, Digest, ExtensionOp, PayoutRules, SubnetId};
+
+use super::{digest, hotkey, line, manifest};
+use crate::vectors::Line;
+
+pub(super) fn lines() -> Vec<Line> {
+    let mut manifest = manifest();
+    let extensions = &mut manifest.hyperparameters.extensions;
+    extensions.payout = Some(PayoutRules::LEADER);
+    extensions.records_per_uid = 4;
+    extensions.competition = Some(Competition::DEFAULT);
+    let id = Digest::new(*manifest.subnet_id().as_bytes());
+    let record = ExtensionOp::SetRecord { name: "name".into(), value: b"first".to_vec() };
+    let (commitment, size, pow_nonce) = (digest(4), 90_000_000, 77);
+    let challenge =
+        PowChallenge::for_submission(&SubnetId::new([1; 32]), &hotkey(1), 3, &commitment, size);
+    let submit = ExtensionOp::Submit { commitment, size, pow_nonce };
+    vec![
+        line("manifest/competition", &manifest, Some(id)),
+        line("extension/set_record", &record, None),
+        line("extension/submit", &submit, Some(challenge.digest(pow_nonce))),
+    ]
+}
