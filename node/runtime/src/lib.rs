@@ -13,6 +13,7 @@ pub mod host;
 pub mod jobs;
 pub mod node;
 mod receipts;
+pub mod sandbox;
 mod signatures;
 pub mod snapshots;
 mod task_server;

@@ -1,3 +1,23 @@
 //! Packs, unpacks and runs the submissions of a competition (`docs/spec/sandbox.md`).
+//!
+//! A *runner* is a miner's worker that loads one submission. It is hostile from then on, so it runs
+//! in a [`Sandbox`]. [`Sandbox::evaluate`] puts a batch of tasks to it, and [`Sandbox::start`] keeps
+//! it running as an [`Instance`].
+//!
+//! Every error is either the submission's ([`Failure`]) or this machine's ([`MachineFault`]). Nothing
+//! that a runner does after it was given a submission can cause the second kind.
 
 pub mod archive;
+#[cfg_attr(not(target_os = "linux"), path = "bubblewrap/unsupported.rs")]
+mod bubblewrap;
+mod error;
+mod instance;
+mod pipes;
+mod process;
+mod sandbox;
+mod spec;
+
+pub use error::{Error, Failure, MachineFault, Reason};
+pub use instance::{Answer, Instance};
+pub use sandbox::{Batch, Evaluation, Sandbox};
+pub use spec::{Limits, Settings, Subnet, Usage};

@@ -146,8 +146,16 @@ pub async fn examine(
     env: &dyn Fn(&str) -> Option<String>,
     online: bool,
 ) -> Report {
+    examine_config(config::resolve(args, home, env), online).await
+}
+
+/// As [`examine`], for settings that were already read.
+pub(crate) async fn examine_config(
+    config: Result<Config, config::ConfigError>,
+    online: bool,
+) -> Report {
     let mut report = Report::default();
-    let config = match config::resolve(args, home, env) {
+    let config = match config {
         Ok(config) => config,
         Err(error) => {
             report.failed(Code::SETTINGS, &error);

@@ -11,6 +11,7 @@ use crate::values;
 /// A line of a worker's output and, if it is an answer, what it would mean to each call.
 pub fn worker_line(line: &[u8]) {
     let _ = crate::lines::Overflow { head: line.to_vec(), tail: line.to_vec(), bytes: 0 }.id();
+    let _ = crate::protocol::read_reply(line);
     let Some(line) = Line::read(line) else { return };
     if let Some(params) = &line.params {
         let _ = serde_json::from_str::<Log>(params.get());

@@ -96,6 +96,13 @@ impl Line {
     }
 }
 
+/// The id and the outcome of the call that a line of a worker's output answers; `None` for any other
+/// line.
+pub fn read_reply(line: &[u8]) -> Option<(u64, Result<Box<RawValue>, RpcError>)> {
+    let Line { id, result, error, .. } = Line::read(line)?;
+    Some((id?.get().parse().ok()?, error.map(Err).or(result.map(Ok))?))
+}
+
 /// Keeps a `null` apart from a field that is not there.
 fn present<'de, D: Deserializer<'de>>(field: D) -> Result<Option<Box<RawValue>>, D::Error> {
     Box::<RawValue>::deserialize(field).map(Some)

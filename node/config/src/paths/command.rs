@@ -34,7 +34,10 @@ pub fn portable(command: &[String], dir: &Path) -> Result<Vec<String>, PathError
 }
 
 /// Makes the words absolute that are paths relative to `dir`.
-fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
+///
+/// # Errors
+/// When a path cannot be written as absolute text.
+pub fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
     let absolute = |(index, word): (usize, &String)| match assignment(word) {
         // A bare program name is looked up in PATH, as in a shell.
         _ if index == 0 && !word.contains('/') => Ok(word.clone()),

@@ -4,6 +4,7 @@
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
 mod anchor;
+mod competition;
 mod explorer;
 mod history;
 mod reach;
@@ -20,14 +21,15 @@ pub use anchor::{
     AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
 };
 pub use anchor::{contract, genesis};
+pub use competition::{CompetitionArgs, CompetitionSettings};
 pub use explorer::Explorer;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
 pub use history::History;
-pub use resolve::resolve;
 pub use resolve::split_words;
+pub use resolve::{resolve, resolve_with};
 pub use serving::{Conduct, Serving};
 pub use table::{ConfigArgs, SETTINGS, Setting, render};
 
@@ -169,6 +171,8 @@ pub struct Config {
     pub anchor: AnchorConfig,
     /// Limits on the fees of anchors.
     pub anchor_fees: AnchorFees,
+    competition: CompetitionSettings,
+    home: PathBuf,
     shown: Vec<Shown>,
 }
 
@@ -177,6 +181,20 @@ impl Config {
     #[must_use]
     pub fn shown(&self) -> &[Shown] {
         &self.shown
+    }
+
+    /// The settings that matter in a competition subnet.
+    #[must_use]
+    pub fn competition(&self) -> &CompetitionSettings {
+        &self.competition
+    }
+
+    /// The files and directories that hold this machine's keys, passwords, tokens and node data.
+    #[must_use]
+    pub fn private_paths(&self) -> Vec<PathBuf> {
+        let named = self.shown.iter().filter(|shown| shown.key != "manifest");
+        let files = named.filter_map(|shown| shown.path.clone());
+        files.chain([self.home.clone(), self.data_dir.clone()]).collect()
     }
 }
 
@@ -234,7 +252,12 @@ impl Diagnose for ConfigError {
 fn flag_name(key: &str) -> String {
     let is_list = matches!(
         key,
-        "bootnodes" | "api_hosts" | "explorer_hosts" | "cors_origins" | "audit_gateways"
+        "bootnodes"
+            | "api_hosts"
+            | "explorer_hosts"
+            | "cors_origins"
+            | "audit_gateways"
+            | "runner_paths"
     );
     key.strip_suffix('s').filter(|_| is_list).unwrap_or(key).replace('_', "-")
 }

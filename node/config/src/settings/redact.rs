@@ -9,7 +9,7 @@ impl Setting {
     #[must_use]
     pub fn redact(&self, values: &[String]) -> Vec<String> {
         let redact: fn(&String) -> String = match self.field.unit {
-            _ if self.field.key == "worker_command" => return command(values),
+            _ if self.is_command() => return command(values),
             "URL" | "URLs" => |url| text::redact_url(url),
             _ => |value| text::redact_urls(value).into_owned(),
         };

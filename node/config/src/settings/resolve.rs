@@ -11,6 +11,7 @@ use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
 use super::anchor::socket_url;
+use super::competition::CompetitionArgs;
 use super::serving::{NEEDS_TOKEN, WORKER_URL};
 use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
@@ -40,14 +41,25 @@ pub fn resolve(
     home: &Home,
     env: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Config, ConfigError> {
+    resolve_with(args, &CompetitionArgs::default(), home, env)
+}
+
+/// As [`resolve()`], with the flags of the competition settings.
+///
+/// # Errors
+/// As [`resolve()`].
+pub fn resolve_with(
+    args: &ConfigArgs,
+    competition: &CompetitionArgs,
+    home: &Home,
+    env: &dyn Fn(&str) -> Option<String>,
+) -> Result<Config, ConfigError> {
     let data_dir = args.data_dir(home)?;
-    let mut resolver = Resolver::new(args, env, &data_dir)?;
+    let mut resolver = Resolver::new(args, competition, env, &data_dir)?;
     let r = &mut resolver;
-    let manifest = r.one(&MANIFEST, |text| Ok(text.to_owned()));
-    let manifest = r.path(&MANIFEST, manifest);
+    let manifest = r.file(&MANIFEST);
     let hotkey = r.key(&HOTKEY, home);
-    let password_file = r.one(&PASSWORD_FILE, |text| Ok(text.to_owned()));
-    let password_file = r.path(&PASSWORD_FILE, password_file);
+    let password_file = r.file(&PASSWORD_FILE);
     let listen = r.list(&LISTEN, 1, 8, |text| address(text, false));
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
     let nat = r.one(&NAT, reach::nat);
@@ -68,6 +80,7 @@ pub fn resolve(
     let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, time);
     let mut serving = r.serving();
     let worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
+    let competition = r.competition();
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint =
@@ -108,6 +121,8 @@ pub fn resolve(
         registry_rpc,
         anchor: anchor.expect(unsaid),
         anchor_fees,
+        competition,
+        home: home.path().to_owned(),
         shown,
     })
 }
@@ -123,6 +138,7 @@ type FileValues = Vec<(&'static str, usize, Vec<String>)>;
 
 pub(super) struct Resolver<'a> {
     args: &'a ConfigArgs,
+    competition_args: &'a CompetitionArgs,
     env: &'a dyn Fn(&str) -> Option<String>,
     data_dir: &'a Path,
     file: FileValues,
@@ -133,6 +149,7 @@ pub(super) struct Resolver<'a> {
 impl<'a> Resolver<'a> {
     fn new(
         args: &'a ConfigArgs,
+        competition_args: &'a CompetitionArgs,
         env: &'a dyn Fn(&str) -> Option<String>,
         data_dir: &'a Path,
     ) -> Result<Self, ConfigError> {
@@ -142,13 +159,13 @@ impl<'a> Resolver<'a> {
             Err(FileError::Missing { .. }) => (Vec::new(), Vec::new()),
             Err(error) => return Err(error.into()),
         };
-        Ok(Self { args, env, data_dir, file, problems, shown: Vec::new() })
+        Ok(Self { args, competition_args, env, data_dir, file, problems, shown: Vec::new() })
     }
 
     /// The texts of a setting and where they came from; notes them to be shown.
     pub(super) fn texts(&mut self, setting: &Setting) -> (Vec<String>, Source) {
         let key = setting.field.key;
-        let flag = self.args.given(key);
+        let flag = [self.args.given(key), self.competition_args.given(key)].concat();
         let env = (self.env)(setting.env).filter(|value| !value.is_empty());
         let file = self.file.iter().find(|(name, ..)| *name == key);
         let (values, source) = if !flag.is_empty() {
@@ -210,17 +227,42 @@ impl<'a> Resolver<'a> {
 
     /// Expands `~`. A path of the file or a default is relative to the data directory.
     pub(super) fn path(&mut self, setting: &Setting, text: Option<String>) -> Option<PathBuf> {
-        let (text, source) = (text?, self.source(setting));
-        let path = paths::expand_home(Path::new(&text))
-            .map_err(|error| self.problem(setting, &source, &text, &error.to_string()))
-            .ok()?;
-        let path = match source {
-            Source::File { .. } | Source::Default => self.data_dir.join(path),
-            Source::Flag(_) | Source::Environment(_) => path,
-        };
+        let path = self.locate(setting, &text?)?;
         let shown = self.shown.iter_mut().rfind(|shown| shown.key == setting.field.key)?;
         shown.path = Some(path.clone());
         Some(path)
+    }
+
+    /// A list of paths, each read like [`Self::path`].
+    pub(super) fn paths(&mut self, setting: &Setting, most: usize) -> Vec<PathBuf> {
+        let texts = self.list(setting, 0, most, |text| match text {
+            "" => Err("must not be empty".into()),
+            text => Ok(text.to_owned()),
+        });
+        texts.iter().filter_map(|text| self.locate(setting, text)).collect()
+    }
+
+    fn locate(&mut self, setting: &Setting, text: &str) -> Option<PathBuf> {
+        let source = self.source(setting);
+        let path = paths::expand_home(Path::new(text))
+            .map_err(|error| self.problem(setting, &source, text, &error.to_string()))
+            .ok()?;
+        Some(match source {
+            Source::File { .. } | Source::Default => self.data_dir.join(path),
+            Source::Flag(_) | Source::Environment(_) => path,
+        })
+    }
+
+    /// The words of a command; none if it is not set or has a problem.
+    pub(super) fn command(&mut self, setting: &Setting) -> Vec<String> {
+        let (given, source) = self.texts(setting);
+        let words = command_words(&given)
+            .map_err(|rule| self.problem(setting, &source, &given.join(" "), &rule))
+            .unwrap_or_default();
+        match source {
+            Source::File { .. } => paths::command::fall_back_to(&words, self.data_dir),
+            _ => words,
+        }
     }
 
     /// A key's name stands for a file at home, a key's path is one like any other.
@@ -262,11 +304,8 @@ impl<'a> Resolver<'a> {
         });
         let (builtin_source, builtin_text) =
             (self.shown.last()?.source.clone(), self.last_value(&WORKER));
-        let (words, command_source) = self.texts(&WORKER_COMMAND);
-        let text = self.last_value(&WORKER_COMMAND);
-        let words = command_words(&words)
-            .map_err(|rule| self.problem(&WORKER_COMMAND, &command_source, &text, &rule))
-            .ok()?;
+        let words = self.command(&WORKER_COMMAND);
+        let command_source = self.source(&WORKER_COMMAND);
         let builtin = match builtin?.as_str() {
             "auto" => Worker::Auto,
             name => Worker::Builtin(name.to_owned()),
@@ -278,10 +317,7 @@ impl<'a> Resolver<'a> {
             self.problem(&WORKER, &builtin_source, &builtin_text, WORKER_CONFLICT);
             return None;
         }
-        Some(Worker::Command(match command_source {
-            Source::File { .. } => paths::command::fall_back_to(&words, self.data_dir),
-            _ => words,
-        }))
+        Some(Worker::Command(words))
     }
 
     /// The same between that worker and a URL.
@@ -346,7 +382,7 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
     let mut root = Section::root(&document);
     let mut values = Vec::new();
     for setting in &SETTINGS {
-        let many = setting.many || setting.field.key == "worker_command";
+        let many = setting.many || setting.is_command();
         let texts = root.read(&mut notes, &setting.field, |found| texts_of(found, many));
         if let Some(texts) = texts {
             values.push((setting.field.key, notes.line_of(setting.field.key), texts));

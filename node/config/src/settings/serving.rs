@@ -193,7 +193,7 @@ fn origin(text: &str) -> Result<String, String> {
 }
 
 impl Resolver<'_> {
-    fn file(&mut self, setting: &Setting) -> Option<PathBuf> {
+    pub(super) fn file(&mut self, setting: &Setting) -> Option<PathBuf> {
         let text = self.one(setting, |text| Ok(text.to_owned()));
         self.path(setting, text)
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::{explorer, history, serving};
+use super::{competition, explorer, history, serving};
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -23,6 +23,11 @@ impl Setting {
     #[must_use]
     pub fn is_path(&self) -> bool {
         self.field.unit == "path"
+    }
+
+    /// Whether its value is a command, given as one line or as a list of words.
+    pub(super) fn is_command(&self) -> bool {
+        self.field.unit == "command line"
     }
 }
 
@@ -390,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 51] = [
+pub const SETTINGS: [Setting; 55] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -409,6 +414,10 @@ pub const SETTINGS: [Setting; 51] = [
     serving::WORKER_API_KEY_FILE,
     serving::WORKER_MODEL,
     serving::WORKER_CONCURRENCY,
+    competition::RUNNER_COMMAND,
+    competition::RUNNER_PATHS,
+    competition::SANDBOX_COMMAND,
+    competition::HOST_LEADER,
     serving::CALL_TIME_LIMIT,
     serving::GATEWAY,
     serving::GATEWAY_QUEUE_TIME,

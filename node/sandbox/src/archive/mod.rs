@@ -5,7 +5,7 @@
 //! block.
 
 mod pack;
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests;
 mod unpack;
 

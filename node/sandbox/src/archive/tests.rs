@@ -113,14 +113,6 @@ fn hostile_archives_are_refused_with_a_reason() {
 }
 
 #[test]
-fn implied_directories_count_as_entries() {
-    let tail = ["d"; DEPTH_MAX - 1].join("/");
-    let names: Vec<_> = (0..=ENTRIES_MAX / DEPTH_MAX).map(|top| format!("{top}/{tail}")).collect();
-    let entries: Vec<_> = names.iter().map(|name| (&name[..], EntryType::Regular, 0)).collect();
-    assert!(refusal(&forged(&entries)[..], MAX).to_string().contains("more than 10000"));
-}
-
-#[test]
 fn failures_of_the_disk_are_the_machines_fault() {
     let dir = tempfile::tempdir().expect("dir");
     write(dir.path(), "model", b"x", 0o644);

@@ -28,7 +28,7 @@ pub fn unpack(reader: impl Read, dir: &Path, max_bytes: u64) -> Result<(), Archi
     let mut source = Source { reader, dir, bytes: 0, max_bytes, failure: None };
     let mut tree = Tree { dir, entries: BTreeMap::new() };
     let result = set_mode(dir, true)
-        .and_then(|()| extract(&mut source, &mut tree, max_bytes))
+        .and_then(|()| decode(&mut source, &mut tree, max_bytes))
         .and_then(|()| check_end(&mut source));
     result.map_err(|error| {
         let _ = fs::remove_dir_all(dir);
@@ -71,7 +71,7 @@ fn damaged(why: impl ToString) -> ArchiveError {
     ArchiveError::Invalid(format!("is not a valid tar archive: {why}"))
 }
 
-fn extract(source: impl Read, tree: &mut Tree<'_>, max_bytes: u64) -> Result<(), ArchiveError> {
+fn decode(source: impl Read, tree: &mut Tree<'_>, max_bytes: u64) -> Result<(), ArchiveError> {
     let mut archive = tar::Archive::new(source);
     let mut long_name = None;
     // Raw entries, because the library would read an extension header of any size into memory.
@@ -207,4 +207,18 @@ fn set_mode(path: &Path, executable: bool) -> Result<(), ArchiveError> {
 #[cfg(not(unix))]
 fn set_mode(_: &Path, _: bool) -> Result<(), ArchiveError> {
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn implied_directories_count_as_entries() {
+        let dir = tempfile::tempdir().expect("dir");
+        let entries = (3..=ENTRIES_MAX).map(|name| (name.to_string(), Kind::File)).collect();
+        let mut tree = Tree { dir: dir.path(), entries };
+        tree.directory("a/b").expect("reaches the limit");
+        assert!(tree.directory("c").expect_err("refused").to_string().contains("more than 10000"));
+    }
 }

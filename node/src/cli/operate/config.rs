@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, SETTINGS, Shown, Source};
+use crate::config::{self, CompetitionArgs, Config, ConfigArgs, SETTINGS, Shown, Source};
 
 /// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]
@@ -19,16 +19,35 @@ URLs and in the worker's command are shown as ***.
 Examples:
   ganglion config show --node v1
   GANGLION_API=127.0.0.1:0 ganglion config show --node v1 --json")]
-    Show(ConfigArgs),
+    Show(SettingArgs),
+}
+
+/// The flags of all settings.
+#[derive(Clone, Debug, clap::Args)]
+#[group(skip)]
+pub(crate) struct SettingArgs {
+    #[command(flatten)]
+    pub(crate) general: ConfigArgs,
+    #[command(flatten)]
+    pub(crate) competition: CompetitionArgs,
 }
 
 pub(crate) fn run(global: &Global, command: ConfigCommand) -> Result<(), Failure> {
     let ConfigCommand::Show(args) = command;
-    show(global, &resolve(global, &args)?)
+    show(global, &resolve_with(global, &args.general, &args.competition)?)
 }
 
 /// The configuration of this process.
 pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Failure> {
+    resolve_with(global, args, &CompetitionArgs::default())
+}
+
+/// The same for a command that has the flags of the competition settings.
+pub(crate) fn resolve_with(
+    global: &Global,
+    args: &ConfigArgs,
+    competition: &CompetitionArgs,
+) -> Result<Config, Failure> {
     let mut args = args.clone();
     // -v and -q are short for a log level, and as strong as one.
     let level = match (global.quiet, global.verbose) {
@@ -38,7 +57,7 @@ pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Fail
         (false, _) => Some("trace"),
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
-    Ok(config::resolve(&args, &global.home(), &|name| std::env::var(name).ok())?)
+    Ok(config::resolve_with(&args, competition, &global.home(), &|name| std::env::var(name).ok())?)
 }
 
 fn show(global: &Global, config: &Config) -> Result<(), Failure> {

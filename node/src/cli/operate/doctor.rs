@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::ConfigArgs;
+use crate::config::{CompetitionArgs, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::doctor::{self, Level, Report};
 
@@ -32,6 +32,8 @@ pub(crate) struct DoctorArgs {
     strict: bool,
     #[command(flatten)]
     config: ConfigArgs,
+    #[command(flatten)]
+    competition: CompetitionArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
@@ -40,7 +42,8 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let runtime = runtime.map_err(anyhow::Error::new)?;
     let env = |name: &str| std::env::var(name).ok();
     let home = global.home();
-    let report = runtime.block_on(doctor::examine(&args.config, &home, &env, !args.offline));
+    let config = crate::config::resolve_with(&args.config, &args.competition, &home, &env);
+    let report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
     let (errors, warnings) = (report.count(Level::Error), report.count(Level::Warning));
     if global.json {

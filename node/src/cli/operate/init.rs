@@ -11,7 +11,9 @@ use serde_json::json;
 use crate::cli::common::address;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker};
+use crate::config::{
+    self, CompetitionArgs, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker,
+};
 use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
@@ -23,7 +25,7 @@ use crate::{manifest, units};
 #[command(after_help = "\
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
-Relative paths, also those in --worker-command, are stored as absolute paths. A command that needs
+Relative paths, also those in commands, are stored as absolute paths. A --worker-command that needs
 the current directory in another way, such as `python3 -m miner`, is stored with a `cd` to it.
 
 Examples:
@@ -36,6 +38,8 @@ pub(crate) struct InitArgs {
     force: bool,
     #[command(flatten)]
     config: ConfigArgs,
+    #[command(flatten)]
+    competition: CompetitionArgs,
 }
 
 /// A data directory that is ready for its store.
@@ -70,7 +74,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
     }
     let home = global.home();
     let env = |name: &str| std::env::var(name).ok();
-    let config = config::resolve(&args.config, &home, &env)?;
+    let config = config::resolve_with(&args.config, &args.competition, &home, &env)?;
     let manifest = manifest::load(&config.manifest)?;
     let hotkey = read_hotkey(&config, global)?;
     let data_dir = config.data_dir.clone();
@@ -139,12 +143,20 @@ fn stored_settings(
 /// A flag's value in a form that means the same in any working directory.
 fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
     let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
+    let competition = config.competition();
+    let absolute =
+        |words| Ok(vec![command_line(&paths::command::make_absolute(words, Path::new("."))?)]);
     match (shown.key, &shown.path, &config.worker) {
         ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
         (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
         ("worker_command", _, Worker::Command(words)) => {
             let words = paths::command::portable(words, Path::new("."))?;
             Ok(vec![command_line(&words)])
+        }
+        ("runner_command", ..) => absolute(&competition.runner_command),
+        ("sandbox_command", ..) => absolute(&competition.sandbox_command),
+        ("runner_paths", ..) => {
+            competition.runner_paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
         }
         _ => Ok(shown.values.clone()),
     }

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
-use crate::config::{Conduct, Config, ConfigArgs};
+use crate::config::{CompetitionArgs, Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
@@ -46,12 +46,14 @@ pub(crate) struct RunArgs {
     behaviour: Option<Behaviour>,
     #[command(flatten)]
     config: ConfigArgs,
+    #[command(flatten)]
+    competition: CompetitionArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
-    let mut config = super::config::resolve(global, &settings)?;
+    let mut config = super::config::resolve_with(global, &settings, &args.competition)?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = manifest::load(&config.manifest)?;

@@ -27,6 +27,16 @@ area! { WORKERS "Workers and tasks"
         "Check that the miner's output has the shape that the scorer expects.";
     WORKER_FAILED "worker-failed" "A call to the worker failed."
         "Read the worker's standard error; docs/spec/worker.md specifies each method's parameters and result.";
+    SANDBOX "sandbox" "This machine has no working sandbox for submissions."
+        "Install bubblewrap 0.8 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
+         namespaces, or set sandbox_command; see docs/spec/sandbox.md.";
+    RUNNER "runner" "The runner is not set, or fails in the sandbox even without a submission."
+        "Set runner_command, install the packages that it imports, and list other files that it reads in \
+         runner_paths. If the node runs as root, these files must be readable by all users.";
+    EVALUATION_FILES "evaluation-files" "The files of an evaluation cannot be read or written."
+        "Check the path, its permissions and the free disk space.";
+    SUBMISSION_FAILED "submission-failed" "Validators would refuse the submission, or score it 0."
+        "Correct what the message names; docs/spec/sandbox.md lists the rules and limits.";
     MODEL_SERVER "model-server" "A model server cannot be used."
         "Check that the server runs at that URL and that its API key is right.";
     CALIBRATION "calibration" "No thresholds tell the honest server from the substitute."

@@ -272,3 +272,18 @@ fn a_rendered_file_reads_back_and_sets_only_what_was_given() {
     let with_default = SETTINGS.iter().filter(|one| !one.field.default.is_empty()).count();
     assert_eq!(spelled, with_default);
 }
+
+#[test]
+fn the_runners_files_are_found_beside_the_settings_and_keys_are_private() {
+    let file = "runner_command = ['python3', 'r.py']\nrunner_paths = ['lib', '/opt/x']\n\
+                host_leader = true\npassword_file = '/secret'\n";
+    let case = Case::new(file);
+    let dir = case.args.data_dir.clone().unwrap();
+    std::fs::write(dir.join("r.py"), "").unwrap();
+    let config = case.resolve().unwrap();
+    let competition = config.competition();
+    assert_eq!(competition.runner_command, ["python3", dir.join("r.py").to_str().unwrap()]);
+    assert_eq!(competition.runner_paths, [dir.join("lib"), "/opt/x".into()]);
+    assert!(competition.host_leader && competition.sandbox_command.is_empty());
+    assert_eq!(config.private_paths(), [config.hotkey.clone(), "/secret".into(), "/h".into(), dir]);
+}

@@ -1,0 +1,103 @@
+//! Settings of a node in a competition subnet.
+
+use std::path::PathBuf;
+
+use super::resolve::Resolver;
+use super::table::{Setting, setting};
+
+pub(super) const RUNNER_COMMAND: Setting = setting!(
+    "runner_command",
+    "GANGLION_RUNNER_COMMAND",
+    false,
+    "command line",
+    "a program and its arguments",
+    "",
+    "In a competition, the worker that loads a submission. Validators and nodes that host the leader \
+     need it. It runs in a sandbox (docs/spec/sandbox.md)."
+);
+pub(super) const RUNNER_PATHS: Setting = setting!(
+    "runner_paths",
+    "GANGLION_RUNNER_PATHS",
+    true,
+    "paths",
+    "0 to 32 files or directories",
+    "[]",
+    "What the runner may read besides its interpreter and the files named in its command. Every \
+     submission can read these too."
+);
+pub(super) const SANDBOX_COMMAND: Setting = setting!(
+    "sandbox_command",
+    "GANGLION_SANDBOX_COMMAND",
+    false,
+    "command line",
+    "a program and its arguments",
+    "",
+    "Your own sandbox, instead of bubblewrap. The runner's command is appended to it. It must isolate \
+     the runner and limit its memory, processes and scratch space."
+);
+pub(super) const HOST_LEADER: Setting = setting!(
+    "host_leader",
+    "GANGLION_HOST_LEADER",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether this node runs the leading submission in the sandbox, to answer POST /v1/tasks and the \
+     playground."
+);
+
+/// Flags of the competition settings. `None` and empty lists were not given.
+#[derive(Clone, Debug, Default, clap::Args)]
+#[non_exhaustive]
+pub struct CompetitionArgs {
+    /// Program that loads a submission in a competition, such as 'python3 runner.py'
+    #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
+    pub runner_command: Option<String>,
+    /// File or directory that the runner may read; may be repeated
+    #[arg(long = "runner-path", value_name = "PATH", help_heading = "Settings")]
+    pub runner_paths: Vec<String>,
+    /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
+    #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
+    pub sandbox_command: Option<String>,
+    /// Whether to answer tasks with the leading submission: true or false [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    pub host_leader: Option<String>,
+}
+
+impl CompetitionArgs {
+    /// What a flag says of a setting.
+    pub(super) fn given(&self, key: &str) -> Vec<String> {
+        let one = |value: &Option<String>| value.iter().cloned().collect();
+        match key {
+            "runner_command" => one(&self.runner_command),
+            "runner_paths" => self.runner_paths.clone(),
+            "sandbox_command" => one(&self.sandbox_command),
+            "host_leader" => one(&self.host_leader),
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The competition settings, by their keys. A command that is not set is empty.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "the settings table describes them")]
+pub struct CompetitionSettings {
+    pub runner_command: Vec<String>,
+    pub runner_paths: Vec<PathBuf>,
+    pub sandbox_command: Vec<String>,
+    pub host_leader: bool,
+}
+
+impl Resolver<'_> {
+    pub(super) fn competition(&mut self) -> CompetitionSettings {
+        let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
+        CompetitionSettings {
+            runner_command: self.command(&RUNNER_COMMAND),
+            runner_paths: self.paths(&RUNNER_PATHS, 32),
+            sandbox_command: self.command(&SANDBOX_COMMAND),
+            host_leader: self.one(&HOST_LEADER, boolean).unwrap_or_default(),
+        }
+    }
+}

@@ -1,0 +1,19 @@
+//! The node's sandbox for submissions.
+
+use ganglion_config::settings::{Config, Worker};
+use ganglion_sandbox::{Sandbox, Settings};
+
+/// The sandbox that the settings describe. It hides the node's keys, data and scorer.
+#[must_use]
+pub fn sandbox_of(config: &Config) -> Sandbox {
+    let competition = config.competition();
+    let mut settings = Settings::default();
+    settings.runner.clone_from(&competition.runner_command);
+    settings.runner_paths.clone_from(&competition.runner_paths);
+    settings.sandbox_command.clone_from(&competition.sandbox_command);
+    settings.private = config.private_paths();
+    if let Worker::Command(scorer) = &config.worker {
+        settings.scorer.clone_from(scorer);
+    }
+    Sandbox::new(settings)
+}

@@ -1,0 +1,234 @@
+//! The built-in sandbox.
+//!
+//! ```text
+//! shell ─► bwrap ─► init (pid 1) ─► setpriv (root only) ─► prlimit ─► gate ─► runner
+//! ```
+//! Bubblewrap first prints the pid of its init. If the node is root, it then maps the users itself,
+//! so that the mounts are made with root's access and the runner can become `nobody`. The gate
+//! reports that the sandbox is complete, and starts the runner only once the [`Watcher`] is attached.
+
+mod runner;
+mod seccomp;
+mod view;
+mod watcher;
+
+use std::ffi::{OsStr, OsString};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use rustix::process::{Resource, geteuid, getrlimit};
+use tokio::process::Command;
+
+use self::runner::{Runner, find_program};
+use self::view::View;
+pub(crate) use self::watcher::Watcher;
+use crate::error::MachineFault;
+use crate::process::{Process, Submission, environment};
+use crate::spec::{Limits, Settings};
+
+const SETUP_TIME: Duration = Duration::from_secs(30);
+const SETUP_LINE_BYTES: usize = 256;
+const SUBMISSION_DIR: &str = "/submission";
+const NOBODY: &str = "65534";
+/// Since this version, `RLIMIT_NPROC` counts each user namespace separately.
+const LINUX_MIN: (u32, u32) = (5, 14);
+/// The kernel's limits lie this much above ours, so that the watcher sees an excess and can name it.
+const SPARE_PROCESSES: u64 = 8;
+const SPARE_SCRATCH_BYTES: u64 = 1 << 20;
+const STACK_BYTES: u64 = 8 << 20;
+const OPEN_FILES_MAX: u32 = 256;
+
+/// Closes inherited descriptors, offers the sandbox to the OOM killer first, and gives bubblewrap the
+/// seccomp filter (`$0`) on 3 and copies of stdin and stdout on 4 and 5. The shell stays as the parent,
+/// because `--die-with-parent` would otherwise depend on one thread of the node.
+const LAUNCH: &str = r#"for fd in /proc/self/fd/*; do
+    fd=${fd##*/}
+    case $fd in [3-9] | [1-9][0-9]*) eval "exec $fd<&-" ;; esac
+done
+echo 1000 >/proc/self/oom_score_adj
+exec 4<&0
+printf "$0" | "$@" 3<&0 0<&4 5>&1"#;
+const GATE: &str = r#"exec 3<&- 4<&- 5>&-; echo ready; read -r _ && exec "$@""#;
+
+/// Remembers what the runner needs, since finding out starts its interpreter.
+#[derive(Debug, Default)]
+pub(crate) struct Bubblewrap(Mutex<Option<Arc<Runner>>>);
+
+impl Bubblewrap {
+    pub(crate) async fn spawn(
+        &self,
+        settings: &Settings,
+        submission: Option<&Submission>,
+        limits: &Limits,
+    ) -> Result<Process, MachineFault> {
+        check_kernel()?;
+        let bwrap = tool("bwrap", "bubblewrap")?;
+        let known = self.runner().clone();
+        let runner = match known {
+            Some(runner) => runner,
+            None => Arc::new(Runner::find(&settings.runner).await.map_err(MachineFault::Runner)?),
+        };
+        *self.runner() = Some(Arc::clone(&runner));
+        // Only bash can close descriptors above 9; another shell fails if it meets one.
+        let shell = if Path::new("/bin/bash").exists() { "/bin/bash" } else { "/bin/sh" };
+        let mut command = Command::new(shell);
+        command.env_clear().args(["-c", LAUNCH]).arg(seccomp::printf_format()?).arg(bwrap);
+        command.args(arguments(settings, &runner, submission, limits)?);
+        let mut process = Process::spawn(&mut command)?;
+        let why = match tokio::time::timeout(SETUP_TIME, attach(&mut process, limits)).await {
+            Ok(Ok(())) => return Ok(process),
+            Ok(Err(why)) => why,
+            Err(_) => format!("bubblewrap did not start within {SETUP_TIME:?}"),
+        };
+        process.stop().await;
+        self.forget_runner();
+        Err(MachineFault::Sandbox(why))
+    }
+
+    /// Makes the next start look again, since the operator may repair the installation.
+    pub(crate) fn forget_runner(&self) {
+        *self.runner() = None;
+    }
+
+    fn runner(&self) -> MutexGuard<'_, Option<Arc<Runner>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn check_kernel() -> Result<(), MachineFault> {
+    let release = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
+    let mut numbers = release.split(|c: char| !c.is_ascii_digit()).map(|n| n.parse().unwrap_or(0));
+    if (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)) >= LINUX_MIN {
+        return Ok(());
+    }
+    let ((major, minor), release) = (LINUX_MIN, release.trim());
+    Err(MachineFault::Sandbox(format!("it needs Linux {major}.{minor}, and this is {release:?}")))
+}
+
+fn tool(name: &str, package: &str) -> Result<PathBuf, MachineFault> {
+    let missing = || format!("{name} is not on the PATH; install the package {package}");
+    let system = Some(Path::new("/usr/bin").join(name)).filter(|path| path.is_file());
+    find_program(name, None).or(system).ok_or_else(|| MachineFault::Sandbox(missing()))
+}
+
+/// Bubblewrap's command line.
+#[derive(Debug, Default)]
+struct Arguments(Vec<OsString>);
+
+impl Arguments {
+    fn add(&mut self, words: impl IntoIterator<Item = impl AsRef<OsStr>>) -> &mut Self {
+        self.0.extend(words.into_iter().map(|word| word.as_ref().to_owned()));
+        self
+    }
+
+    /// Adds options that are separated by spaces.
+    fn options(&mut self, text: &str) -> &mut Self {
+        self.add(text.split_whitespace())
+    }
+}
+
+fn arguments(
+    settings: &Settings,
+    runner: &Runner,
+    submission: Option<&Submission>,
+    limits: &Limits,
+) -> Result<Vec<OsString>, MachineFault> {
+    let setpriv = geteuid().is_root().then(|| tool("setpriv", "util-linux")).transpose()?;
+    let prlimit = tool("prlimit", "util-linux")?;
+    let mut view = View::of(settings, runner)?;
+    setpriv.iter().chain([&prlimit]).for_each(|tool| view.show_program(tool));
+
+    let mut all = Arguments::default();
+    all.options("--unshare-user --unshare-pid --unshare-net --unshare-ipc --unshare-uts");
+    all.options("--unshare-cgroup-try --hostname sandbox --die-with-parent --new-session");
+    all.options("--seccomp 3 --info-fd 5 --cap-drop ALL");
+    if setpriv.is_some() {
+        all.options("--userns-block-fd 4 --cap-add CAP_SETUID --cap-add CAP_SETGID");
+    }
+    let scratch = limits.scratch_bytes.saturating_add(SPARE_SCRATCH_BYTES);
+    all.options(&format!("--perms 1777 --size {scratch} --tmpfs /tmp --chdir /tmp"));
+    all.options("--proc /proc --remount-ro /proc --dir /dev --symlink /tmp /dev/shm");
+    for device in ["null", "full", "random", "urandom"] {
+        all.options(&format!("--dev-bind /dev/{device} /dev/{device}"));
+    }
+    // This reads as zeros too, but cannot be mapped as shared memory, which we could not measure.
+    all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
+    all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
+    view.mount(&mut all);
+    all.options("--clearenv --setenv HOME /tmp --setenv TMPDIR /tmp --setenv USER sandbox");
+    for (name, value) in environment() {
+        all.add(["--setenv", name, value]);
+    }
+    for (name, value) in &runner.environment {
+        all.add(["--setenv", name]).add([value]);
+    }
+    if let Some(submission) = submission {
+        let inside = Path::new(SUBMISSION_DIR);
+        all.options("--ro-bind").add([&submission.dir, inside]);
+        all.options("--setenv GANGLION_SUBMISSION").add([submission.path_below(inside)]);
+    }
+    all.options("--remount-ro / --");
+    if let Some(setpriv) = setpriv {
+        all.add([setpriv]).options(&format!("--reuid {NOBODY} --regid {NOBODY} --clear-groups"));
+        all.options("--inh-caps=-all --");
+    }
+    all.add([prlimit]).options(&resource_limits(limits));
+    all.add(["--", "/bin/sh", "-c", GATE, "sandbox"]).add(&runner.command);
+    Ok(all.0)
+}
+
+/// Backstops for the time between two measurements.
+fn resource_limits(limits: &Limits) -> String {
+    let processes = u64::from(limits.processes) + SPARE_PROCESSES;
+    // This one counts address space, including the untouched stacks of threads.
+    let data = limits.memory_bytes.saturating_mul(2).saturating_add(processes * STACK_BYTES);
+    // With 0, the kernel would still pipe a core dump to the system's crash handler.
+    let core = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
+    format!(
+        "--nproc={processes} --data={data} --stack={STACK_BYTES} --nofile={OPEN_FILES_MAX} \
+         --core={core} --memlock=0 --sigpending=1024 --rtprio=0"
+    )
+}
+
+/// Leads the sandbox through its setup. Everything that is read here comes from trusted programs.
+async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
+    let mut init = None;
+    loop {
+        let Some(line) = process.pipes.next_line(SETUP_LINE_BYTES).await else {
+            let how = process.exit().await;
+            return Err(process.pipes.noise.last_line().unwrap_or(how));
+        };
+        let line = String::from_utf8_lossy(&line.kept);
+        if let Some((_, pid)) = line.split_once("\"child-pid\":") {
+            init = pid.trim_matches([' ', ',']).parse::<i32>().ok();
+            if let Some(init) = init.filter(|_| geteuid().is_root()) {
+                map_users(init).map_err(|error| format!("cannot map its users: {error}"))?;
+                process.pipes.send(Vec::new());
+            }
+        } else if line == "ready" {
+            break;
+        }
+    }
+    let init = init.ok_or("bubblewrap did not name its process")?;
+    let watcher = Watcher::attach(init, limits, process.pipes.noise.verdict.clone());
+    process.watcher = Some(watcher.map_err(|error| format!("cannot watch it: {error}"))?);
+    process.pipes.send(Vec::new());
+    Ok(())
+}
+
+/// Gives every user and group the same id inside as it has here.
+fn map_users(init: i32) -> std::io::Result<()> {
+    for file in ["uid_map", "gid_map"] {
+        let identity = |line: &str| {
+            let mut fields = line.split_whitespace();
+            let (first, count) = (fields.next()?, fields.nth(1)?);
+            Some(format!("{first} {first} {count}\n"))
+        };
+        let own = fs::read_to_string(format!("/proc/self/{file}"))?;
+        let map: String = own.lines().filter_map(identity).collect();
+        fs::write(format!("/proc/{init}/{file}"), map)?;
+    }
+    Ok(())
+}

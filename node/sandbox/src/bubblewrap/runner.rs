@@ -1,0 +1,164 @@
+//! Finds the files that a runner's command needs: its own, and those of its interpreter.
+
+use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::io::Read as _;
+use std::os::unix::ffi::OsStrExt as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use crate::error::quote;
+
+const PROBE: &str = include_str!("probe.py");
+const PROBE_TIME: Duration = Duration::from_secs(30);
+const SYSTEM_PATH: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
+/// What is shown of a Python installation. A virtual environment may also be a project's directory.
+const PREFIX_PARTS: [&str; 4] = ["bin", "lib", "lib64", "pyvenv.cfg"];
+
+/// A runner's command in a form that works in the sandbox.
+#[derive(Debug, Default)]
+pub(super) struct Runner {
+    /// With absolute paths, and the real interpreter in place of a launcher such as pyenv's.
+    pub(super) command: Vec<OsString>,
+    pub(super) environment: BTreeMap<String, OsString>,
+    pub(super) program: PathBuf,
+    /// The files that the command names.
+    pub(super) files: Vec<PathBuf>,
+    /// What the interpreter needs.
+    pub(super) libraries: Vec<PathBuf>,
+}
+
+impl Runner {
+    pub(super) async fn find(words: &[String]) -> Result<Self, String> {
+        let mut runner = Self::default();
+        let mut words = runner.without_env(words).to_vec();
+        runner.program = runner.locate(words.first())?;
+        if let Some(interpreter) = interpreter_of(&runner.program) {
+            words[0] = runner.program.to_string_lossy().into_owned();
+            words.splice(..0, runner.without_env(&interpreter).iter().cloned());
+            runner.program = runner.locate(words.first())?;
+        }
+        let name = runner.program.file_name().unwrap_or_default().as_bytes();
+        if name.starts_with(b"python") || name.starts_with(b"pypy") {
+            runner.add_python().await?;
+        }
+        runner.command.push(runner.program.clone().into());
+        for word in &words[1..] {
+            let Some((before, file)) = named_file(word) else {
+                runner.command.push(word.into());
+                continue;
+            };
+            runner.command.push([before.as_ref(), file.as_os_str()].into_iter().collect());
+            runner.files.push(file);
+        }
+        let dirs = runner.program.parent().into_iter().chain(SYSTEM_PATH.map(Path::new));
+        let path = std::env::join_paths(dirs).unwrap_or_else(|_| SYSTEM_PATH.join(":").into());
+        runner.environment.entry("PATH".into()).or_insert(path);
+        Ok(runner)
+    }
+
+    /// Takes over the variables of a leading `env NAME=VALUE`, and returns the words after them.
+    fn without_env<'a>(&mut self, words: &'a [String]) -> &'a [String] {
+        let mut rest = match words {
+            [env, split, rest @ ..] if env.ends_with("/env") && split == "-S" => rest,
+            [env, rest @ ..] if env == "env" || env.ends_with("/env") => rest,
+            _ => return words,
+        };
+        while let Some((name, value)) = rest.first().and_then(|word| word.split_once('=')) {
+            let file = named_file(value).filter(|(before, _)| before.is_empty());
+            let file = file.map(|(_, file)| file);
+            let value = file.clone().map_or_else(|| value.into(), OsString::from);
+            self.environment.insert(name.to_owned(), value);
+            self.files.extend(file);
+            rest = &rest[1..];
+        }
+        rest
+    }
+
+    fn locate(&self, program: Option<&String>) -> Result<PathBuf, String> {
+        let program = program.ok_or("its command names no program")?;
+        find_program(program, self.environment.get("PATH").cloned())
+            .ok_or_else(|| format!("the program {program} is missing or not executable"))
+    }
+
+    /// Asks the interpreter, outside the sandbox. No code of the runner or a submission is run.
+    async fn add_python(&mut self) -> Result<(), String> {
+        let mut command = tokio::process::Command::new(&self.program);
+        command.args(["-c", PROBE]).envs(&self.environment).stdin(Stdio::null()).kill_on_drop(true);
+        let failed = |why: String| format!("{} does not start: {why}", self.program.display());
+        let output = tokio::time::timeout(PROBE_TIME, command.output()).await;
+        let output = output.map_err(|_| failed(format!("no answer within {PROBE_TIME:?}")))?;
+        let output = output.map_err(|error| failed(error.to_string()))?;
+        if !output.status.success() {
+            return Err(failed(quote(output.stderr)));
+        }
+        let found = |kind: &'static str| {
+            let values = output.stdout.split(|byte| *byte == 0);
+            let values = values.filter_map(move |value| value.strip_prefix(kind.as_bytes()));
+            values.map(|path| Path::new(OsStr::from_bytes(path)))
+        };
+        if let Some(executable) = found("executable=").next() {
+            self.program = executable.to_owned();
+        }
+        let parts = found("prefix=").flat_map(|prefix| PREFIX_PARTS.map(|part| prefix.join(part)));
+        self.libraries.extend(parts);
+        // Any other directory on the path may be a project that also holds the scorer.
+        let packages = found("path=").filter(|dir| holds_installed_packages(dir));
+        self.libraries.extend(packages.chain(found("sdk=")).map(Path::to_owned));
+        let search = found("path=").chain(found("sdk=").filter_map(Path::parent));
+        let search = std::env::join_paths(search).map_err(|error| error.to_string())?;
+        self.environment.insert("PYTHONPATH".into(), search);
+        Ok(())
+    }
+}
+
+fn holds_installed_packages(dir: &Path) -> bool {
+    let mut entries = dir.read_dir().into_iter().flatten().flatten();
+    entries.any(|entry| entry.file_name().as_bytes().ends_with(b".dist-info"))
+}
+
+/// The existing file that a word names, alone or after a `=`, with the text before it.
+pub(super) fn named_file(word: &str) -> Option<(&str, PathBuf)> {
+    let starts = [Some(0), word.find('=').map(|at| at + 1)].into_iter().flatten();
+    let (before, path) =
+        starts.map(|at| word.split_at(at)).find(|(_, path)| Path::new(path).is_file())?;
+    Some((before, std::path::absolute(path).ok()?))
+}
+
+/// The first bytes of a file.
+pub(super) fn head(path: &Path) -> Vec<u8> {
+    let mut head = vec![0; 256];
+    let read = File::open(path).and_then(|mut file| file.read(&mut head));
+    head.truncate(read.unwrap_or(0));
+    head
+}
+
+/// The words of a script's `#!` line. A script that is named like Python is a launcher for it.
+fn interpreter_of(program: &Path) -> Option<Vec<String>> {
+    let name = program.file_name()?.to_string_lossy();
+    let version = name.strip_prefix("python");
+    if version.is_some_and(|version| version.chars().all(|c| c.is_ascii_digit() || c == '.')) {
+        return None;
+    }
+    let head = head(program);
+    let line = String::from_utf8_lossy(head.strip_prefix(b"#!")?);
+    Some(line.lines().next()?.split_whitespace().map(str::to_owned).collect())
+}
+
+/// Looks for a program as a worker's start would, or in `path` if that is given.
+pub(super) fn find_program(name: &str, path: Option<OsString>) -> Option<PathBuf> {
+    let is_executable = |path: &PathBuf| {
+        path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+    };
+    let found = if name.contains('/') {
+        Some(PathBuf::from(name)).filter(is_executable)
+    } else {
+        let path =
+            path.or_else(ganglion_worker::search_path).or_else(|| std::env::var_os("PATH"))?;
+        std::env::split_paths(&path).map(|dir| dir.join(name)).find(is_executable)
+    };
+    std::path::absolute(found?).ok()
+}

@@ -1,0 +1,151 @@
+//! Decides which of the machine's files a runner sees. They appear read-only, at their usual paths.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Component, Path, PathBuf};
+
+use super::Arguments;
+use super::runner::{Runner, head, named_file};
+use crate::error::MachineFault;
+use crate::spec::Settings;
+
+/// Not all of `/usr`, since projects are often installed in `/usr/src` or `/usr/local`.
+const SYSTEM: [&str; 15] = [
+    "/bin",
+    "/lib",
+    "/lib64",
+    "/usr/bin",
+    "/usr/include",
+    "/usr/lib",
+    "/usr/lib64",
+    "/usr/libexec",
+    "/usr/share",
+    "/usr/local/bin",
+    "/usr/local/lib",
+    "/etc/alternatives",
+    "/etc/ld.so.cache",
+    "/sys/devices/system/cpu",
+    "/sys/devices/system/node",
+];
+/// The sandbox has its own of these, which a mount must not replace.
+const RESERVED: [&str; 5] = ["/", "/tmp", "/proc", "/dev", super::SUBMISSION_DIR];
+const LINKS_MAX: u32 = 40;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Entry {
+    Shown,
+    Hidden,
+    Link(PathBuf),
+}
+
+/// Entries by their real paths. The nearest entry above a path decides whether it is visible.
+#[derive(Debug, Default)]
+pub(super) struct View(BTreeMap<PathBuf, Entry>);
+
+impl View {
+    pub(super) fn of(settings: &Settings, runner: &Runner) -> Result<Self, MachineFault> {
+        let mut view = Self::default();
+        let needed = runner.libraries.iter().chain(&runner.files).map(PathBuf::as_path);
+        for path in SYSTEM.map(Path::new).into_iter().chain(needed) {
+            view.show(path);
+        }
+        view.show_program(&runner.program);
+        for path in &settings.runner_paths {
+            if view.show(path).is_none() {
+                let why = if path.exists() { "cannot be shown as a whole" } else { "is missing" };
+                let why = format!("{} of runner_paths {why}", path.display());
+                return Err(MachineFault::Runner(why));
+            }
+        }
+        // A file that both commands name, such as shared settings, belongs to the runner too.
+        let shared = runner.files.iter().chain([&runner.program]);
+        let shared: Vec<_> = shared.filter_map(|file| file.canonicalize().ok()).collect();
+        let scorer = scorer_files(&settings.scorer).filter(|file| !shared.contains(file));
+        let private = settings.private.iter().filter_map(|path| path.canonicalize().ok());
+        view.0.extend(scorer.chain(private).map(|path| (path, Entry::Hidden)));
+        Ok(view)
+    }
+
+    /// Shows a program, and the libraries of the installation that it belongs to.
+    pub(super) fn show_program(&mut self, program: &Path) {
+        let real = self.show(program);
+        if let Some(bin) = real.as_deref().and_then(Path::parent).filter(|dir| dir.ends_with("bin"))
+        {
+            self.show(&bin.with_file_name("lib"));
+        }
+    }
+
+    /// Shows a path with the symbolic links that lead to it. Returns its real path.
+    fn show(&mut self, path: &Path) -> Option<PathBuf> {
+        let real = self.follow(PathBuf::new(), &std::path::absolute(path).ok()?, LINKS_MAX)?;
+        if RESERVED.iter().any(|reserved| real == Path::new(reserved)) {
+            return None;
+        }
+        self.0.entry(real.clone()).or_insert(Entry::Shown);
+        Some(real)
+    }
+
+    fn follow(&mut self, mut real: PathBuf, path: &Path, links_left: u32) -> Option<PathBuf> {
+        for part in path.components().filter(|part| *part != Component::CurDir) {
+            if part == Component::ParentDir {
+                real.pop();
+                continue;
+            }
+            real.push(part);
+            if real.symlink_metadata().ok()?.is_symlink() {
+                let link = real.clone();
+                real.pop();
+                real = self.follow(real, &link.read_link().ok()?, links_left.checked_sub(1)?)?;
+                self.0.insert(link, Entry::Link(real.clone()));
+            }
+        }
+        Some(real)
+    }
+
+    fn is_below_shown(&self, path: &Path) -> bool {
+        path.ancestors().skip(1).find_map(|above| self.0.get(above)) == Some(&Entry::Shown)
+    }
+
+    /// Adds the mounts, parents first.
+    pub(super) fn mount(&self, all: &mut Arguments) {
+        let (mut parents, mut covers) = (BTreeSet::new(), Vec::new());
+        for (path, entry) in &self.0 {
+            let path = path.as_path();
+            if self.is_below_shown(path) != (*entry == Entry::Hidden) {
+                continue;
+            }
+            if *entry != Entry::Hidden {
+                // Bubblewrap would create them for their owner only.
+                let above: Vec<_> = path.ancestors().skip(1).collect();
+                for parent in above.into_iter().rev().skip(1).filter(|dir| parents.insert(*dir)) {
+                    all.options("--dir").add([parent]);
+                }
+            }
+            match entry {
+                Entry::Shown => all.options("--ro-bind").add([path, path]),
+                Entry::Link(target) => all.options("--symlink").add([target, path]),
+                Entry::Hidden if path.is_dir() => {
+                    covers.push(path);
+                    all.options("--tmpfs").add([path])
+                }
+                Entry::Hidden => all.options("--ro-bind /dev/null").add([path]),
+            };
+        }
+        for cover in covers {
+            all.options("--remount-ro").add([cover]);
+        }
+    }
+}
+
+/// The real paths of the scorer's scripts and data, with Python's compiled copies.
+fn scorer_files(command: &[String]) -> impl Iterator<Item = PathBuf> {
+    let module = |word: &str| named_file(&format!("{}.py", word.replace('.', "/"))).map(|(_, f)| f);
+    let named = command.iter().filter_map(move |word| {
+        named_file(word).map(|(_, file)| file).or_else(|| module(word))?.canonicalize().ok()
+    });
+    let is_interpreter = |file: &PathBuf| {
+        file.parent().is_some_and(|dir| dir.ends_with("bin")) && head(file).starts_with(b"\x7fELF")
+    };
+    named.filter(move |file| !is_interpreter(file)).flat_map(|file| {
+        [file.with_file_name("__pycache__").canonicalize().ok(), Some(file)].into_iter().flatten()
+    })
+}

@@ -1,0 +1,230 @@
+//! Measures a sandbox from outside, through its own `/proc`, and kills it when it exceeds a limit.
+//!
+//! Control groups would be exact, but most nodes are not allowed to create one.
+
+use std::fs::{self, File};
+use std::io;
+use std::os::fd::{AsRawFd as _, OwnedFd};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use ganglion_base::units::show_bytes;
+use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+
+use crate::error::{Failure, Reason};
+use crate::pipes::Verdict;
+use crate::process::wait_until;
+use crate::spec::{Limits, Usage};
+
+const INTERVAL: Duration = Duration::from_millis(20);
+/// A process that starts a program shares its memory with the child for a moment, and is then counted
+/// twice. An excess that this could explain must last so long.
+const SPAWN_TIME: Duration = Duration::from_millis(500);
+const KILL_TIME: Duration = Duration::from_secs(10);
+/// Charged for what the kernel may hold for a socket, and for a file's metadata.
+const SOCKET_BYTES: u64 = 512 << 10;
+const INODE_BYTES: u64 = 1 << 10;
+
+/// Empties the sandbox when it is dropped.
+#[derive(Debug)]
+pub(crate) struct Watcher {
+    watched: Arc<Watched>,
+    /// The thread ends when this is dropped.
+    _stop: SyncSender<()>,
+}
+
+#[derive(Debug)]
+struct Watched {
+    /// Killing the init of a PID namespace kills every process in it.
+    init: OwnedFd,
+    proc: File,
+    scratch: File,
+    /// What the mount points take of the scratch space.
+    scratch_at_start: u64,
+    limits: Limits,
+    verdict: Verdict,
+    history: Mutex<History>,
+}
+
+#[derive(Debug, Default)]
+struct History {
+    peak: Usage,
+    over_since: Option<Instant>,
+}
+
+impl Watcher {
+    pub(super) fn attach(init: i32, limits: &Limits, verdict: Verdict) -> io::Result<Self> {
+        let pid = Pid::from_raw(init).ok_or(io::ErrorKind::InvalidInput)?;
+        let scratch = File::open(format!("/proc/{init}/root/tmp"))?;
+        let watched = Arc::new(Watched {
+            init: pidfd_open(pid, PidfdFlags::empty())?,
+            proc: File::open(format!("/proc/{init}/root/proc"))?,
+            scratch_at_start: used_bytes(&scratch)?,
+            scratch,
+            limits: *limits,
+            verdict,
+            history: Mutex::default(),
+        });
+        if !matches!(&watched.members()[..], [gate] if gate.bytes > 0) {
+            return Err(io::Error::other("its processes are not visible"));
+        }
+        let (stop, stopped) = sync_channel(0);
+        let shared = Arc::clone(&watched);
+        std::thread::Builder::new().name("sandbox".into()).spawn(move || {
+            while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                shared.measure();
+                if shared.verdict.get().is_some() {
+                    return shared.kill();
+                }
+            }
+        })?;
+        Ok(Self { watched, _stop: stop })
+    }
+
+    pub(crate) fn measure(&self) {
+        self.watched.measure();
+    }
+
+    pub(crate) fn peak(&self) -> Usage {
+        self.watched.history().peak
+    }
+}
+
+impl Drop for Watcher {
+    fn drop(&mut self) {
+        self.watched.kill();
+        wait_until(KILL_TIME, || self.watched.members().is_empty());
+    }
+}
+
+impl Watched {
+    fn kill(&self) {
+        let _ = pidfd_send_signal(&self.init, Signal::KILL);
+    }
+
+    fn history(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn proc(&self) -> PathBuf {
+        format!("/proc/self/fd/{}", self.proc.as_raw_fd()).into()
+    }
+
+    /// Every process except the init.
+    fn members(&self) -> Vec<Member> {
+        let is_member = |entry: &fs::DirEntry| {
+            entry.file_name().to_str().and_then(|pid| pid.parse::<u32>().ok()) > Some(1)
+        };
+        let entries = fs::read_dir(self.proc()).into_iter().flatten().flatten();
+        entries.filter(is_member).filter_map(|entry| Member::read(&entry.path())).collect()
+    }
+
+    fn measure(&self) {
+        let Limits { memory_bytes, processes, scratch_bytes, .. } = self.limits;
+        let mut members = self.members();
+        let sockets = field(&text(&self.proc().join("1/net/sockstat")), "sockets: used");
+        let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
+        let total = |members: &[Member]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
+        if total(&members) > memory_bytes && members.len() > 1 {
+            members.iter_mut().for_each(Member::divide_shared_pages);
+        }
+        let largest = members.iter().map(|member| member.bytes).max().unwrap_or(0);
+        let now = Usage {
+            memory_bytes: total(&members),
+            processes: members.iter().map(|member| member.threads).sum(),
+            scratch_bytes: used_bytes(&self.scratch)
+                .map_or(0, |used| used.saturating_sub(self.scratch_at_start)),
+        };
+        let certain = (now.memory_bytes - largest).max(largest + buffers);
+        let memory = self.history().record(now, certain, memory_bytes);
+        let (reason, limit) = if now.processes > processes {
+            (Reason::Processes, format!("{processes} processes and threads"))
+        } else if memory > memory_bytes {
+            (Reason::Memory, format!("{} of memory", show_bytes(memory_bytes)))
+        } else if now.scratch_bytes > scratch_bytes {
+            (Reason::Scratch, format!("{} of scratch space", show_bytes(scratch_bytes)))
+        } else {
+            return;
+        };
+        self.verdict.report(Failure::new(reason, format!("it exceeded the limit of {limit}")));
+        self.kill();
+    }
+}
+
+impl History {
+    /// Returns the memory to charge. `certain` is the use if one process was counted twice.
+    fn record(&mut self, now: Usage, certain: u64, limit: u64) -> u64 {
+        let is_over = now.memory_bytes > limit;
+        self.over_since = is_over.then(|| self.over_since.unwrap_or_else(Instant::now));
+        let is_recent = self.over_since.is_some_and(|since| since.elapsed() < SPAWN_TIME);
+        let memory = if is_recent && certain <= limit { certain } else { now.memory_bytes };
+        self.peak = Usage {
+            memory_bytes: self.peak.memory_bytes.max(memory),
+            processes: self.peak.processes.max(now.processes),
+            scratch_bytes: self.peak.scratch_bytes.max(now.scratch_bytes),
+        };
+        memory
+    }
+}
+
+/// A process in the sandbox.
+struct Member {
+    /// The `/proc` directory of one of its living threads.
+    dir: PathBuf,
+    threads: u32,
+    /// Anonymous memory, swap and page tables.
+    bytes: u64,
+    /// The part of it that a fork does not share.
+    unshared_bytes: u64,
+}
+
+impl Member {
+    fn read(dir: &Path) -> Option<Self> {
+        let first = Self::of_thread(dir.to_owned())?;
+        if first.bytes > 0 || first.threads == 1 {
+            return Some(first);
+        }
+        // The main thread has ended, and only the others show the memory.
+        let threads = fs::read_dir(dir.join("task")).into_iter().flatten().flatten();
+        let mut threads = threads.filter_map(|thread| Self::of_thread(thread.path()));
+        threads.find(|thread| thread.bytes > 0).or(Some(first))
+    }
+
+    fn of_thread(dir: PathBuf) -> Option<Self> {
+        let status = text(&dir.join("status"));
+        let bytes = |name| field(&status, name).unwrap_or(0) << 10;
+        Some(Self {
+            dir,
+            threads: field(&status, "Threads:")?.try_into().ok()?,
+            bytes: bytes("RssAnon:") + bytes("VmSwap:") + bytes("VmPTE:") + bytes("HugetlbPages:"),
+            unshared_bytes: bytes("VmPTE:") + bytes("HugetlbPages:"),
+        })
+    }
+
+    /// Counts pages that are shared after a fork once in all. This is slow, and may be refused.
+    fn divide_shared_pages(&mut self) {
+        let sums = text(&self.dir.join("smaps_rollup"));
+        if let Some((resident, swapped)) = field(&sums, "Pss_Anon:").zip(field(&sums, "SwapPss:")) {
+            self.bytes = ((resident + swapped) << 10) + self.unshared_bytes;
+        } else if let Some(again) = Self::of_thread(self.dir.clone()) {
+            self.bytes = again.bytes;
+        }
+    }
+}
+
+/// Empty if the process has ended. A process chooses its name, which need not be UTF-8.
+fn text(path: &Path) -> String {
+    String::from_utf8_lossy(&fs::read(path).unwrap_or_default()).into_owned()
+}
+
+fn field(text: &str, name: &str) -> Option<u64> {
+    text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
+}
+
+fn used_bytes(dir: &File) -> io::Result<u64> {
+    let usage = rustix::fs::fstatvfs(dir)?;
+    let blocks = usage.f_blocks.saturating_sub(usage.f_bfree);
+    Ok(blocks * usage.f_frsize + usage.f_files.saturating_sub(usage.f_ffree) * INODE_BYTES)
+}

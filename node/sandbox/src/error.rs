@@ -1,0 +1,118 @@
+//! Why a submission gave no answers, and who is to blame.
+
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_worker::printable;
+
+/// Characters kept of any text that comes from a runner.
+pub(crate) const QUOTE_CHARS_MAX: usize = 200;
+
+/// What a submission did wrong.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reason {
+    /// The runner ended or refused before it had answered `hello`.
+    LoadFailed,
+    /// The runner ended later.
+    Crashed,
+    /// It exceeded the time limit.
+    Timeout,
+    /// It exceeded the memory limit.
+    Memory,
+    /// It exceeded the limit on processes and threads.
+    Processes,
+    /// It exceeded the scratch space.
+    Scratch,
+    /// It printed too much.
+    Output,
+}
+
+impl Reason {
+    /// A stable name.
+    pub const fn code(self) -> &'static str {
+        match self {
+            Self::LoadFailed => "load_failed",
+            Self::Crashed => "crashed",
+            Self::Timeout => "timeout",
+            Self::Memory => "memory",
+            Self::Processes => "processes",
+            Self::Scratch => "scratch",
+            Self::Output => "output",
+        }
+    }
+
+    /// The kernel refuses a request that is far over a limit, and the runner may die of that before
+    /// it is measured. Its last words then tell which limit it was.
+    pub(crate) fn refined_by(self, last_words: &str) -> Self {
+        const SIGNS: [(&str, Reason); 7] = [
+            ("MemoryError", Reason::Memory),
+            ("bad_alloc", Reason::Memory),
+            ("Cannot allocate memory", Reason::Memory),
+            ("can't start new thread", Reason::Processes),
+            ("Cannot fork", Reason::Processes),
+            ("Resource temporarily unavailable", Reason::Processes),
+            ("No space left on device", Reason::Scratch),
+        ];
+        SIGNS.iter().find(|(sign, _)| last_words.contains(sign)).map_or(self, |(_, reason)| *reason)
+    }
+}
+
+/// The submission is at fault.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+#[non_exhaustive]
+pub struct Failure {
+    /// The kind of fault.
+    pub reason: Reason,
+    /// One printable line for the author, of at most 600 characters. It quotes the runner.
+    pub message: String,
+}
+
+impl Failure {
+    pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
+        Self { reason, message: message.into() }
+    }
+}
+
+/// This machine cannot run submissions, whichever they are.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum MachineFault {
+    /// There is no working sandbox.
+    #[error("the sandbox does not work: {0}")]
+    Sandbox(String),
+    /// The runner is not set, is missing, or fails even without a submission.
+    #[error("the runner does not work: {0}")]
+    Runner(String),
+    /// The submission, a task or an answer could not be read or stored.
+    #[error("the evaluation cannot use its files: {0}")]
+    Io(String),
+}
+
+impl Diagnose for MachineFault {
+    fn code(&self) -> Code {
+        match self {
+            Self::Sandbox(_) => Code::SANDBOX,
+            Self::Runner(_) => Code::RUNNER,
+            Self::Io(_) => Code::EVALUATION_FILES,
+        }
+    }
+
+    fn fault(&self) -> Fault {
+        Fault::Environment
+    }
+}
+
+/// Why an instance did not start.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The submission is at fault.
+    #[error(transparent)]
+    Submission(#[from] Failure),
+    /// This machine is at fault.
+    #[error(transparent)]
+    Machine(#[from] MachineFault),
+}
+
+pub(crate) fn quote(text: impl AsRef<[u8]>) -> String {
+    printable(text.as_ref(), QUOTE_CHARS_MAX)
+}

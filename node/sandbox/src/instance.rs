@@ -1,0 +1,253 @@
+//! The worker protocol towards a hostile runner: one call at a time, and no restarts.
+
+use std::time::Duration;
+
+use ganglion_worker::protocol::{
+    ANY_TASK, Forward, ForwardReply, Hello, PROTOCOL, RpcError, read_reply,
+};
+use ganglion_worker::{Role, WorkerInfo};
+use serde::Serialize;
+use serde_json::value::RawValue;
+use tokio::time::{Instant, timeout_at};
+
+use crate::error::{Failure, Reason, quote};
+use crate::process::Process;
+use crate::spec::{Limits, Subnet, Usage};
+
+/// The result of one task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Answer {
+    /// JSON within the subnet's limit, or a short printable reason why there is none.
+    pub output: Result<Vec<u8>, String>,
+    /// Time from the call to the reply.
+    pub latency: Duration,
+}
+
+/// A runner that has loaded its submission. Dropping it kills all its processes, and blocks until
+/// they are gone.
+#[derive(Debug)]
+pub struct Instance {
+    process: Process,
+    subnet: Subnet,
+    limits: Limits,
+    /// Id of the latest call; `hello` is the first.
+    id: u64,
+    /// When the unanswered call exceeds the time limit.
+    due: Option<Instant>,
+}
+
+#[derive(Serialize)]
+struct Request<T> {
+    jsonrpc: &'static str,
+    id: u64,
+    method: &'static str,
+    params: T,
+}
+
+type Reply = Result<Box<RawValue>, String>;
+
+impl Instance {
+    pub(crate) fn new(process: Process, limits: &Limits, subnet: &Subnet) -> Self {
+        Self { process, subnet: subnet.clone(), limits: *limits, id: 0, due: None }
+    }
+
+    /// Waits until the runner has loaded.
+    pub(crate) async fn hello(&mut self) -> Result<(), Failure> {
+        let Subnet { id, task, params, payloads } = self.subnet.clone();
+        let hello = Hello {
+            protocol: PROTOCOL,
+            role: Role::Miner,
+            subnet: id,
+            task: if task.is_empty() { ANY_TASK.to_owned() } else { task.clone() },
+            dir: None,
+            hotkey: None,
+            params,
+            max_input_bytes: Some(payloads.input),
+            max_output_bytes: Some(payloads.output),
+            max_line_bytes: Some(payloads.line()),
+        };
+        self.send("hello", hello, Instant::now() + self.limits.time);
+        let info = self.receive().await?.and_then(|info| {
+            serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
+        });
+        let why = match info {
+            Ok(info) if task.is_empty() || info.tasks.contains(&task) => {
+                let named = info.tasks.into_iter().next().filter(|_| task.is_empty());
+                self.subnet.task = named.unwrap_or(task);
+                return self.measure();
+            }
+            Ok(_) => format!("the runner does not serve the task {}", quote(task)),
+            Err(why) => why,
+        };
+        let reason = Reason::LoadFailed.refined_by(&why);
+        Err(self.fail(Failure::new(reason, format!("it failed to load: {why}"))))
+    }
+
+    /// Answers one task. If `deadline` passes, the answer says so and the instance lives on: the next
+    /// call first waits for the abandoned one. Cancel safe in the same way.
+    ///
+    /// # Errors
+    /// If the runner has ended or exceeded a limit. Every later call fails too.
+    pub async fn forward(&mut self, input: Vec<u8>, deadline: Instant) -> Result<Answer, Failure> {
+        let began = Instant::now();
+        let call = async {
+            if self.due.is_some() {
+                let _abandoned = self.receive().await?;
+            }
+            self.process.pipes.noise.reset();
+            self.ask(input, deadline, Instant::now() + self.limits.time).await
+        };
+        let late = || Answer { output: Err("no answer in time".into()), latency: began.elapsed() };
+        timeout_at(deadline, call).await.unwrap_or_else(|_| Ok(late()))
+    }
+
+    /// Tells the runner `deadline`, and fails it at `due`.
+    pub(crate) async fn ask(
+        &mut self,
+        input: Vec<u8>,
+        deadline: Instant,
+        due: Instant,
+    ) -> Result<Answer, Failure> {
+        if let Some(failure) = self.failure() {
+            return Err(failure);
+        }
+        let began = Instant::now();
+        let input = match one_line(input, self.subnet.payloads.input) {
+            Ok(input) => input,
+            Err(why) => return Ok(Answer { output: Err(why), latency: Duration::ZERO }),
+        };
+        let left = deadline.min(due).saturating_duration_since(began).as_millis();
+        let deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
+        let task = self.subnet.task.clone();
+        self.send("forward", Forward { task, input, caller: None, deadline_ms }, due);
+        let reply = self.receive().await?;
+        let latency = began.elapsed();
+        let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
+        if output.is_err() {
+            // The error may come from running into a limit.
+            self.measure()?;
+        }
+        Ok(Answer { output, latency })
+    }
+
+    /// Why the instance is no longer usable, if that is known yet.
+    pub fn failure(&self) -> Option<Failure> {
+        self.process.pipes.noise.verdict.get().map(|failure| self.with_last_line(failure))
+    }
+
+    /// The most that it has used so far; `None` in the operator's own sandbox.
+    pub fn usage(&self) -> Option<Usage> {
+        self.process.watcher.as_ref().map(|watcher| watcher.peak())
+    }
+
+    /// Kills all its processes, and returns when they are gone.
+    pub async fn stop(self) {
+        self.process.stop().await;
+    }
+
+    /// Compares its use with the limits now.
+    pub(crate) fn measure(&self) -> Result<(), Failure> {
+        if let Some(watcher) = &self.process.watcher {
+            watcher.measure();
+        }
+        self.failure().map_or(Ok(()), Err)
+    }
+
+    fn send(&mut self, method: &'static str, params: impl Serialize, due: Instant) {
+        self.id += 1;
+        self.due = Some(due);
+        let request = Request { jsonrpc: "2.0", id: self.id, method, params };
+        self.process.pipes.send(serde_json::to_vec(&request).unwrap_or_default());
+    }
+
+    /// The reply to the latest call. Cancel safe.
+    async fn receive(&mut self) -> Result<Reply, Failure> {
+        let verdict = self.process.pipes.noise.verdict.clone();
+        let due = self.due.unwrap_or_else(Instant::now);
+        let when = if self.id == 1 { "while loading" } else { "while answering" };
+        let outcome = tokio::select! {
+            biased;
+            failure = verdict.reached() => Err(failure),
+            reply = self.next_reply() => Ok(reply),
+            () = tokio::time::sleep_until(due) => {
+                let message = format!("it exceeded the time limit of {:?} {when}", self.limits.time);
+                Err(Failure::new(Reason::Timeout, message))
+            }
+        };
+        let failure = match outcome {
+            Ok(Some(reply)) => {
+                self.due = None;
+                return Ok(reply);
+            }
+            Ok(None) => match verdict.get() {
+                Some(failure) => failure,
+                None => {
+                    let how = self.process.exit().await;
+                    let reason = if self.id == 1 { Reason::LoadFailed } else { Reason::Crashed };
+                    let last_line = self.process.pipes.noise.last_line().unwrap_or_default();
+                    Failure::new(reason.refined_by(&last_line), format!("{how} {when}"))
+                }
+            },
+            Err(failure) => failure,
+        };
+        Err(self.fail(failure))
+    }
+
+    async fn next_reply(&mut self) -> Option<Reply> {
+        let pipes = &mut self.process.pipes;
+        loop {
+            let line = pipes.next_line(self.subnet.payloads.line()).await?;
+            // Inputs would pile up here if a runner could answer without reading them.
+            if pipes.is_flushed() {
+                if line.bytes > line.kept.len() && line.kept.starts_with(b"{") {
+                    return Some(Err(too_long("answer", line.bytes, self.subnet.payloads.output)));
+                }
+                if let Some((_, reply)) = read_reply(&line.kept).filter(|(id, _)| *id == self.id) {
+                    return Some(reply.map_err(|RpcError { message, .. }| quote(message)));
+                }
+            }
+            // A short line costs more to handle than its bytes do.
+            if !pipes.noise.add(line.bytes.max(64)) {
+                return None;
+            }
+        }
+    }
+
+    /// Records a failure, unless an exceeded limit explains it.
+    fn fail(&self, failure: Failure) -> Failure {
+        let _ = self.measure();
+        self.with_last_line(self.process.pipes.noise.verdict.report(failure))
+    }
+
+    fn with_last_line(&self, mut failure: Failure) -> Failure {
+        let last_line = self.process.pipes.noise.last_line();
+        if let Some(line) = last_line.filter(|line| !failure.message.contains(line)) {
+            failure.message = format!("{}; its last line: {line}", failure.message);
+        }
+        failure
+    }
+}
+
+fn too_long(what: &str, bytes: usize, bytes_max: usize) -> String {
+    format!("the {what} has {bytes} bytes, the limit is {bytes_max}")
+}
+
+fn one_line(input: Vec<u8>, bytes_max: usize) -> Result<Box<RawValue>, String> {
+    if input.len() > bytes_max {
+        return Err(too_long("input", input.len(), bytes_max));
+    }
+    let not_json = |_| "the input is not JSON".to_owned();
+    let input: &RawValue = serde_json::from_slice(&input).map_err(not_json)?;
+    // Valid JSON has line breaks only between tokens.
+    RawValue::from_string(input.get().replace(['\n', '\r'], " ")).map_err(not_json)
+}
+
+fn output(reply: &RawValue, bytes_max: usize) -> Result<Vec<u8>, String> {
+    let reply: ForwardReply = serde_json::from_str(reply.get())
+        .map_err(|error| format!("the reply is malformed: {}", quote(error.to_string())))?;
+    match reply.output.get().as_bytes() {
+        output if output.len() > bytes_max => Err(too_long("answer", output.len(), bytes_max)),
+        output => Ok(output.to_vec()),
+    }
+}

@@ -1,0 +1,209 @@
+//! A runner's standard streams, with bounds on what it may print.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ganglion_base::units::show_bytes;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+
+use crate::error::{Failure, Reason, quote};
+
+/// Bytes that a runner may print besides its answers, and by which a line may exceed its limit.
+const NOISE_BYTES_MAX: u64 = 16 << 20;
+const TAIL_BYTES: usize = 4_096;
+const READ_BYTES: usize = 64 * 1024;
+/// Longest wait for the rest of standard error once the runner has ended.
+const DRAIN_TIME: Duration = Duration::from_secs(1);
+
+/// The first failure of a runner, which any of its observers may report.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Verdict(watch::Sender<Option<Failure>>);
+
+impl Verdict {
+    /// Returns the failure that stands.
+    pub(crate) fn report(&self, mut failure: Failure) -> Failure {
+        self.0.send_modify(|first| failure = first.get_or_insert(failure.clone()).clone());
+        failure
+    }
+
+    pub(crate) fn get(&self) -> Option<Failure> {
+        self.0.borrow().clone()
+    }
+
+    pub(crate) async fn reached(&self) -> Failure {
+        let mut changes = self.0.subscribe();
+        loop {
+            if let Some(failure) = self.get() {
+                return failure;
+            }
+            let _ = changes.changed().await;
+        }
+    }
+}
+
+/// Output that is not an answer.
+#[derive(Debug, Default)]
+pub(crate) struct Noise {
+    bytes: AtomicU64,
+    /// The end of standard error.
+    tail: Mutex<Vec<u8>>,
+    pub(crate) verdict: Verdict,
+}
+
+impl Noise {
+    /// Returns whether the runner is still within its allowance.
+    pub(crate) fn add(&self, bytes: usize) -> bool {
+        let before = self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
+        let is_allowed = before + bytes as u64 <= NOISE_BYTES_MAX;
+        if !is_allowed {
+            self.verdict.report(too_much());
+        }
+        is_allowed
+    }
+
+    pub(crate) fn reset(&self) {
+        self.bytes.store(0, Ordering::Relaxed);
+    }
+
+    fn tail(&self) -> MutexGuard<'_, Vec<u8>> {
+        self.tail.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The last line of standard error, printable.
+    pub(crate) fn last_line(&self) -> Option<String> {
+        let tail = self.tail();
+        let line = tail.trim_ascii_end().rsplit(|byte| b"\r\n".contains(byte)).next()?;
+        Some(quote(line)).filter(|line| !line.is_empty())
+    }
+
+    async fn collect(self: Arc<Self>, mut stderr: ChildStderr) {
+        let mut buffer = vec![0; READ_BYTES];
+        while let Ok(read @ 1..) = stderr.read(&mut buffer).await {
+            let mut tail = self.tail();
+            tail.extend(&buffer[read.saturating_sub(TAIL_BYTES)..read]);
+            let excess = tail.len().saturating_sub(TAIL_BYTES);
+            tail.drain(..excess);
+            if !self.add(read) {
+                return;
+            }
+        }
+    }
+}
+
+fn too_much() -> Failure {
+    let limit = show_bytes(NOISE_BYTES_MAX);
+    Failure::new(Reason::Output, format!("it printed more than {limit} besides its answers"))
+}
+
+/// One line of standard output.
+#[derive(Debug, Default)]
+pub(crate) struct Line {
+    /// Its beginning, up to the limit.
+    pub(crate) kept: Vec<u8>,
+    /// Its whole length.
+    pub(crate) bytes: usize,
+}
+
+#[derive(Debug)]
+pub(crate) struct Pipes {
+    stdin: Option<ChildStdin>,
+    stdout: BufReader<ChildStdout>,
+    stderr: JoinHandle<()>,
+    /// Queued input, and how much of it the pipe has taken.
+    input: Vec<u8>,
+    written: usize,
+    line: Line,
+    pub(crate) noise: Arc<Noise>,
+}
+
+impl Pipes {
+    pub(crate) fn take(child: &mut Child) -> Option<Self> {
+        let (stdin, stdout, stderr) =
+            (child.stdin.take()?, child.stdout.take()?, child.stderr.take()?);
+        // Lets a runner under another user open /dev/stderr and the like.
+        #[cfg(target_os = "linux")]
+        for pipe in [std::os::fd::AsFd::as_fd(&stdout), std::os::fd::AsFd::as_fd(&stderr)] {
+            let _ = rustix::fs::fchmod(pipe, rustix::fs::Mode::from_raw_mode(0o622));
+        }
+        let noise = Arc::new(Noise::default());
+        Some(Self {
+            stdin: Some(stdin),
+            stdout: BufReader::with_capacity(READ_BYTES, stdout),
+            stderr: tokio::spawn(Arc::clone(&noise).collect(stderr)),
+            input: Vec::new(),
+            written: 0,
+            line: Line::default(),
+            noise,
+        })
+    }
+
+    /// Queues a line, which is written during [`Self::next_line`].
+    pub(crate) fn send(&mut self, line: Vec<u8>) {
+        if self.input.is_empty() {
+            self.input = line;
+        } else {
+            self.input.extend(line);
+        }
+        self.input.push(b'\n');
+    }
+
+    /// Whether the pipe has taken all input.
+    pub(crate) fn is_flushed(&self) -> bool {
+        self.input.is_empty()
+    }
+
+    /// The next line, or `None` if there will be none. Cancel safe.
+    pub(crate) async fn next_line(&mut self, bytes_max: usize) -> Option<Line> {
+        loop {
+            // Buffered lines would otherwise keep timers and other tasks waiting.
+            tokio::task::coop::consume_budget().await;
+            let stdin = self.stdin.as_mut()?;
+            let read = tokio::select! {
+                biased;
+                written = stdin.write(&self.input[self.written..]), if !self.input.is_empty() => {
+                    // A closed pipe takes everything; the end of the output or the time limit follows.
+                    self.written = written.map_or(self.input.len(), |bytes| self.written + bytes);
+                    if self.written == self.input.len() {
+                        (self.input, self.written) = (Vec::new(), 0);
+                    }
+                    continue;
+                }
+                read = self.stdout.fill_buf() => read.ok().filter(|read| !read.is_empty())?,
+            };
+            let end = read.iter().position(|byte| *byte == b'\n');
+            let length = end.unwrap_or(read.len());
+            let room = bytes_max.saturating_sub(self.line.kept.len());
+            self.line.kept.extend(&read[..length.min(room)]);
+            self.line.bytes += length;
+            self.stdout.consume(length + usize::from(end.is_some()));
+            if self.line.bytes.saturating_sub(bytes_max) as u64 > NOISE_BYTES_MAX {
+                self.noise.verdict.report(too_much());
+                return None;
+            }
+            if end.is_some() {
+                return Some(std::mem::take(&mut self.line));
+            }
+        }
+    }
+
+    pub(crate) fn close_stdin(&mut self) {
+        self.stdin = None;
+    }
+
+    /// Waits for the end of standard error.
+    pub(crate) async fn drain(&mut self) {
+        if !self.stderr.is_finished() {
+            let _ = tokio::time::timeout(DRAIN_TIME, &mut self.stderr).await;
+        }
+    }
+}
+
+impl Drop for Pipes {
+    fn drop(&mut self) {
+        self.stderr.abort();
+    }
+}

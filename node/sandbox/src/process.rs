@@ -1,0 +1,156 @@
+//! A sandbox's process, which ends with everything in it when it is dropped.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+
+use ganglion_worker::Group;
+use tokio::process::{Child, Command};
+
+use crate::bubblewrap::Watcher;
+use crate::error::MachineFault;
+use crate::pipes::Pipes;
+use crate::spec::{Limits, Settings};
+
+/// Time that the operator's sandbox command gets to clean up, and any sandbox to report its exit.
+const EXIT_TIME: Duration = Duration::from_secs(2);
+/// What the operator's sandbox command inherits.
+const INHERITED: [&str; 4] = ["PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST"];
+/// Results and the number of threads must not depend on the validator's cores.
+const SINGLE_THREADED: [&str; 6] = [
+    "OMP_NUM_THREADS",
+    "OPENBLAS_NUM_THREADS",
+    "MKL_NUM_THREADS",
+    "NUMEXPR_NUM_THREADS",
+    "RAYON_NUM_THREADS",
+    "GOMAXPROCS",
+];
+
+/// Variables that every runner gets.
+pub(crate) fn environment() -> impl Iterator<Item = (&'static str, &'static str)> {
+    let fixed = [
+        ("GANGLION_WORKER_PROTOCOL", "1"),
+        ("LANG", "C.UTF-8"),
+        ("PYTHONDONTWRITEBYTECODE", "1"),
+        ("PYTHONHASHSEED", "0"),
+        ("TOKENIZERS_PARALLELISM", "false"),
+    ];
+    SINGLE_THREADED.into_iter().map(|name| (name, "1")).chain(fixed)
+}
+
+/// An unpacked submission.
+#[derive(Debug)]
+pub(crate) struct Submission {
+    pub(crate) dir: PathBuf,
+    only_file: Option<PathBuf>,
+}
+
+impl Submission {
+    pub(crate) fn open(dir: &Path) -> Result<Self, MachineFault> {
+        let open = || {
+            let entries: Vec<_> = dir.read_dir()?.take(2).collect::<io::Result<_>>()?;
+            let only_file = match &entries[..] {
+                [only] if only.file_type()?.is_file() => Some(only.file_name().into()),
+                _ => None,
+            };
+            io::Result::Ok(Self { dir: dir.canonicalize()?, only_file })
+        };
+        open().map_err(|error| MachineFault::Io(format!("{}: {error}", dir.display())))
+    }
+
+    /// The value of `GANGLION_SUBMISSION` if the directory appears as `dir`.
+    pub(crate) fn path_below(&self, dir: &Path) -> PathBuf {
+        self.only_file.as_ref().map_or_else(|| dir.to_owned(), |name| dir.join(name))
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Process {
+    /// Present with bubblewrap. First, so that the sandbox is emptied before its parents are killed.
+    pub(crate) watcher: Option<Watcher>,
+    _group: Group,
+    child: Child,
+    pub(crate) pipes: Pipes,
+    /// Whether it is asked to exit before it is killed.
+    is_asked_first: bool,
+}
+
+impl Process {
+    pub(crate) fn spawn(command: &mut Command) -> Result<Self, MachineFault> {
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let program = command.as_std().get_program().display().to_string();
+        let failed = |why: &dyn ToString| {
+            MachineFault::Sandbox(format!("cannot start {program}: {}", why.to_string()))
+        };
+        let (group, mut child) = Group::spawn(command).map_err(|error| failed(&error))?;
+        let pipes = Pipes::take(&mut child).ok_or_else(|| failed(&"it has no pipes"))?;
+        Ok(Self { watcher: None, _group: group, child, pipes, is_asked_first: false })
+    }
+
+    /// Starts the runner through the setting `sandbox_command`.
+    pub(crate) fn spawn_custom(
+        settings: &Settings,
+        submission: Option<&Submission>,
+        limits: &Limits,
+    ) -> Result<Self, MachineFault> {
+        let words = [&settings.sandbox_command[..], &settings.runner].concat();
+        let dir = submission.map(|submission| submission.dir.clone());
+        let path = submission.map(|submission| submission.path_below(&submission.dir));
+        let mut command = Command::new(&words[0]);
+        command
+            .args(&words[1..])
+            .env_clear()
+            .envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
+            .envs(environment())
+            .env("GANGLION_SUBMISSION", path.unwrap_or_default())
+            .env("GANGLION_SUBMISSION_DIR", dir.unwrap_or_default())
+            .env("GANGLION_LIMIT_MEMORY", limits.memory_bytes.to_string())
+            .env("GANGLION_LIMIT_PROCESSES", limits.processes.to_string())
+            .env("GANGLION_LIMIT_SCRATCH", limits.scratch_bytes.to_string());
+        let mut process = Self::spawn(&mut command)?;
+        process.is_asked_first = true;
+        Ok(process)
+    }
+
+    /// How the process ended, once its output has.
+    pub(crate) async fn exit(&mut self) -> String {
+        let status = tokio::time::timeout(EXIT_TIME, self.child.wait()).await;
+        self.pipes.drain().await;
+        match status.ok().and_then(Result::ok).map(|status| status.code()) {
+            Some(Some(code @ 129..=192)) => format!("it was killed by signal {}", code - 128),
+            Some(Some(code)) => format!("it exited with code {code}"),
+            Some(None) => "it was killed".to_owned(),
+            None => "it closed its output".to_owned(),
+        }
+    }
+
+    /// Like dropping it, without blocking the caller's thread.
+    pub(crate) async fn stop(self) {
+        let _ = tokio::task::spawn_blocking(move || drop(self)).await;
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        if !self.is_asked_first {
+            return;
+        }
+        // A container is not a descendant of its client, so only the command itself can end it.
+        self.pipes.close_stdin();
+        #[cfg(unix)]
+        if let Some(pid) = self.child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32))
+        {
+            let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
+        }
+        wait_until(EXIT_TIME, || !matches!(self.child.try_wait(), Ok(None)));
+    }
+}
+
+/// Blocks until a condition holds or the time is up.
+pub(crate) fn wait_until(limit: Duration, mut holds: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !holds() && began.elapsed() < limit {
+        std::thread::park_timeout(Duration::from_millis(2));
+    }
+}

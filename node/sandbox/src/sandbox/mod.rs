@@ -1,0 +1,174 @@
+//! Starts runners, evaluates submissions, and decides who is to blame for a failure.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::bubblewrap::Bubblewrap;
+use crate::error::{Error, Failure, MachineFault};
+use crate::instance::{Answer, Instance};
+use crate::process::{Process, Submission};
+use crate::spec::{Limits, Settings, Subnet, Usage};
+
+/// The tasks of an evaluation. Time spent in these methods does not count against the submission.
+pub trait Batch: Send {
+    /// The next task's input as JSON, or `None` after the last.
+    fn next_input(&mut self) -> impl Future<Output = io::Result<Option<Vec<u8>>>> + Send;
+
+    /// Takes the answer to the latest input.
+    fn answered(&mut self, answer: Answer) -> impl Future<Output = io::Result<()>> + Send;
+}
+
+/// What became of a submission.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Evaluation {
+    /// If present, the submission scores 0 and the answers that it gave do not count.
+    pub failure: Option<Failure>,
+    /// Tasks that got an output.
+    pub answered: u32,
+    /// Tasks that got an error or an oversized answer instead.
+    pub unanswered: u32,
+    /// The reason for the first of those; short and printable.
+    pub first_error: Option<String>,
+    /// Time until the runner had loaded, or failed to.
+    pub load_time: Duration,
+    /// Time counted against the limit, including the loading.
+    pub time: Duration,
+    /// Peak use; `None` in the operator's own sandbox.
+    pub usage: Option<Usage>,
+}
+
+/// Runs submissions. Clones are cheap, and every run has its own limits.
+#[derive(Clone, Debug)]
+pub struct Sandbox {
+    settings: Arc<Settings>,
+    bubblewrap: Arc<Bubblewrap>,
+}
+
+impl Sandbox {
+    /// Checks nothing; see [`Self::check`].
+    pub fn new(settings: Settings) -> Self {
+        Self { settings: Arc::new(settings), bubblewrap: Arc::default() }
+    }
+
+    /// Starts the runner without a submission, and waits for its reply to `hello`.
+    ///
+    /// # Errors
+    /// If the sandbox or the runner does not work here, or not within these limits.
+    pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
+        let mut instance = self.spawn(None, limits, subnet).await?;
+        let greeted = instance.hello().await;
+        instance.stop().await;
+        greeted.map_err(|failure| {
+            self.bubblewrap.forget_runner();
+            MachineFault::Runner(format!("even without a submission, {failure}"))
+        })
+    }
+
+    /// Loads the submission that was unpacked into `dir`, and keeps it running.
+    ///
+    /// # Errors
+    /// If it does not load, for its own fault or this machine's.
+    pub async fn start(
+        &self,
+        dir: &Path,
+        limits: &Limits,
+        subnet: &Subnet,
+    ) -> Result<Instance, Error> {
+        let mut instance = self.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
+        let Err(failure) = instance.hello().await else { return Ok(instance) };
+        instance.stop().await;
+        self.check(limits, subnet).await?;
+        Err(failure.into())
+    }
+
+    /// Loads the submission in `dir` into a fresh sandbox and gives it all tasks in order, under one
+    /// time limit. After a failure to load, [`Self::check`] runs too, so this can take twice the limit.
+    /// No process is left when the future completes or is dropped.
+    ///
+    /// # Errors
+    /// Only if this machine is at fault. The submission's fault is [`Evaluation::failure`].
+    pub async fn evaluate(
+        &self,
+        dir: &Path,
+        limits: &Limits,
+        subnet: &Subnet,
+        batch: &mut impl Batch,
+    ) -> Result<Evaluation, MachineFault> {
+        let mut instance = self.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
+        let began = Instant::now();
+        let failure = instance.hello().await.err();
+        let (is_loaded, time) = (failure.is_none(), began.elapsed());
+        let mut evaluation = Evaluation { failure, load_time: time, time, ..Evaluation::default() };
+        let asked = match is_loaded {
+            true => evaluation.ask_all(&mut instance, limits, batch).await,
+            false => Ok(()),
+        };
+        evaluation.usage = instance.usage();
+        instance.stop().await;
+        asked.map_err(|error| MachineFault::Io(error.to_string()))?;
+        if !is_loaded {
+            // The submission is dead by now, so it cannot make this fail.
+            self.check(limits, subnet).await?;
+        }
+        Ok(evaluation)
+    }
+
+    /// Fails only before the runner has started.
+    async fn spawn(
+        &self,
+        submission: Option<&Submission>,
+        limits: &Limits,
+        subnet: &Subnet,
+    ) -> Result<Instance, MachineFault> {
+        let settings = &self.settings;
+        if settings.runner.is_empty() {
+            return Err(MachineFault::Runner("runner_command is not set".into()));
+        }
+        let process = match settings.sandbox_command.is_empty() {
+            true => Box::pin(self.bubblewrap.spawn(settings, submission, limits)).await?,
+            false => Process::spawn_custom(settings, submission, limits)?,
+        };
+        Ok(Instance::new(process, limits, subnet))
+    }
+}
+
+impl Evaluation {
+    async fn ask_all(
+        &mut self,
+        instance: &mut Instance,
+        limits: &Limits,
+        batch: &mut impl Batch,
+    ) -> io::Result<()> {
+        while let Some(input) = batch.next_input().await? {
+            let began = Instant::now();
+            let due = began + limits.time.saturating_sub(self.time);
+            let answer = instance.ask(input, due, due).await;
+            self.time += began.elapsed();
+            let answer = match answer {
+                Ok(answer) => answer,
+                Err(failure) => {
+                    self.failure = Some(failure);
+                    return Ok(());
+                }
+            };
+            match &answer.output {
+                Ok(_) => self.answered += 1,
+                Err(why) => {
+                    self.unanswered += 1;
+                    self.first_error.get_or_insert_with(|| why.clone());
+                }
+            }
+            batch.answered(answer).await?;
+        }
+        self.failure = instance.measure().err();
+        Ok(())
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests;
