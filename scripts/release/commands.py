@@ -8,9 +8,12 @@ for sentences and paths. `fields` keeps only names and types. `$CHECKPOINT` and
 import re
 from typing import Any
 
-EPOCHS = 12
-SNAPSHOT_EPOCH = 8
+SNAPSHOT_EPOCH = 320
+# By this epoch the items up to the snapshot, old results and old witness entries are pruned.
+PRUNED_AT = 338
+EPOCHS = 364
 PASSWORD = "--password-file password"
+PROVE = f"epoch prove {EPOCHS} m --dir home/nodes/v --from-checkpoint {SNAPSHOT_EPOCH}"
 NEW_NODE = "init --manifest subnet.toml --hotkey v --node"
 SIGN = f"--node v --coldkey c {PASSWORD}"
 SMALL_TESTNET = "--validators 1 --miners 1 --epoch-length 2s --genesis-in 3s"
@@ -37,19 +40,23 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("values", "db verify --node m"),
         ("fields", "recover --node v --dry-run"),
         ("values", "snapshot list --node v"),
-        *[("values", f"epoch replay {n} --dir home/nodes/v") for n in range(1, EPOCHS + 1)],
+        ("values", f"epoch replay {SNAPSHOT_EPOCH + 1} --dir home/nodes/v"),
+        ("values", f"epoch replay {EPOCHS} --dir home/nodes/v"),
+        ("values", "api-key list --node v"),
         ("values", f"epoch export {EPOCHS} --dir home/nodes/v"),
         ("values", f"epoch diff {EPOCHS} --dir home/nodes/v --with epoch.json"),
-        ("values", f"epoch prove {EPOCHS} m --dir home/nodes/v"),
+        ("values", PROVE),
         ("values", "db export --node v --out again.archive"),
         ("values", f"snapshot export --node v --epoch {SNAPSHOT_EPOCH} --out again.snapshot"),
+        ("fields", "api-key create new --node v"),
+        ("fields", "api-key revoke new --node v"),
         ("fields", "keys history export --node v"),
         ("fields", "keys history reinstate --node v --yes"),
     ],
     "exports": [
-        ("values", "verify proof.json --genesis subnet.toml"),
+        ("values", "verify proof.json --checkpoint $CHECKPOINT"),
         ("fields", f"{NEW_NODE} archive"),
-        ("values", "db import --node archive v.archive"),
+        ("values", "db import --node archive v.archive --checkpoint $CHECKPOINT"),
         ("values", f"epoch replay {EPOCHS} --dir home/nodes/archive"),
         ("values", "keys history import --node archive v.history"),
         ("fields", f"{NEW_NODE} snapshot"),
@@ -71,7 +78,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
     "running": [
         ("values", f"epoch show {EPOCHS} --node v"),
         ("values", f"epoch show {EPOCHS} --explain --node v"),
-        ("values", f"epoch list --from 1 --limit {EPOCHS} --node v"),
+        ("values", f"epoch list --from {EPOCHS - 3} --limit 4 --node v"),
         ("values", f"weights --epoch {EPOCHS} --node v"),
         ("fields", "subnet parameters --node v"),
         ("fields", "subnet revisions --node v"),
@@ -79,6 +86,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", "anchor status --node v"),
         ("fields", "metagraph --node v"),
         ("fields", "peers --node v"),
+        ("fields", "rounds --node v"),
         ("fields", "wallet c --node v"),
         ("fields", "task submit --sample 1 --node v"),
         ("fields", f"stake 1 --hotkey v {SIGN} --dry-run"),

@@ -1,10 +1,15 @@
 """Public paths and Rust type syntax from rustdoc's JSON (format 57, Rust 1.95)."""
 
-from collections.abc import Mapping
+import json
+from collections.abc import Iterator, Mapping
+from pathlib import Path
 from typing import Any
 
 Json = dict[str, Any]
 
+# An item that has several paths is named by the first of these crates that exports it.
+PREFERRED = ["types", "consensus", "subnet", "storage", "persist", "p2p", "chain"]
+PREFERRED = [*(f"ganglion_{name}" for name in PREFERRED), "ganglion"]
 PRELUDE = {"Box", "Option", "Result", "String", "Vec", "Clone", "Copy", "Default", "Eq", "Ord"}
 PRELUDE |= {"PartialEq", "PartialOrd", "From", "TryFrom", "Into", "Send", "Sync", "Sized"}
 # Modules of the standard library whose items are not re-exported one level up.
@@ -30,44 +35,75 @@ def kind_of(tagged: Json) -> tuple[str, Any]:
 
 
 class Crate:
-    """One crate's items, and the public paths of each, shortest first."""
+    """One crate's items, and the public paths of each, preferred first."""
 
     def __init__(self, document: Json) -> None:
         self.index: Json = document["index"]
         self.definitions: Json = document["paths"]
         self.public: dict[int, list[str]] = {}
-        root = self.item(document["root"])
-        self.walk(root, root["name"])
-        for paths in self.public.values():
-            paths.sort(key=lambda path: (path.count("::"), path))
+        self.root = self.item(document["root"])
 
     def item(self, item_id: int) -> Json:
         item: Json = self.index[str(item_id)]
         return item
 
-    def walk(self, module: Json, prefix: str) -> None:
-        for item in map(self.item, module["inner"]["module"]["items"]):
-            use = item["inner"].get("use")
-            name, target_id = (use["name"], use["id"]) if use else (item["name"], item["id"])
-            target = self.index.get(str(target_id))
-            if use and use["is_glob"]:
-                self.walk(self.item(target_id), prefix)
-            elif name is not None:
-                self.public.setdefault(target_id, []).append(f"{prefix}::{name}")
-                if target and "module" in target["inner"]:
-                    self.walk(target, f"{prefix}::{name}")
+    def items(self) -> Iterator[tuple[str, Json]]:
+        """The public items that this crate defines, by preferred path."""
+        for item_id, paths in sorted(self.public.items(), key=lambda entry: entry[1]):
+            item = self.index.get(str(item_id))
+            if item is not None and item["crate_id"] == 0:
+                yield paths[0], item
 
 
 class Names:
-    """Maps the place where an item is defined to a path by which it can be used."""
+    """The crates of a release. Maps the place where an item is defined to a public path."""
 
-    def __init__(self, crates: list[Crate]) -> None:
+    def __init__(self, directory: Path) -> None:
+        files = sorted(directory.glob("ganglion*.json"))
+        self.crates = {file.stem: Crate(json.loads(file.read_text())) for file in files}
+        self.defined = {
+            (one["kind"], *one["path"]): (crate, int(item_id))
+            for crate in self.crates.values()
+            for item_id, one in crate.definitions.items()
+            if one["crate_id"] == 0
+        }
+        self.deprecated: set[str] = set()
+        for name, crate in self.crates.items():
+            self.walk(crate, crate.root, name)
         self.known: dict[tuple[str, ...], str] = {}
-        for crate in crates:
+        for crate in self.crates.values():
             for item_id, paths in crate.public.items():
+                paths.sort(key=self.rank)
                 definition = crate.definitions.get(str(item_id))
-                if definition:
+                if definition and definition["crate_id"] == 0:
                     self.known.setdefault(tuple(definition["path"]), paths[0])
+
+    def rank(self, path: str) -> tuple[bool, int, int, str]:
+        root = path.partition("::")[0]
+        order = PREFERRED.index(root) if root in PREFERRED else len(PREFERRED)
+        return path in self.deprecated, order, path.count("::"), path
+
+    def origin(self, crate: Crate, item_id: int) -> tuple[Crate, int]:
+        """Follows an id to the crate that defines the item, if that is one of ours."""
+        one = crate.definitions.get(str(item_id))
+        here = (crate, item_id)
+        return self.defined.get((one["kind"], *one["path"]), here) if one else here
+
+    def walk(self, crate: Crate, module: Json, prefix: str) -> None:
+        for item in map(crate.item, module["inner"]["module"]["items"]):
+            use = item["inner"].get("use")
+            name, target_id = (use["name"], use["id"]) if use else (item["name"], item["id"])
+            owner, target_id = self.origin(crate, target_id)
+            target = owner.index.get(str(target_id))
+            if use and use["is_glob"]:
+                self.walk(owner, owner.item(target_id), prefix)
+            elif name is not None:
+                path = f"{prefix}::{name}"
+                owner.public.setdefault(target_id, []).append(path)
+                if item["deprecation"] or prefix in self.deprecated:
+                    self.deprecated.add(path)
+                if target and "module" in target["inner"]:
+                    self.walk(owner, target, path)
 
     def of(self, definition: list[str]) -> str:
         crate, name = definition[0], definition[-1]

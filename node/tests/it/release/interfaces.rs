@@ -1,4 +1,4 @@
-//! Commands, flags, settings, metrics and workers of the release are still offered.
+//! Commands, flags, settings, metrics and workers of each release are still offered.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -9,8 +9,16 @@ use ganglion::metrics::table::{self, Label, Metric, Values};
 use serde_json::{Value, json};
 
 use super::compare::differences;
-use super::{Files, assert_none, recorded, replay, steps};
+use super::{FIRST, Files, RELEASES, Release, assert_none, step_differences, test_each_release};
 use crate::run::Ganglion;
+
+test_each_release!(
+    commands_keep_their_flags_variables_and_values,
+    settings_keep_their_names_and_variables,
+    defaults_error_codes_and_worker_checks_are_unchanged,
+    metrics_keep_their_kinds_and_labels,
+    built_in_workers_give_the_recorded_replies_to_a_released_node,
+);
 
 /// The flags that a help text defines, and all its other words.
 fn offered(help: &str) -> BTreeSet<&str> {
@@ -23,10 +31,9 @@ fn offered(help: &str) -> BTreeSet<&str> {
     words.chain(flags).collect()
 }
 
-#[test]
-fn commands_keep_their_flags_variables_and_values() {
+fn commands_keep_their_flags_variables_and_values(release: Release) {
     let home = Ganglion::new();
-    let commands = recorded("flags.json");
+    let commands = release.recorded("flags.json");
     let commands = commands.as_object().unwrap();
     assert!(commands.len() > 70);
     let mut missing = Vec::new();
@@ -39,23 +46,24 @@ fn commands_keep_their_flags_variables_and_values() {
     assert_none(&missing);
 }
 
-#[test]
-fn settings_keep_their_names_and_variables() {
+fn settings_keep_their_names_and_variables(release: Release) {
     let today: Value = SETTINGS.iter().map(|setting| (setting.field.key, setting.env)).collect();
-    assert_none(&differences("settings", &recorded("settings.json"), &today));
+    assert_none(&differences("settings", &release.recorded("settings.json"), &today));
 }
 
-#[test]
-fn defaults_error_codes_and_worker_checks_are_unchanged() {
-    replay("tools");
+fn defaults_error_codes_and_worker_checks_are_unchanged(release: Release) {
+    release.replay("tools");
 }
 
 #[test]
 fn the_testnet_report_keeps_its_fields() {
     // The verdict is not compared. A run that a busy machine cuts short reports less: repeat it.
+    let steps = RELEASES.map(|release| release.steps("testnet").remove(0));
+    assert_eq!(steps[0]["command"], steps[1]["command"], "one run serves all releases");
     let mut found = Vec::new();
     for _ in 0..3 {
-        found = Files::unpack().differences(&steps("testnet")[0]);
+        let ended = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());
+        found = steps.iter().flat_map(|step| step_differences(step, &ended)).collect();
         if found.is_empty() {
             break;
         }
@@ -63,8 +71,7 @@ fn the_testnet_report_keeps_its_fields() {
     assert_none(&found);
 }
 
-#[test]
-fn metrics_keep_their_kinds_and_labels() {
+fn metrics_keep_their_kinds_and_labels(release: Release) {
     let label = |label: &Label| match label.values {
         Values::Of(values) => (label.name, json!(values)),
         _ => (label.name, json!([])),
@@ -75,13 +82,12 @@ fn metrics_keep_their_kinds_and_labels() {
         (metric.name, json!({"kind": kind, "labels": labels, "since": metric.since.name()}))
     };
     let today: Value = table::all().map(describe).collect();
-    assert_none(&differences("metrics", &recorded("metrics.json"), &today));
+    assert_none(&differences("metrics", &release.recorded("metrics.json"), &today));
 }
 
-#[test]
-fn built_in_workers_give_the_recorded_replies_to_a_released_node() {
+fn built_in_workers_give_the_recorded_replies_to_a_released_node(release: Release) {
     let home = Ganglion::new();
-    for (name, exchanges) in recorded("workers.json").as_object().unwrap() {
+    for (name, exchanges) in release.recorded("workers.json").as_object().unwrap() {
         let mut worker = Command::new(env!("CARGO_BIN_EXE_ganglion"))
             .args(["worker", name])
             .current_dir(home.path(""))

@@ -1,8 +1,10 @@
-//! Everything that release 64a8e2b stored still opens, and everything it offered is still offered.
+//! Everything that a release stored still opens, and everything it offered is still offered.
 //!
-//! The fixtures are in `tests/fixtures/release`. Additions pass; removals and changes fail.
+//! The fixtures are in `tests/fixtures/release`. Removals and changes fail. Additions pass, except
+//! fields and variants of public Rust types.
 
 mod compare;
+mod features;
 mod interfaces;
 mod running;
 mod rust_api;
@@ -14,14 +16,60 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::process::free_port;
-use crate::run::Ganglion;
+use crate::run::{Ended, Ganglion};
 
-fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/release").join(name)
+/// A released commit, which is also the name of its fixture directory.
+#[derive(Clone, Copy)]
+struct Release {
+    commit: &'static str,
+    /// No recorded node has certified a later epoch.
+    last_epoch: u64,
 }
 
-fn recorded(name: &str) -> Value {
-    serde_json::from_slice(&std::fs::read(fixture(name)).unwrap()).unwrap()
+const FIRST: Release = Release { commit: "64a8e2b", last_epoch: 12 };
+const SECOND: Release = Release { commit: "3beb3b8f", last_epoch: 367 };
+const RELEASES: [Release; 2] = [FIRST, SECOND];
+
+/// Makes a test for each release out of functions that take a [`Release`].
+macro_rules! test_each_release {
+    ($($name:ident),+ $(,)?) => {$(
+        mod $name {
+            #[test]
+            fn release_64a8e2b() {
+                super::$name(crate::release::FIRST);
+            }
+
+            #[test]
+            fn release_3beb3b8f() {
+                super::$name(crate::release::SECOND);
+            }
+        }
+    )+};
+}
+use test_each_release;
+
+impl Release {
+    fn fixture(self, name: &str) -> PathBuf {
+        let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/release");
+        fixtures.join(self.commit).join(name)
+    }
+
+    fn recorded(self, name: &str) -> Value {
+        serde_json::from_slice(&std::fs::read(self.fixture(name)).unwrap()).unwrap()
+    }
+
+    /// The recorded commands of a group, in order.
+    fn steps(self, group: &str) -> Vec<Value> {
+        let steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
+        assert!(!steps.is_empty(), "no commands in group {group}");
+        steps
+    }
+
+    /// Runs a group of commands on a fresh copy of the files.
+    fn replay(self, group: &str) {
+        let (files, steps) = (Files::unpack(self), self.steps(group));
+        assert_none(&steps.iter().flat_map(|step| files.differences(step)).collect::<Vec<_>>());
+    }
 }
 
 /// A fresh copy of the files that the release wrote.
@@ -32,39 +80,33 @@ struct Files {
 }
 
 impl Files {
-    fn unpack() -> Self {
+    fn unpack(release: Release) -> Self {
         let home = Ganglion::new();
         let mut tar = Command::new("tar");
-        tar.arg("-xzf").arg(fixture("files.tar.gz")).arg("-C").arg(home.path(""));
+        tar.arg("-xzf").arg(release.fixture("files.tar.gz")).arg("-C").arg(home.path(""));
         assert!(tar.status().expect("tar runs").success());
         Self { home, api: format!("127.0.0.1:{}", free_port()) }
     }
 
+    fn run(&self, command: &str) -> Ended {
+        let args: Vec<&str> = command.split(' ').chain(["--json"]).collect();
+        self.home.run_with(&args, &[("GANGLION_API", &self.api)], "")
+    }
+
     /// Runs a recorded command and returns how its result differs from the recorded one.
     fn differences(&self, step: &Value) -> Vec<String> {
-        let command = step["command"].as_str().unwrap();
-        let args: Vec<&str> = command.split(' ').chain(["--json"]).collect();
-        let ended = self.home.run_with(&args, &[("GANGLION_API", &self.api)], "");
-        if !step["exit"].is_null() && step["exit"] != ended.code {
-            return vec![format!("ganglion {command}: expected exit {}: {ended:?}", step["exit"])];
-        }
-        let text = if ended.out.is_empty() { ended.err.trim() } else { ended.out.trim() };
-        let output = serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));
-        compare::differences(&format!("ganglion {command}: "), &step["output"], &output)
+        step_differences(step, &self.run(step["command"].as_str().unwrap()))
     }
 }
 
-/// The recorded commands of a group, in order.
-fn steps(group: &str) -> Vec<Value> {
-    let steps = recorded("commands.json")[group].as_array().unwrap().clone();
-    assert!(!steps.is_empty(), "no commands in group {group}");
-    steps
-}
-
-/// Runs a group of commands on a fresh copy of the files.
-fn replay(group: &str) {
-    let files = Files::unpack();
-    assert_none(&steps(group).iter().flat_map(|step| files.differences(step)).collect::<Vec<_>>());
+fn step_differences(step: &Value, ended: &Ended) -> Vec<String> {
+    let command = step["command"].as_str().unwrap();
+    if !step["exit"].is_null() && step["exit"] != ended.code {
+        return vec![format!("ganglion {command}: expected exit {}: {ended:?}", step["exit"])];
+    }
+    let text = if ended.out.is_empty() { ended.err.trim() } else { ended.out.trim() };
+    let output = serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));
+    compare::differences(&format!("ganglion {command}: "), &step["output"], &output)
 }
 
 #[track_caller]

@@ -1,15 +1,15 @@
-//! A validator and a miner continue from the release's data directories.
+//! A validator and a miner continue from a release's data directories.
 
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
 use super::compare::differences;
-use super::{Files, assert_none, recorded, steps};
+use super::{Files, Release, assert_none, test_each_release};
 use crate::process::{Node, free_port, peer_of};
 
-/// The last epoch that the recorded commands show.
-const RECORDED_EPOCH: u64 = 12;
+test_each_release!(nodes_continue_and_keep_their_api_metrics_and_worker_calls);
+
 /// Each node, and the worker that it ran in the recording.
 const WORKERS: [(&str, &str); 2] = [("v", "digits-scorer"), ("m", "digits-centroid")];
 
@@ -34,9 +34,9 @@ fn eventually(check: impl Fn() -> Vec<String>) {
 }
 
 /// Metrics that the release showed by its first epoch and that the node does not show.
-fn missing_metrics(node: &Node) -> Vec<String> {
+fn missing_metrics(release: Release, node: &Node) -> Vec<String> {
     let page = node.text("/metrics").unwrap_or_default();
-    let metrics = recorded("metrics.json");
+    let metrics = release.recorded("metrics.json");
     let early = |metric: &Value| metric["since"] == "start" || metric["since"] == "first epoch";
     let names = metrics.as_object().unwrap().iter().filter(|(_, metric)| early(metric));
     names
@@ -46,11 +46,11 @@ fn missing_metrics(node: &Node) -> Vec<String> {
 }
 
 /// Fields that the release sent to a worker and that the node has not sent.
-fn missing_calls(files: &Files, (name, worker): (&str, &str)) -> Vec<String> {
+fn missing_calls(release: Release, files: &Files, (name, worker): (&str, &str)) -> Vec<String> {
     let calls = std::fs::read_to_string(files.home.path(&format!("{name}.calls")));
     let calls = calls.unwrap_or_default();
     let today: Value = calls.lines().filter_map(|line| line.parse::<Value>().ok()).collect();
-    let workers = recorded("workers.json");
+    let workers = release.recorded("workers.json");
     let expected = |exchange: &Value| {
         let mut call = exchange["call_fields"].clone();
         call["method"] = exchange["call"]["method"].clone();
@@ -76,9 +76,8 @@ fn newly_required(release: &Value, today: &Value) -> Vec<String> {
         .collect()
 }
 
-#[test]
-fn nodes_continue_and_keep_their_api_metrics_and_worker_calls() {
-    let files = Files::unpack();
+fn nodes_continue_and_keep_their_api_metrics_and_worker_calls(release: Release) {
+    let files = Files::unpack(release);
     let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
     let bootnode = format!("{listen}/p2p/{}", peer_of(&files.home, "v"));
     let validator = start(&files, WORKERS[0], &files.api, ["--listen", &listen]);
@@ -86,19 +85,20 @@ fn nodes_continue_and_keep_their_api_metrics_and_worker_calls() {
     let miner_api = format!("127.0.0.1:{}", free_port());
     let miner = start(&files, WORKERS[1], &miner_api, ["--bootnode", &bootnode]);
 
-    let next = validator.epoch().unwrap().max(RECORDED_EPOCH) + 2;
+    let next = validator.epoch().unwrap().max(release.last_epoch) + 2;
     validator.until_epoch(next);
     miner.until_epoch(next);
     assert_eq!(validator.cut(next).expect("a cut"), miner.cut(next).expect("a cut"));
 
-    let (release, today) = (recorded("openapi.json"), validator.get("/v1/openapi.json").unwrap());
-    assert_none(&differences("openapi", &release, &today));
-    assert_none(&newly_required(&release, &today));
-    for step in steps("running") {
+    let (api, today) =
+        (release.recorded("openapi.json"), validator.get("/v1/openapi.json").unwrap());
+    assert_none(&differences("openapi", &api, &today));
+    assert_none(&newly_required(&api, &today));
+    for step in release.steps("running") {
         eventually(|| files.differences(&step));
     }
-    eventually(|| missing_metrics(&validator));
+    eventually(|| missing_metrics(release, &validator));
     for worker in WORKERS {
-        eventually(|| missing_calls(&files, worker));
+        eventually(|| missing_calls(release, &files, worker));
     }
 }

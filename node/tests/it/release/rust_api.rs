@@ -1,7 +1,8 @@
-//! The release's public Rust API. The check is that this module compiles.
+//! The public Rust API of each release. The check is that this module compiles.
 //!
-//! An error in an included file means that a path, signature, field or trait of the release was
-//! removed or changed. Restore it, for example with a re-export or a wrapper.
+//! An error in a `shapes.rs` means that a released type gained a field or variant: see
+//! `additions.rs`. An error in another included file means that a path, signature, field or trait
+//! was removed or changed. Restore it, for example with a re-export or a wrapper.
 
 #![allow(unused, irrefutable_let_patterns, deprecated, clippy::all, reason = "generated code")]
 #![allow(let_underscore_lock, clippy::pedantic, clippy::nursery, reason = "generated code")]
@@ -23,23 +24,61 @@ macro_rules! error {
     };
 }
 
-macro_rules! recorded {
-    ($name:ident) => {
-        mod $name {
-            use super::any;
-            include!(concat!("../../fixtures/release/rust/", stringify!($name), ".rs"));
+/// Names all fields of a struct or variant, or all variants of an enum. A pattern without `..`
+/// compiles exactly if a literal with the same fields does.
+macro_rules! exhaustive {
+    ($($key:ident)::+; [$($field:tt)*] fields $path:path, $value:ident) => {
+        if let $path { $($field: _),* } = $value {}
+    };
+    ($($key:ident)::+; [$($variant:ident)*] variants $path:path, $value:ident) => {{
+        use $path as Enum;
+        match *$value {
+            $(Enum::$variant { .. } => {})*
+        }
+    }};
+}
+
+/// Defines the macro `$name`, which adds the listed members to a type's check and passes it on to
+/// `$next`. `$d` must be a dollar sign, which a nested macro cannot write otherwise.
+macro_rules! permit {
+    ($d:tt $name:ident => $next:ident; $($($key:ident)::+: $($added:tt),+;)*) => {
+        macro_rules! $name {
+            $(($($key)::+; [$d($d member:tt)*] $d($d rest:tt)*) => {
+                $next!($($key)::+; [$d($d member)* $($added)+] $d($d rest)*)
+            };)*
+            ($d($d check:tt)*) => { $next!($d($d check)*) };
         }
     };
 }
 
-recorded!(types);
-recorded!(consensus);
-recorded!(subnet);
-recorded!(storage);
-recorded!(persist);
-recorded!(p2p);
-recorded!(chain);
-recorded!(node);
+include!("additions.rs");
+include!("exceptions.rs");
+
+macro_rules! recorded {
+    ($commit:literal: $($name:ident)+) => {$(
+        mod $name {
+            use super::super::any;
+            include!(concat!("../../fixtures/release/", $commit, "/rust/", stringify!($name), ".rs"));
+        }
+    )+};
+}
+
+mod release_64a8e2b {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_exceptions!($($check)*) };
+    }
+    recorded!("64a8e2b": types consensus subnet storage persist p2p chain node shapes);
+}
+
+/// Only the checks that the earlier release does not have.
+mod release_3beb3b8f {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_additions!($($check)*) };
+    }
+    recorded!("3beb3b8f": types consensus subnet storage persist p2p chain node shapes);
+    recorded!("3beb3b8f": base worker openai packs config api gateway explorer services http runtime);
+    recorded!("3beb3b8f": testnet);
+}
 
 /// Not generated: rustdoc's JSON was made with the default features.
 #[cfg(feature = "evm")]

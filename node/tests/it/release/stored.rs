@@ -1,18 +1,21 @@
-//! Files that the release wrote give the recorded ids, roots and keys.
+//! Files that a release wrote give the recorded ids, roots and keys.
 
-use super::replay;
+use super::{Release, test_each_release};
 
-#[test]
-fn key_files_and_the_manifest_open() {
-    replay("keys");
+test_each_release!(
+    key_files_and_the_manifest_open,
+    data_directories_verify_and_replay_to_the_recorded_roots,
+    the_proof_archive_snapshot_and_signing_history_are_accepted,
+);
+
+fn key_files_and_the_manifest_open(release: Release) {
+    release.replay("keys");
 }
 
-#[test]
-fn data_directories_verify_and_replay_to_the_recorded_roots() {
-    replay("data");
+fn data_directories_verify_and_replay_to_the_recorded_roots(release: Release) {
+    release.replay("data");
 }
 
-#[test]
-fn the_proof_archive_snapshot_and_signing_history_are_accepted() {
-    replay("exports");
+fn the_proof_archive_snapshot_and_signing_history_are_accepted(release: Release) {
+    release.replay("exports");
 }
