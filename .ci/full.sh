@@ -1,7 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # variables of common.sh
 # Steps that only the full tier runs.
 
-readonly RELEASE=64a8e2b
 # Both chain stacks and QUIC, for the whole workspace.
 readonly FEATURES=(--features ganglion-fuzz/full)
 # Modules of slow tests that need a node of a chain.
@@ -154,19 +153,27 @@ step_causes() { workloads causes; }
 step_flood() { workloads flood; }
 step_params() { workloads params; }
 
-# A testnet in which nodes of the release and of this build run together.
+# Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
+# named by $2 is set.
+need_release() {
+    local commit=$1 variable=$2
+    local source="$OUT/source-$commit" built="$OUT/ganglion-$commit"
+    [[ -z ${!variable:-} && ! -x $built ]] || return 0
+    git cat-file -e "$commit^{commit}" ||
+        fail "commit $commit is missing: run 'git fetch --unshallow' or set $variable"
+    mkdir -p "$source"
+    git archive "$commit" | tar -xC "$source"
+    run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
+        cargo build --release --locked --bin ganglion
+    cp "$source/target/release/ganglion" "$built"
+}
+
+# Testnets in which nodes of a release and of this build run together.
 step_mixed() {
-    local source="$OUT/source-$RELEASE" built="$OUT/ganglion-$RELEASE"
-    if [[ -z ${GANGLION_RELEASE:-} && ! -x $built ]]; then
-        git cat-file -e "$RELEASE^{commit}" ||
-            fail "commit $RELEASE is missing: run 'git fetch --unshallow' or set GANGLION_RELEASE"
-        mkdir -p "$source"
-        git archive "$RELEASE" | tar -xC "$source"
-        run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$RELEASE" \
-            cargo build --release --locked --bin ganglion
-        cp "$source/target/release/ganglion" "$built"
-    fi
-    GANGLION_RELEASE=${GANGLION_RELEASE:-$built} workloads mixed
+    need_release 64a8e2b GANGLION_RELEASE
+    need_release 3beb3b8f GANGLION_RELEASE_3BEB3B8F
+    GANGLION_RELEASE=${GANGLION_RELEASE:-$OUT/ganglion-64a8e2b} \
+        GANGLION_RELEASE_3BEB3B8F=${GANGLION_RELEASE_3BEB3B8F:-$OUT/ganglion-3beb3b8f} workloads mixed
 }
 
 # The smallest size only: enough to compare both implementations and read a time.

@@ -1,6 +1,9 @@
-"""A digits subnet created by release 64a8e2b, run by nodes of that release and of this build."""
+"""Digits subnets created by a release, run by nodes of that release and of this build."""
 
 import json
+import re
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from .node import Node
@@ -8,7 +11,13 @@ from .scenario import Context, Figures, Json, Scenario, ScenarioError, require, 
 from .spec import Spec
 from .testnet import Testnet, running
 
+# The variable that names the binary of each release.
+RELEASES = {"64a8e2b": "GANGLION_RELEASE", "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F"}
 EPOCHS = 5
+# Of 65535. The digits scorer gives identical scores everywhere.
+AGREEMENT_MIN = 64_880
+# A pair's agreement is unknown until it has compared two tasks with different scores.
+MARKING_EPOCHS_MAX = 30
 WEIGHT_SHARE_MIN = 0.45
 
 
@@ -65,10 +74,42 @@ def require_tasks_cross(net: Testnet, binaries: list[Path]) -> int:
     return answers
 
 
-def mixed(context: Context) -> Figures:
+def require_marks_agree(net: Testnet) -> int:
+    """Waits until every validator's agreement is measured, and returns that epoch.
+
+    Each value is a median over three partners, two of which run the other version.
+    """
+    node = net.nodes["old-validator-1"]
+    hotkeys = {validator.hotkey for validator in net.role("validator")}
+
+    def measured() -> tuple[int, list[int]] | None:
+        epoch = node.get("/v1/status")["epoch"]
+        rows = [row for row in node.get(f"/v1/epochs/{epoch}")["rows"] if row["hotkey"] in hotkeys]
+        reports = [row["marking"]["agreement"] for row in rows if row.get("marking")]
+        values = [report[side] for report in reports for side in ("as_author", "as_marker")]
+        return (epoch, values) if len(reports) == len(hotkeys) and None not in values else None
+
+    seconds = MARKING_EPOCHS_MAX * net.epoch_seconds
+    epoch, values = wait_for("every validator's agreement", measured, seconds, node.name, pause=1)
+    require(min(values) >= AGREEMENT_MIN, f"the validators' marks differ: {values}", node.name)
+    return epoch
+
+
+def require_versions(net: Testnet, release: str) -> None:
+    """Guards against a wrong binary. A debug build does not know its commit."""
+    for node in net.nodes.values():
+        is_old = not node.name.startswith("new-")
+        wrong = f"{node.name} runs the wrong version"
+        if release == "64a8e2b":
+            require(is_old == (node.request("/v1/rounds")[0] != 200), wrong)
+        elif is_old:
+            commit = re.findall(r'ganglion_build_info{.*commit="(\w+)"', node.text("/metrics"))[0]
+            require(commit == "unknown" or commit.startswith(release), f"{wrong}: {commit}")
+
+
+def mixed(release: str, spec: Spec, context: Context) -> Figures:
     if context.release is None:
-        raise ScenarioError("set GANGLION_RELEASE to the binary of release 64a8e2b")
-    spec = Spec({"epoch_length": "4s"}, participants("old"), manual=participants("new"))
+        raise ScenarioError(f"set {RELEASES[release]} to the binary of release {release}")
     with running(context, spec, context.release) as net:
         for node in net.nodes.values():
             if node.name.startswith("new-"):
@@ -76,16 +117,33 @@ def mixed(context: Context) -> Figures:
                 net.start_manually(node)
         last = net.first_round() + EPOCHS - 1
         require_equal_roots(net, last)
+        if spec.marking:
+            last = max(last, require_marks_agree(net))
+            require_equal_roots(net, last)
         figures: Figures = {
             "epochs_with_equal_roots": last,
             "nodes": len(net.nodes),
             "lowest_weight_share": round(require_even_weights(net, last), 3),
             "external_answers": require_tasks_cross(net, [context.release, context.binary]),
         }
-        for node in net.nodes.values():
-            is_new = node.request("/v1/rounds")[0] == 200
-            require(is_new == node.name.startswith("new-"), f"{node.name} runs the wrong version")
+        require_versions(net, release)
         return figures
 
 
-SCENARIOS = [Scenario("mixed", "mixed", "nodes of release 64a8e2b and of this build", mixed)]
+def scenario(name: str, release: str, spec: Spec, subnet: str = "") -> Scenario:
+    description = f"nodes of release {release} and of this build{subnet}"
+    return Scenario(name, "mixed", description, partial(mixed, release, spec), release=release)
+
+
+PLAIN = Spec({"epoch_length": "4s"}, participants("old"), manual=participants("new"))
+# A payload limit selects round format 2.
+MARKED = replace(
+    PLAIN,
+    testnet={"epoch_length": "6s"},
+    task={"batch_size": 8, "max_output_bytes": 4096},
+    marking={"tolerance": 0.01, "warm_up": 4, "enforce": True},
+)
+SCENARIOS = [
+    *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
+    scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
+]

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs acceptance scenarios on local testnets and prints one line of figures for each.
 
-The binary is GANGLION, or `ganglion` on PATH. The group `mixed` also needs GANGLION_RELEASE, the
-binary of release 64a8e2b. Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
+The binary is GANGLION, or `ganglion` on PATH. The group `mixed` also needs the binaries of the
+releases: 64a8e2b in GANGLION_RELEASE, and 3beb3b8f in GANGLION_RELEASE_3BEB3B8F.
+Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
 
 import argparse
@@ -111,13 +112,14 @@ def main() -> int:
         print(json.dumps(rows, indent=2) if options.json else "\n".join(lines))
         return 0
     binary = find_binary(parser, "GANGLION", "ganglion")
-    needs_release = any(one.group == "mixed" for one in scenarios)
-    release = find_binary(parser, "GANGLION_RELEASE") if needs_release else None
+    commits = [one.release for one in scenarios if one.release]
+    releases = {commit: find_binary(parser, mixed.RELEASES[commit]) for commit in commits}
     # Unwind as for Ctrl-C, so that the running testnet is stopped.
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     results = []
     for scenario in scenarios:
+        release = releases[scenario.release] if scenario.release else None
         results.append(run_in_directory(scenario, binary, release, options.keep))
         print(describe(results[-1]), file=sys.stderr if options.json else sys.stdout, flush=True)
     passed = all(result["passed"] for result in results)

@@ -31,13 +31,17 @@ class Context:
 
 @dataclass(frozen=True)
 class Scenario:
-    """`run` returns figures or raises `ScenarioError`; it is stopped after `limit` seconds."""
+    """`run` returns figures or raises `ScenarioError`; it is stopped after `limit` seconds.
+
+    `release` is the commit whose binary the scenario needs as `Context.release`.
+    """
 
     name: str
     group: str
     description: str
     run: Callable[[Context], Figures]
     limit: int = 300
+    release: str | None = None
 
 
 def require(condition: object, message: str, *nodes: str) -> None:

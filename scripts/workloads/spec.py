@@ -44,6 +44,7 @@ class Spec:
     task: Json = field(default_factory=dict)
     params: Json = field(default_factory=dict)
     hyperparameters: Json = field(default_factory=dict)
+    marking: Json = field(default_factory=dict)
     manual: list[Json] = field(default_factory=list)
     # Seconds until the first round. If the nodes need longer, a scenario waits for the second.
     genesis_in: int = 10
@@ -54,6 +55,7 @@ class Spec:
             ("[manifest.task]", self.task),
             ("[manifest.task.params]", self.params),
             ("[manifest.hyperparameters]", self.hyperparameters),
+            ("[marking]", self.marking),
             *(("[[node]]", table) for table in self.nodes),
             *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
         ]
