@@ -8,4 +8,12 @@
 //     ganglion_types::Enum: Variant, OtherVariant;
 //     ganglion_types::Enum::Variant: field;
 permit! { $ with_additions => exhaustive;
+    ganglion_consensus::ledger::Failure: Extension;
+    ganglion_consensus::ledger::Inadmissible: Extension;
+    ganglion_consensus::ledger::ResultHeader: extensions;
+    ganglion_types::Hyperparameters: extensions;
+    ganglion_types::Operation: Extension;
+    ganglion_types::proto::Hyperparameters: extensions;
+    ganglion_types::proto::ResultHeader: extensions;
+    ganglion_types::proto::registry_op::Op: Extension;
 }
