@@ -96,6 +96,22 @@ fn a_new_project_is_a_valid_testnet_and_overwrites_nothing() {
 }
 
 #[test]
+fn a_new_competition_has_a_runner_and_overwrites_nothing() {
+    let ganglion = Ganglion::new();
+    let made = ganglion.json(&["new", "--competition", "demo"]);
+    for file in made["files"].as_array().unwrap() {
+        let text = fs::read_to_string(ganglion.path(file.as_str().unwrap())).unwrap();
+        assert!(text.contains("demo") && !text.contains("__NAME__"), "{file}");
+    }
+    assert!(ganglion.path("demo/runner.py").exists() && !ganglion.path("demo/miner.py").exists());
+
+    fs::remove_file(ganglion.path("demo/validator.py")).unwrap();
+    let sentence = "demo/runner.py already exists; nothing was written";
+    ganglion.refused(&["new", "--competition", "demo"], 2, sentence, "Choose another directory.");
+    assert!(!ganglion.path("demo/validator.py").exists());
+}
+
+#[test]
 fn a_check_plays_rounds_of_the_task_that_the_workers_name() {
     let ganglion = project();
     let (code, report, err) = check(&ganglion, "", "", "--rounds 2 --batch-size 4");

@@ -19,6 +19,30 @@ const TEMPLATE: [(&str, &str); 4] = [
     ("README.md", include_str!("../../../template/README.md")),
 ];
 
+const SUMMARY: &str = "  \
+    validator.py  makes tasks and scores answers\n  \
+    miner.py      answers tasks: put your model here\n  \
+    testnet.toml  the nodes and rules of a local subnet\n  \
+    README.md     from here to a deployment on several hosts\n";
+
+/// A competition on the same task.
+const COMPETITION: [(&str, &str); 6] = [
+    TEMPLATE[0],
+    ("runner.py", include_str!("../../../template/competition/runner.py")),
+    ("baseline.py", include_str!("../../../template/competition/baseline.py")),
+    ("better.py", include_str!("../../../template/competition/better.py")),
+    ("testnet.toml", include_str!("../../../template/competition/testnet.toml")),
+    ("README.md", include_str!("../../../template/competition/README.md")),
+];
+
+const COMPETITION_SUMMARY: &str = "  \
+    validator.py  makes tasks and scores answers\n  \
+    runner.py     loads a submission, in a sandbox\n  \
+    baseline.py   the first submission\n  \
+    better.py     a submission that beats it: put your model here\n  \
+    testnet.toml  the nodes and rules of a local competition\n  \
+    README.md     from here to a deployment on several hosts\n";
+
 /// Names have at most 64 characters, and the scorer's ends in `-scorer`.
 const NAME_CHARS_MAX: usize = 57;
 
@@ -27,18 +51,30 @@ const NAME_CHARS_MAX: usize = 57;
 Writes validator.py, miner.py, testnet.toml and README.md, and never overwrites a file. The task
 type is named after the directory. The workers need Python 3.10 and the package ganglion-sdk.
 
+With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
+bubblewrap.
+
 Examples:
   ganglion new demo
+  ganglion new --competition demo
   ganglion testnet up demo/testnet.toml")]
 pub(crate) struct NewArgs {
     /// Directory of the project; created if it is missing
     #[arg(value_name = "DIR")]
     dir: PathBuf,
+    /// Create a competition: miners submit a program or model, and the best one is paid
+    #[arg(long)]
+    competition: bool,
 }
 
 pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let dir = &args.dir;
-    let paths = TEMPLATE.map(|(name, _)| dir.join(name));
+    let (template, summary) = if args.competition {
+        (COMPETITION.as_slice(), COMPETITION_SUMMARY)
+    } else {
+        (TEMPLATE.as_slice(), SUMMARY)
+    };
+    let paths: Vec<_> = template.iter().map(|(name, _)| dir.join(name)).collect();
     if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
         let sentence = format!("{} already exists; nothing was written", path.display());
         return Err(
@@ -51,26 +87,27 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let named =
         if dir.file_name().is_some() { dir.clone() } else { dir.canonicalize().map_err(io)? };
     let task = task_name(&named);
-    for (path, (_, text)) in paths.iter().zip(TEMPLATE) {
+    for (path, (_, text)) in paths.iter().zip(template) {
         let text = text.replace("__NAME__", &task);
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
     let shown = dir.display().to_string();
     if global.json {
-        let files = paths.map(|path| path.display().to_string());
+        let files: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
         return output::print_json(
             &json!({"schema": "ganglion/project/1", "dir": shown, "task": task, "files": files}),
         );
     }
-    let testnet = files::shell_word(&dir.join("testnet.toml").display().to_string());
+    let word = |name: &str| files::shell_word(&dir.join(name).display().to_string());
+    let mut next = format!("  ganglion testnet up {}\n", word("testnet.toml"));
+    if args.competition {
+        next.push_str("Then enter the competition from another terminal:\n  ganglion submit ");
+        next.push_str(&word("better.py"));
+        next.push_str(" --home testnet --node you\n");
+    }
     output::print(&format!(
-        "Created the subnet project {task} in {shown}:\n  \
-         validator.py  makes tasks and scores answers\n  \
-         miner.py      answers tasks: put your model here\n  \
-         testnet.toml  the nodes and rules of a local subnet\n  \
-         README.md     from here to a deployment on several hosts\n\n\
-         Next, with the Python package ganglion-sdk installed:\n  \
-         ganglion testnet up {testnet}\n"
+        "Created the subnet project {task} in {shown}:\n{summary}\n\
+         Next, with the Python package ganglion-sdk installed:\n{next}"
     ))
 }
 
