@@ -135,3 +135,13 @@ ranking() {
     need_binary
     limited 1800 env PATH="$2/bin:$PATH" GANGLION="$binary" python examples/check_ranking.py "examples/$1"
 }
+
+# competition EXAMPLE: runs an example competition with its own script, and checks the outcome.
+competition() {
+    need_binary
+    need bwrap bubblewrap
+    python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    rm -rf "${OUT:?}/$1"
+    limited 1800 env GANGLION_BINARY="$binary" "examples/$1/run" --check --dir "$OUT/$1" ||
+        testnet_failed "$OUT/$1"
+}

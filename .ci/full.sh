@@ -113,7 +113,7 @@ step_operators() {
     need yamllint yamllint
     need caddy caddy
     need shellcheck shellcheck
-    run shellcheck .ci/run .ci/rustdoc .ci/*.sh
+    run shellcheck .ci/run .ci/rustdoc .ci/*.sh examples/run_competition.sh
     need_binary
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
@@ -126,6 +126,17 @@ step_install() {
     run env --chdir "$scratch" CARGO_TARGET_DIR="$scratch/target" \
         cargo install --locked "${from[@]}" --root "$scratch" ganglion
     limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
+}
+
+# In its own environment, which shows that the example's requirements are complete.
+step_text() {
+    venv "$OUT/python-text"
+    run "$OUT/python-text/bin/pip" install --quiet -r examples/text/requirements.txt
+    ranking text "$OUT/python-text"
+}
+
+step_text_competition() {
+    competition text-competition
 }
 
 step_images() {

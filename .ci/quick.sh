@@ -21,7 +21,7 @@ step_ruff() {
 step_mypy() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" types
-    run "$TOOLS/bin/pip" install --quiet -r examples/text/requirements.txt \
+    run "$TOOLS/bin/pip" install --quiet -r examples/text-competition/requirements.txt \
         -r examples/chat/requirements.txt pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
@@ -122,6 +122,10 @@ step_quickstart() {
     limited 600 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
     limited 300 "${user[@]}" ganglion worker check --validator 'python3 demo/validator.py' -- python3 demo/miner.py
+    need bwrap bubblewrap
+    limited 60 "${user[@]}" ganglion new --competition contest
+    limited 300 "${user[@]}" ganglion worker check --testnet contest/testnet.toml \
+        --validator 'python3 contest/validator.py' --submission contest/better.py -- python3 contest/runner.py
 }
 
 step_sdk() {
@@ -130,9 +134,7 @@ step_sdk() {
     limited 1200 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
 }
 
-# In its own environment, which shows that the example's requirements are complete.
-step_text() {
-    venv "$OUT/python-text"
-    run "$OUT/python-text/bin/pip" install --quiet -r examples/text/requirements.txt
-    ranking text "$OUT/python-text"
+# A better program replaces the leader, and copies of it earn nothing.
+step_competition() {
+    competition routing
 }

@@ -1,0 +1,153 @@
+"""Runs an example competition until all trials are decided, and checks the outcome.
+
+The exit code is 0 only if each submission ends as EXAMPLE_DIR/testnet.toml expects, only the leader
+was ever paid, the miners' nodes are offline, and the host answers with the leading submission and
+serves its bytes. The node binary is $GANGLION, or `ganglion` on PATH.
+"""
+
+import argparse
+import json
+import runpy
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import tomllib
+
+from ganglion_sdk import ApiError, Client, GanglionError, Testnet
+from ganglion_sdk.testnet import find_binary
+
+HOST = "host"
+EPOCHS_MAX = 40
+REQUEST_SECONDS = 120
+
+
+@dataclass
+class Entry:
+    """A miner of the testnet file."""
+
+    name: str
+    hotkey: str
+    submission: Path
+    expect: str
+
+
+def progress(message: str) -> None:
+    print(message, file=sys.stderr, flush=True)
+
+
+def wait_for_verdicts(net: Testnet, entries: list[Entry]) -> dict[str, Any]:
+    """Returns the leaderboard once every submission is decided, or after the last epoch."""
+    names = {entry.hotkey: entry.name for entry in entries}
+    for epoch in range(1, EPOCHS_MAX + 1):
+        net.wait_for_epoch(epoch)
+        board = net.client(HOST).competition()
+        leader = names[board["leader"]["hotkey"]] if board["leader"] else "none"
+        trials = ", ".join(names[row["hotkey"]] for row in board["challengers"]) or "none"
+        progress(f"epoch {board['epoch']}: leader {leader}; on trial: {trials}")
+        if len(board["decided"]) == len(entries):
+            break
+    return board
+
+
+def outcome_problems(client: Client, board: dict[str, Any], entries: list[Entry]) -> Iterator[str]:
+    """Prints each submission's verdict and pay, and yields what is wrong with them."""
+    verdicts = {row["hotkey"]: row for row in board["decided"]}
+    leaders = [row for row in [board["leader"], *board["former_leaders"]] if row]
+    end = board["epoch"] + 1
+    led = {row["hotkey"]: list(range(row["since"], row["until"] or end)) for row in leaders}
+    results = {epoch: client.get(f"/v1/epochs/{epoch}")["rows"] for epoch in range(1, end)}
+    print(f"{'miner':<10} {'status':<10} {'lead':>7}  epochs with pay")
+    for entry in entries:
+        verdict = verdicts.get(entry.hotkey, {"status": "undecided", "lead_ppm": 0})
+        status, lead = verdict["status"], verdict["lead_ppm"] / 1e6
+        paid = [
+            epoch
+            for epoch, rows in results.items()
+            if any(row["hotkey"] == entry.hotkey and int(row["paid_rao"]) for row in rows)
+        ]
+        print(f"{entry.name:<10} {status:<10} {lead:>+7.1%}  {paid or 'none'}")
+        if status != entry.expect:
+            yield f"{entry.name} is {status}, not {entry.expect}"
+        if paid != led.get(entry.hotkey, []) or bool(paid) == (entry.expect == "lost"):
+            yield f"{entry.name} was paid in the epochs {paid}, and led in {led.get(entry.hotkey)}"
+
+
+def offline_problems(net: Testnet, entries: list[Entry]) -> Iterator[str]:
+    for entry in entries:
+        try:
+            net.client(entry.name).status()
+        except ApiError:
+            continue
+        yield f"the node of {entry.name} is still running"
+
+
+def answer_problems(client: Client, example: Path, winner: Entry, former: Entry) -> Iterator[str]:
+    """Compares the host's answer with those that the two submissions give in this process."""
+    task = json.loads((example / "sample.json").read_bytes())
+    load = runpy.run_path(str(example / "runner.py"))["load"]
+    wanted, other = load(winner.submission)(task), load(former.submission)(task)
+    if wanted == other:
+        yield f"sample.json does not tell {winner.name} from {former.name}"
+    answer = client.ask(task, timeout=REQUEST_SECONDS)
+    if answer != wanted:
+        yield f"the host answered {answer}, but {winner.name} answers {wanted}"
+
+
+def contents(path: Path) -> dict[Path, bytes]:
+    files = [path, *path.rglob("*")] if path.is_dir() else [path]
+    return {file.relative_to(path): file.read_bytes() for file in files if file.is_file()}
+
+
+def download_problems(net: Testnet, winner: Entry) -> Iterator[str]:
+    with tempfile.TemporaryDirectory() as scratch:
+        out = Path(scratch, "leader")
+        node = [f"--home={net.dir}", f"--node={HOST}"]
+        command = [find_binary(), "submission", "download", f"--out={out}", *node]
+        subprocess.run(command, check=True, stdout=sys.stderr, timeout=REQUEST_SECONDS)
+        if contents(out) != contents(winner.submission):
+            yield f"the downloaded submission differs from {winner.submission}"
+
+
+def check(example: Path, keep: Path | None) -> list[str]:
+    file = example / "testnet.toml"
+    nodes = tomllib.loads(file.read_text(encoding="utf-8"))["node"]
+    progress(f"starting {file}")
+    with Testnet(file, dir=keep) as net:
+        entries = [
+            Entry(row["name"], net.hotkeys[row["name"]], example / row["submission"], row["expect"])
+            for row in nodes
+            if "submission" in row
+        ]
+        expected = {entry.expect: entry for entry in entries}
+        board, host = wait_for_verdicts(net, entries), net.client(HOST)
+        problems = [*outcome_problems(host, board, entries), *offline_problems(net, entries)]
+        return problems or [
+            *answer_problems(host, example, expected["leading"], expected["replaced"]),
+            *download_problems(net, expected["leading"]),
+        ]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("example", type=Path, metavar="EXAMPLE_DIR")
+    parser.add_argument("--dir", type=Path, help="keep the nodes' data and logs in this directory")
+    args = parser.parse_args()
+    try:
+        problems = check(args.example, args.dir)
+    except (GanglionError, OSError, subprocess.SubprocessError) as error:
+        print(f"error: {error}", file=sys.stderr)
+        return 1
+    for problem in problems:
+        print(f"failed: {problem}")
+    if not problems:
+        print("passed: the better submission leads, answers tasks and can be downloaded")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,19 @@
+"""Loads a submitted Python file that defines `solve(cities) -> tour`."""
+
+import runpy
+from collections.abc import Callable
+from pathlib import Path
+
+import ganglion_sdk
+
+Solver = Callable[[list[tuple[int, int]]], list[int]]
+
+
+@ganglion_sdk.runner
+def load(path: Path) -> Solver:
+    solve: Solver = runpy.run_path(str(path))["solve"]
+    return solve
+
+
+if __name__ == "__main__":
+    ganglion_sdk.serve(task="routing")
