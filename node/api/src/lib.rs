@@ -8,6 +8,7 @@ mod accounts;
 mod amount;
 mod anchors;
 mod client;
+pub mod competition;
 mod explanation;
 pub mod history;
 mod ledger;
@@ -15,6 +16,7 @@ mod marking;
 #[cfg(feature = "consensus")]
 mod marking_reason;
 mod miners;
+mod payout_text;
 mod registry;
 mod revisions;
 pub mod rounds;

@@ -33,7 +33,7 @@ pub struct ParameterRow {
     pub unit: String,
     /// The genesis value, in manifest notation.
     pub genesis: String,
-    /// Who may change it: `owner` alone, or the `committee`.
+    /// Who may change it: `owner` alone, or the `committee`. Under the leader rule always the latter.
     pub class: String,
 }
 

@@ -21,6 +21,25 @@ pub struct TimeError;
 #[error("must be a decimal from 0 to 1 with at most six digits after the point, such as 0.15")]
 pub struct FractionError;
 
+/// The text is not a size.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("must be a whole number of bytes, or a size such as 500KB, 256MiB or 1.5GiB")]
+#[non_exhaustive]
+pub struct SizeError;
+
+/// In the order of preference for writing.
+const SIZE_UNITS: [(&str, u64); 9] = [
+    ("TiB", 1 << 40),
+    ("TB", 1_000_000_000_000),
+    ("GiB", 1 << 30),
+    ("GB", 1_000_000_000),
+    ("MiB", 1 << 20),
+    ("MB", 1_000_000),
+    ("KiB", 1 << 10),
+    ("KB", 1_000),
+    ("B", 1),
+];
+
 const MILLION: u64 = 1_000_000;
 
 const UNITS: [(&str, u64); 5] =
@@ -137,6 +156,27 @@ pub fn show_time(ms: u64) -> String {
     format!("{}T{hour:02}:{minute:02}:{second:02}{fraction}Z", time.date())
 }
 
+/// Reads `4096`, `500KB`, `256 MiB` or `1.5GiB` as bytes. Units may have any case.
+///
+/// # Errors
+/// For any other text, for a part of a byte, and past 2^64 - 1.
+pub fn parse_size(text: &str) -> Result<u64, SizeError> {
+    let text = text.trim();
+    let end = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
+    let (number, unit) = text.split_at(end);
+    let unit = if unit.is_empty() { "B" } else { unit.trim_start() };
+    let scale = SIZE_UNITS.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit));
+    scale.and_then(|(_, scale)| scaled(number, *scale)).ok_or(SizeError)
+}
+
+/// Bytes in the largest unit that divides them, for [`parse_size`] to read back: `256MiB`.
+#[must_use]
+pub fn show_size(bytes: u64) -> String {
+    let divides = |(_, scale): &(&str, u64)| bytes > 0 && bytes.is_multiple_of(*scale);
+    let (unit, scale) = SIZE_UNITS.into_iter().find(divides).unwrap_or(("B", 1));
+    format!("{}{unit}", bytes / scale)
+}
+
 /// Bytes as `12 KiB`: three digits that matter.
 #[must_use]
 pub fn show_bytes(bytes: u64) -> String {
@@ -176,6 +216,23 @@ mod tests {
             (u64::MAX, "16777215 TiB"),
         ] {
             assert_eq!(show_bytes(bytes), text);
+        }
+    }
+
+    #[test]
+    fn sizes_read_and_show_exactly() {
+        for (text, bytes, shown) in [
+            ("0", 0, "0B"),
+            ("4097", 4_097, "4097B"),
+            (" 256 mib ", 256 << 20, "256MiB"),
+            ("1.5GiB", 3 << 29, "1536MiB"),
+            ("2GB", 2_000_000_000, "2GB"),
+        ] {
+            assert_eq!(parse_size(text), Ok(bytes), "{text}");
+            assert_eq!(show_size(bytes), shown);
+        }
+        for bad in ["", "MiB", "5M", "-1", "0.5", "0.1KiB", "1,5GB", "16777216TiB"] {
+            assert_eq!(parse_size(bad), Err(SizeError), "{bad:?}");
         }
     }
 

@@ -5,10 +5,17 @@ use ganglion_base::document::Field;
 use ganglion_base::units;
 use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
-use crate::manifest::fields;
+use crate::manifest::{extensions, fields};
 
 /// The start of the names of the parameters in `[marking]`.
 pub const MARKING_PREFIX: &str = "marking.";
+
+/// The start of the names of the parameters in `[competition]`.
+pub const COMPETITION_PREFIX: &str = "competition.";
+
+/// The list that stands for the parameters `payout.share_1` to `payout.share_4`.
+const SHARES: &str = "payout.shares";
+const SHARE_PREFIX: &str = "payout.share_";
 
 /// Text that is no change of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -74,6 +81,7 @@ enum Form {
     Flag,
     Mode,
     Decimal,
+    Size,
     Number,
 }
 
@@ -81,6 +89,14 @@ enum Form {
 fn field(parameter: &Parameter) -> Option<&'static Field> {
     if let Some(key) = parameter.name.strip_prefix(MARKING_PREFIX) {
         return fields::MARKING.iter().find(|field| field.key == key);
+    }
+    if parameter.name.starts_with(SHARE_PREFIX) {
+        return Some(&extensions::fields::SHARE);
+    }
+    let (table, key) = parameter.name.split_once('.').unwrap_or_default();
+    if let Some((_, all)) = extensions::fields::TABLES.into_iter().find(|(name, _)| *name == table)
+    {
+        return all.iter().find(|field| field.key == key);
     }
     let (all, key): (&'static [Field], &str) = match parameter.name.strip_prefix("phases.") {
         Some(key) => (&fields::PHASES, key),
@@ -98,6 +114,7 @@ fn form(parameter: &Parameter) -> Form {
         "true or false" => Form::Flag,
         "mode" => Form::Mode,
         "decimal" => Form::Decimal,
+        "size" => Form::Size,
         unit if unit.starts_with("units") => Form::Units,
         _ => Form::Number,
     }
@@ -119,6 +136,7 @@ pub fn show(parameter: &Parameter, value: u64) -> String {
         Form::Mode => ConsensusMode::from_number(value)
             .map_or_else(|| value.to_string(), |mode| mode.name().into()),
         Form::Decimal => units::show_millionths(value),
+        Form::Size => units::show_size(value),
         Form::Number => value.to_string(),
     }
 }
@@ -140,6 +158,7 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         Form::Flag => value.parse::<bool>().ok().map(u64::from),
         Form::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
         Form::Decimal => units::parse_millionths(value).ok().map(u64::from),
+        Form::Size => units::parse_size(value).ok(),
         Form::Number => value.replace('_', "").parse().ok(),
     };
     let field = field(parameter);
@@ -152,14 +171,33 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
     read.map(|value| Change { parameter: parameter.number, value }).ok_or_else(wrong)
 }
 
-/// Reads several, in any order; a revision holds them by number.
+/// Reads `0.8,0.2` or `[0.8, 0.2]` as changes of all four shares.
+fn parse_shares(value: &str) -> Result<Vec<Change>, ChangeError> {
+    let value = value.trim().trim_matches('"');
+    let list = value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(value);
+    let list: Option<Vec<u32>> =
+        list.split(',').map(|share| units::parse_millionths(share).ok()).collect();
+    let Field { unit, bounds, .. } = extensions::fields::SHARES;
+    let wrong = || ChangeError::Value { name: SHARES, value: value.into(), unit, bounds };
+    let shares = list.and_then(|list| extensions::pad_shares(&list)).ok_or_else(wrong)?;
+    let parameters = Parameter::ALL.iter().filter(|one| one.name.starts_with(SHARE_PREFIX));
+    let change =
+        |(one, share): (&Parameter, u32)| Change { parameter: one.number, value: share.into() };
+    Ok(parameters.zip(shares).map(change).collect())
+}
+
+/// Reads several, in any order; a revision holds them by number. `payout.shares=0.8,0.2` sets all
+/// four shares.
 ///
 /// # Errors
 /// What is wrong with the first bad one.
 pub fn parse_all(texts: &[String]) -> Result<Vec<Change>, ChangeError> {
     let mut changes = Vec::new();
     for text in texts {
-        changes.push(parse(text)?);
+        match text.split_once('=') {
+            Some((name, value)) if name.trim() == SHARES => changes.extend(parse_shares(value)?),
+            _ => changes.push(parse(text)?),
+        }
     }
     changes.sort_by_key(|change| change.parameter);
     let twice = changes.windows(2).find(|pair| pair[0].parameter == pair[1].parameter);
@@ -195,10 +233,27 @@ mod tests {
             ("marking.least_agreement=1", 113, 1_000_000, "1"),
             ("marking.least_agreement=0", 113, 0, "0"),
             ("marking.enforce=true", 115, 1, "true"),
+            ("payout.share_2=0.2", 127, 200_000, "0.2"),
+            ("records.per_uid=4", 130, 4, "4"),
+            ("competition.time_limit=1.5s", 144, 1_500, "1s500ms"),
+            ("competition.memory=4GiB", 145, 4 << 30, "4GiB"),
         ] {
             let change = parse(text).unwrap();
             assert_eq!(change, Change { parameter: number, value }, "{text}");
             assert_eq!(show(Parameter::of(number).unwrap(), value), shown);
+        }
+    }
+
+    #[test]
+    fn a_list_of_shares_sets_all_four() {
+        let all = |text: &str| parse_all(&[text.into()]);
+        for text in ["payout.shares=0.8,0.2", "payout.shares = [0.8, 0.2]"] {
+            let changes = all(text).unwrap().into_iter().map(|one| (one.parameter, one.value));
+            assert!(changes.eq([(126, 800_000), (127, 200_000), (128, 0), (129, 0)]), "{text}");
+        }
+        for list in ["", "80,20", "0.8,", "0.2,0.2,0.2,0.2,0.2"] {
+            let error = all(&format!("payout.shares={list}")).unwrap_err();
+            assert!(error.hint().contains("1 to 4 shares"), "{list}: {error}");
         }
     }
 

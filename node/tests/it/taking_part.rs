@@ -344,7 +344,8 @@ fn the_owner_alone_changes_what_is_the_market_s() {
     assert_eq!(changed.lines().count(), 5, "{changed}");
     let all = json(&ganglion, &world, &["subnet", "parameters"]);
     assert_eq!(all["schema"], "ganglion/parameters/1");
-    assert_eq!(all["parameters"].as_array().unwrap().len(), Parameter::ALL.len());
+    let listed = Parameter::ALL.iter().filter(|one| !one.name.starts_with("competition."));
+    assert_eq!(all["parameters"].as_array().unwrap().len(), listed.count());
     assert!(ok(&ganglion, &world, &["subnet", "revisions"]).contains("No revisions are pending."));
 }
 

@@ -111,6 +111,29 @@ pub fn millionths(item: &Found<'_>) -> Result<u32, String> {
     units::parse_millionths(&digits(item)).map_err(|error| error.to_string())
 }
 
+/// A list of [`millionths`].
+///
+/// # Errors
+/// The rule.
+pub fn millionths_list(item: &Found<'_>) -> Result<Vec<u32>, String> {
+    let list = item.as_array().ok_or("must be a list of decimals")?;
+    let start = item.span().map_or(0, |span| span.start);
+    let read = |value: &Value| {
+        let span = value.span().unwrap_or_default();
+        let raw = item.raw.get(span.start.saturating_sub(start)..span.end.saturating_sub(start));
+        millionths(&Found { item: &Item::Value(value.clone()), raw: raw.unwrap_or_default() })
+    };
+    list.iter().map(read).collect()
+}
+
+/// A number of bytes, or a size with its unit in quotes.
+///
+/// # Errors
+/// The rule.
+pub fn size(item: &Found<'_>) -> Result<u64, String> {
+    units::parse_size(&digits(item)).map_err(|error| error.to_string())
+}
+
 /// A number or a string as it is written; empty for other values.
 fn digits(item: &Found<'_>) -> String {
     match item.item {

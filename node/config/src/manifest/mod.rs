@@ -3,8 +3,9 @@
 //! The file is only a representation of [`ganglion_types::Manifest`]. The subnet id is the hash of
 //! the canonical bytes, so comments, field order and layout do not affect it. Fields with a default
 //! must still be given; otherwise a changed default in a later version would change the id of an
-//! old file. Only [`marking`] has defaults, which are frozen.
+//! old file. Only [`marking`] and [`extensions`] have defaults, which are frozen.
 
+pub mod extensions;
 pub mod fields;
 pub mod marking;
 pub mod params;
@@ -93,8 +94,8 @@ pub fn load_genesis(path: &Path) -> Result<Genesis, ManifestError> {
 mod tests {
     use ed25519_dalek::SigningKey;
     use ganglion_types::{
-        Coldkey, ConsensusMode, CutId, Digest, GenesisParticipant, Hyperparameters, Marking,
-        Phases, Rao, RegistrySource, Role, TaskSpec, sign,
+        Coldkey, Competition, ConsensusMode, CutId, Digest, GenesisParticipant, Hyperparameters,
+        Marking, PayoutRules, Phases, Rao, RegistrySource, Role, TaskSpec, sign,
     };
     use proptest::prelude::*;
 
@@ -221,6 +222,30 @@ mod tests {
             prop_assert_eq!(manifest.violations(), []);
             let text = render(&manifest);
             prop_assert!(!text.contains("[marking]"));
+            prop_assert_eq!(parse("m.toml", &text), Ok(manifest), "{}", text);
+        }
+
+        #[test]
+        fn rendered_extension_tables_read_back_as_themselves(
+            mut manifest in manifests(),
+            (burn, margin, hold) in (0..=1_000_000_u32, 10_000..=500_000_u32, 1..=10_000_u16),
+            mut shares in prop::array::uniform4(prop_oneof![Just(0), 1..=250_000_u32]),
+            (bytes, time_limit_ms) in (4_096..=16_u64 << 30, 100..=3_600_000_u64),
+            (leader, is_competition, per_uid) in (any::<bool>(), any::<bool>(), 0..=8_u16),
+        ) {
+            shares.sort_unstable_by(|a, b| b.cmp(a));
+            shares[0] = shares[0].max(1);
+            let (mut payout, mut competition) = (PayoutRules::OFF, Competition::DEFAULT);
+            (payout.burn, payout.margin, payout.hold, payout.shares) = (burn, margin, hold, shares);
+            payout.leader = leader;
+            (competition.max_bytes, competition.time_limit_ms) = (bytes, time_limit_ms);
+            manifest.hyperparameters = Hyperparameters::default();
+            let extensions = &mut manifest.hyperparameters.extensions;
+            (extensions.payout, extensions.records_per_uid) = (Some(payout), per_uid);
+            extensions.competition = (leader && is_competition).then_some(competition);
+            (manifest.epoch_ms, manifest.registry) = (86_400_000, None);
+            manifest.task.equal_answers_expected = true;
+            let text = render(&manifest);
             prop_assert_eq!(parse("m.toml", &text), Ok(manifest), "{}", text);
         }
 

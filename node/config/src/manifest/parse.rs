@@ -6,7 +6,7 @@ use ganglion_types::{
     RegistrySource, Role, TaskSpec, limits,
 };
 
-use super::{fields, marking, params};
+use super::{extensions, fields, marking, params};
 
 /// Who and what a subnet begins with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -37,6 +37,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let (registry, max_uids) = read_registry(notes_ref, &mut root).unzip();
     hyperparameters.registry_max_uids = max_uids.flatten();
     hyperparameters.marking = marking::read(notes_ref, &mut root, task.batch_size);
+    hyperparameters.extensions = extensions::read(notes_ref, &mut root);
     let (genesis, paths) = read_genesis(notes_ref, &mut root);
     root.finish(notes_ref);
 

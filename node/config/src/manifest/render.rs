@@ -25,6 +25,7 @@ pub fn render(manifest: &Manifest) -> String {
     task(&mut text, manifest);
     hyperparameters(&mut text, manifest);
     marking(&mut text, manifest);
+    extensions(&mut text, manifest);
     registry(&mut text, manifest);
     text.push('\n');
     comment(
@@ -201,6 +202,15 @@ fn marking(text: &mut String, manifest: &Manifest) {
     );
     for (field, value) in super::marking::values(marking) {
         line(text, &field, value);
+    }
+}
+
+fn extensions(text: &mut String, manifest: &Manifest) {
+    for (table, values) in super::extensions::values(&manifest.hyperparameters.extensions) {
+        let _ = writeln!(text, "\n[{table}]");
+        for (field, value) in values {
+            line(text, &field, value);
+        }
     }
 }
 

@@ -27,12 +27,15 @@ pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
             text: parameters::show(one, value),
             unit: parameters::unit(one).into(),
             genesis: parameters::show(one, first),
-            class: one.class.name().into(),
+            class: state.deciding_class(one.class).name().into(),
         }
     };
+    let is_competition = state.hyperparameters().extensions.competition.is_some();
+    let exists =
+        |one: &&Parameter| is_competition || !one.name.starts_with(parameters::COMPETITION_PREFIX);
     Json(InForce {
         epoch: state.next_epoch().get(),
-        parameters: Parameter::ALL.iter().map(row).collect(),
+        parameters: Parameter::ALL.iter().filter(exists).map(row).collect(),
         task_params: state.task_params().map(params_json),
         task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
     })

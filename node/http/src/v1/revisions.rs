@@ -68,7 +68,7 @@ fn row(
         proposer: revision.proposer.to_string(),
         proposed_at: revision.proposed_at.get(),
         effective: revision.effective.get(),
-        class: revision.class().name().into(),
+        class: state.deciding_class(revision.class()).name().into(),
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
         lapses_at: revision.proposed_at.get().saturating_add(REVISION_EPOCHS),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),

@@ -1,8 +1,11 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
+mod current;
 mod genesis_keys;
+mod json;
 mod marking;
 mod marking_warnings;
+mod payout;
 mod revise;
 mod revisions;
 pub(crate) mod task;
@@ -15,9 +18,10 @@ use clap::{Args, Subcommand, ValueEnum};
 use ganglion_types::{
     ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
-use self::marking::MarkingView;
+use self::current::Current;
+use self::json::{hyperparameters_json, manifest_json, participant_json};
 use super::common::address;
 use super::common::api::ApiArgs;
 use super::exit::{Failure, no_randomness};
@@ -36,10 +40,13 @@ pub(crate) enum SubnetCommand {
     #[command(after_help = "\
 A task that is not built in gets round format 2, limits of 64 KiB and an empty [task.params].
 --answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
+--competition chooses an epoch in which the leader and three trials can each use their time limit.
 
 Examples:
   ganglion subnet new --name demo
   ganglion subnet new --name demo --marking
+  ganglion subnet new --name demo --leader --burn 0.25
+  ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m")]
@@ -48,8 +55,8 @@ Examples:
     #[command(after_help = "\
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
 
-Warns if cross-marking cannot work in the subnet. That section has the values in force if --api or
---node is a running node of the subnet. Everything else is shown as at genesis.")]
+Warns if cross-marking or the leader rule cannot work well in the subnet. Those sections have the
+values in force if --api or --node is a running node of the subnet. The rest is shown as at genesis.")]
     Show(ShowArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
@@ -83,10 +90,15 @@ revision_delay epochs later at the earliest, and each node then passes the param
 marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
 before you propose any marking parameter.
 
+payout.leader=true switches the leader rule on; from then on the owner decides nothing alone. Upgrade
+every node before you propose the first payout or records parameter. [competition] can be changed,
+but not added.
+
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner
   ganglion subnet revise epoch_length=30s --effective 5000 --coldkey treasury
   ganglion subnet revise marking.marks=16 marking.tolerance=0.01 --coldkey treasury
+  ganglion subnet revise payout.leader=true payout.shares=0.8,0.2 --coldkey treasury
   ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
@@ -139,7 +151,8 @@ pub(crate) struct NewArgs {
     /// Time from one epoch close to the next, 2s to 24h
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = units::parse_ms)]
     #[arg(conflicts_with_all = ["answer_time", "scoring_time"])]
-    epoch_length: u64,
+    #[arg(default_value_if("competition", "true", None))]
+    epoch_length: Option<u64>,
     /// File with `[[validator]]`, `[[miner]]` and `[[account]]` tables, as `subnet entry` prints them;
     /// may be given more than once
     #[arg(long, value_name = "FILE")]
@@ -163,6 +176,8 @@ pub(crate) struct NewArgs {
     marking: bool,
     #[command(flatten)]
     flags: task::TaskFlags,
+    #[command(flatten)]
+    payout: payout::PayoutFlags,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -223,8 +238,12 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     let mut task = crate::models::default_task_with(&args.task, args.scorer.as_deref());
     task.scorer = args.scorer.unwrap_or(task.scorer);
     args.flags.apply(&mut task)?;
-    let schedule = args.flags.schedule(&task, None)?;
-    let (epoch_ms, phases) = schedule.unwrap_or_else(|| (args.epoch_length, Phases::default()));
+    let extensions = args.payout.extensions();
+    task.equal_answers_expected |= extensions.leader_rule().is_some();
+    let (epoch_ms, phases) = match args.epoch_length {
+        Some(ms) => args.flags.schedule(&task, None)?.unwrap_or((ms, Phases::default())),
+        None => args.flags.schedule_with(&task, payout::answer_time(&extensions))?,
+    };
     let mut manifest = Manifest {
         name: args.name.clone(),
         salt,
@@ -237,6 +256,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         task,
         hyperparameters: Hyperparameters {
             liquid_alpha_consensus_mode: args.liquid_alpha_consensus_mode,
+            extensions,
             ..Hyperparameters::default()
         },
         participants: genesis.participants,
@@ -372,9 +392,9 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let manifest = manifest::load(&args.file)?;
     let committee = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
-    let marking = MarkingView::of(global, &args.api, &manifest);
+    let current = Current::of(global, &args.api, &manifest);
     if global.json {
-        return output::print_json(&manifest_json(&manifest, &committee, &marking));
+        return output::print_json(&manifest_json(&manifest, &committee, &current));
     }
     let mut text = String::new();
     show_head(&mut text, &manifest);
@@ -382,7 +402,8 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     task::show(&mut text, &manifest);
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
-    marking.show(&mut text);
+    marking::show(&mut text, &current);
+    payout::show(&mut text, &current);
     output::print(&text)
 }
 
@@ -489,109 +510,4 @@ fn show_rules(text: &mut String, manifest: &Manifest) {
         let field = manifest::fields::LIQUID_ALPHA_CONSENSUS_MODE;
         let _ = writeln!(text, "  {:30} {:>20}  {}", field.key, mode.name(), field.unit);
     }
-}
-
-fn manifest_json(manifest: &Manifest, committee: &Committee, marking: &MarkingView) -> Value {
-    let warnings = [warnings(manifest, committee), marking.warnings()].concat();
-    let times: Vec<Value> = timetable(manifest)
-        .iter()
-        .map(|moment| json!({"name": moment.name, "at_ms": moment.at_ms, "what": moment.what}))
-        .collect();
-    let participants = manifest.participants.iter().enumerate();
-    let accounts = manifest.accounts.iter().map(|(coldkey, balance)| {
-        json!({"coldkey": coldkey.to_string(), "balance_rao": output::rao_json(*balance)})
-    });
-    json!({
-        "schema": "ganglion/manifest/1",
-        "subnet": manifest.subnet_id().to_hex(),
-        "name": manifest.name,
-        "genesis_time_ms": manifest.genesis_time,
-        "epoch_ms": manifest.epoch_ms,
-        "phases": phases_json(&manifest.phases),
-        "timetable": times,
-        "task": task::task_json(&manifest.task),
-        "round": task::round_json(manifest),
-        "hyperparameters": hyperparameters_json(&manifest.hyperparameters),
-        "marking": marking.json(),
-        "participants": participants
-            .map(|(uid, one)| participant_json(Some(uid), one))
-            .collect::<Vec<_>>(),
-        "accounts": accounts.collect::<Vec<_>>(),
-        "owner": manifest.owner.map(|owner| owner.to_string()),
-        "parent": manifest.parent.map(|parent| parent.to_hex()),
-        "registry": manifest.registry.map(|source| json!({
-            "genesis": source.genesis.to_hex(),
-            "netuid": source.netuid,
-            "every": source.every,
-            "max_uids": manifest.hyperparameters.registry_limit(),
-        })),
-        "committee": {
-            "stake_rao": output::rao_json(committee.total()),
-            "to_certify_rao": output::rao_json(committee.to_certify()),
-            "to_halt_rao": output::rao_json(committee.to_halt()),
-            "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
-            "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
-        },
-        "warnings": warnings,
-    })
-}
-
-fn phases_json(phases: &Phases) -> Value {
-    json!({
-        "commit_deadline": phases.commit_deadline,
-        "margin": phases.margin,
-        "weights": phases.weights,
-        "least_window": phases.least_window,
-        "grace": phases.grace,
-        "propose": phases.propose,
-        "vote": phases.vote,
-        "delta": phases.delta,
-    })
-}
-
-fn hyperparameters_json(h: &Hyperparameters) -> Value {
-    json!({
-        "emission": output::rao_json(h.emission),
-        "kappa": h.kappa,
-        "yuma3_enabled": h.yuma3_enabled,
-        "liquid_alpha_enabled": h.liquid_alpha_enabled,
-        "alpha_low": h.alpha_low,
-        "alpha_high": h.alpha_high,
-        "alpha_sigmoid_steepness": h.alpha_sigmoid_steepness,
-        "liquid_alpha_consensus_mode": h.liquid_alpha_consensus_mode.map(ConsensusMode::name),
-        "bonds_moving_avg": h.bonds_moving_avg,
-        "bonds_penalty": h.bonds_penalty,
-        "activity_cutoff": h.activity_cutoff,
-        "stake_threshold": output::rao_json(h.stake_threshold),
-        "max_validators": h.max_validators,
-        "max_allowed_uids": h.max_allowed_uids,
-        "min_allowed_weights": h.min_allowed_weights,
-        "max_weights_limit": h.max_weights_limit,
-        "commit_reveal_weights_enabled": h.commit_reveal_weights_enabled,
-        "registration_allowed": h.registration_allowed,
-        "max_registrations_per_epoch": h.max_registrations_per_epoch,
-        "min_difficulty": h.min_difficulty,
-        "max_difficulty": h.max_difficulty,
-        "min_balance": output::rao_json(h.min_balance),
-        "reveal_grace": h.reveal_grace,
-        "weights_rate_limit": h.weights_rate_limit,
-        "immunity_period": h.immunity_period,
-        "min_non_immune_uids": h.min_non_immune_uids,
-        "min_burn": output::rao_json(h.min_burn),
-        "max_burn": output::rao_json(h.max_burn),
-        "unbonding_epochs": h.unbonding_epochs,
-        "slash_fraction": h.slash_fraction,
-        "revision_delay": h.revision_delay,
-    })
-}
-
-fn participant_json(uid: Option<usize>, one: &GenesisParticipant) -> Value {
-    json!({
-        "uid": uid,
-        "role": one.role.name(),
-        "hotkey": one.hotkey.to_string(),
-        "coldkey": one.coldkey.to_string(),
-        "stake_rao": output::rao_json(one.stake),
-        "seed_tail": one.seed_tail.map(|tail| tail.to_hex()),
-    })
 }

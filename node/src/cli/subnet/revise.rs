@@ -8,6 +8,7 @@ use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
 use super::task_params::TaskParamsArgs;
+use super::{marking, payout};
 use crate::api::types::{Amount, Approver, InForce, RevisionRow, Revisions};
 use crate::cli::common::api::units;
 use crate::cli::exit::Failure;
@@ -48,15 +49,18 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let changes = parameters::parse_all(&args.changes)?;
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
-    super::marking::warn_of_revision(&sender.client, &changes)?;
+    let now: InForce = sender.client.get("/v1/parameters")?;
+    marking::warn_of_revision(&now, &changes);
+    payout::check_revision(&now, &changes)?;
     let before: Revisions = sender.client.get("/v1/revisions")?;
     let params = if args.task_params.is_given() {
-        let now: InForce = sender.client.get("/v1/parameters")?;
         Some(args.task_params.resolve(&now, &before)?)
     } else {
         None
     };
-    let alone = (params.is_some() || class(&changes) == ParameterClass::Owner)
+    let has_leader_rule = payout::has_leader_rule(&now);
+    let alone = !has_leader_rule
+        && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.coldkey.as_str());
     let delay = if alone && params.is_none() { before.owner_delay } else { before.revision_delay };
     let earliest = before.epoch.saturating_add(delay);
@@ -64,7 +68,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
-    output::note(&who_decides(&changes, &before, &signer.coldkey, alone));
+    output::note(&who_decides(&changes, &before, &signer.coldkey, alone, has_leader_rule));
     let effective = Epoch::new(effective);
     let operation = match params {
         Some(params) => Operation::ReviseTaskParams { effective, params },
@@ -95,7 +99,13 @@ fn class(changes: &[Change]) -> ParameterClass {
     classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
 }
 
-fn who_decides(changes: &[Change], state: &Revisions, signer: &str, alone: bool) -> String {
+fn who_decides(
+    changes: &[Change],
+    state: &Revisions,
+    signer: &str,
+    alone: bool,
+    has_leader_rule: bool,
+) -> String {
     if alone {
         return "The owner alone decides this.".into();
     }
@@ -105,6 +115,9 @@ fn who_decides(changes: &[Change], state: &Revisions, signer: &str, alone: bool)
         .map(|one| one.name)
         .collect();
     let mut text = match names.is_empty() {
+        true if has_leader_rule => {
+            "Under the leader rule the committee decides everything: this revision".to_owned()
+        }
         true if state.owner.is_none() => "The subnet has no owner, so this revision".to_owned(),
         true => "Only the owner can decide this alone; your revision".to_owned(),
         false => format!(

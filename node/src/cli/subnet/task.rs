@@ -73,6 +73,19 @@ impl TaskFlags {
                 .with_hint("Shorten --answer-time or --scoring-time.")
         })
     }
+
+    /// The epoch length and phases with an answer time of at least `least_ms`.
+    pub(super) fn schedule_with(
+        &self,
+        task: &TaskSpec,
+        least_ms: u64,
+    ) -> Result<(u64, Phases), Failure> {
+        let answer = self.answer_time.max(Some(least_ms));
+        round::derive_schedule(answer, self.scoring_time, task).map_err(|error| {
+            Failure::input(Code::USAGE, error.to_string())
+                .with_hint("Shorten --time-limit, --answer-time or --scoring-time.")
+        })
+    }
 }
 
 fn parse_time(text: &str) -> Result<u64, String> {
@@ -83,18 +96,9 @@ fn parse_time(text: &str) -> Result<u64, String> {
 }
 
 fn parse_size(text: &str) -> Result<u32, String> {
-    let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let (number, unit) = text.split_at(digits);
-    let scale = match unit.trim().to_ascii_lowercase().as_str() {
-        "" | "b" => Some(1),
-        "kb" => Some(1_000),
-        "kib" => Some(1 << 10),
-        "mb" => Some(1_000_000),
-        "mib" => Some(1 << 20),
-        _ => None,
-    };
-    scale
-        .and_then(|scale| number.parse::<u32>().ok()?.checked_mul(scale))
+    units::parse_size(text)
+        .ok()
+        .and_then(|bytes| u32::try_from(bytes).ok())
         .filter(|bytes| (1..=limits::PAYLOAD_BYTES).contains(bytes))
         .ok_or_else(|| {
             "must be a whole number of bytes, KB, KiB, MB or MiB, from 1 to 16MiB".into()
@@ -213,7 +217,7 @@ mod tests {
         {
             assert_eq!(parse_size(text), Ok(bytes));
         }
-        for text in ["", "0", "17MiB", "1.5MB", "5M", "-1", "4294967296", "5000MB"] {
+        for text in ["", "0", "17MiB", "0.5", "5M", "-1", "4294967296", "5000MB"] {
             assert!(parse_size(text).is_err(), "{text}");
         }
     }

@@ -1,0 +1,153 @@
+//! Words the payout rule and the standings, for the API and the command line.
+
+use ganglion_base::units::{show_bytes, show_millionths, show_ms};
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{Extensions, PayoutRules};
+
+use crate::competition::{Contender, Standings};
+
+/// Millionths as an exact percentage: `2 %`, `0.25 %`.
+#[must_use]
+pub fn show_percent(millionths: u32) -> String {
+    format!("{} %", show_millionths(u64::from(millionths) * 100))
+}
+
+/// A lead in millionths as a signed percentage with two decimals: `+3.14 %`.
+#[must_use]
+pub fn show_lead(millionths: i32) -> String {
+    format!("{:+.2} %", f64::from(millionths) / 10_000.0)
+}
+
+fn epochs(count: impl Into<u64>) -> String {
+    match count.into() {
+        1 => "1 epoch".into(),
+        count => format!("{count} epochs"),
+    }
+}
+
+/// Explains in sentences how miners are paid.
+#[must_use]
+pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
+    let Some(rules) = extensions.payout else {
+        return vec![
+            "This subnet has no [payout]: there is no leader, and miners are paid in proportion \
+             to their incentive."
+                .into(),
+        ];
+    };
+    let mut sentences = Vec::new();
+    if let Some(table) = extensions.competition {
+        sentences.push(format!(
+            "Miners submit a file of at most {}. Validators run the leader and up to {} on trial, \
+             each within {} and {} of memory.",
+            show_bytes(table.max_bytes),
+            table.trials,
+            show_ms(table.time_limit_ms),
+            show_bytes(table.memory_bytes)
+        ));
+    }
+    if rules.burn > 0 {
+        sentences.push(format!("{} of the miners' pay is burned.", show_percent(rules.burn)));
+    }
+    if rules.leader {
+        sentences.push(describe_shares(&rules));
+        sentences.push(describe_challenge(&rules, extensions.competition.is_some()));
+    } else {
+        sentences.push(
+            "The leader rule is off: miners are paid in proportion to their incentive.".into(),
+        );
+    }
+    sentences
+}
+
+fn describe_shares(rules: &PayoutRules) -> String {
+    let [first, former @ ..] = rules.shares;
+    let pay = if rules.burn > 0 { "the rest" } else { "the miners' pay" };
+    let mut text = format!("The leader gets {} of {pay}", show_percent(first));
+    let former: Vec<String> =
+        former.into_iter().filter(|share| *share > 0).map(show_percent).collect();
+    match former.as_slice() {
+        [] => {}
+        [share] => text += &format!(", and the last former leader {share}"),
+        shares => text += &format!(", and the last former leaders {}", shares.join(", ")),
+    }
+    let rest = rules.shares.into_iter().fold(MILLION, u32::saturating_sub);
+    if rest > 0 {
+        text += &format!("; {} is split by incentive", show_percent(rest));
+    }
+    text + ". While there is no leader, all of it is burned."
+}
+
+fn describe_challenge(rules: &PayoutRules, is_competition: bool) -> String {
+    let (margin, hold) = (show_percent(rules.margin), epochs(rules.hold));
+    let how = if is_competition {
+        format!("on average over {hold}")
+    } else {
+        format!("for {hold} in a row")
+    };
+    let mut text = format!(
+        "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
+    );
+    if rules.margin_decay > 0 {
+        let (floor, age) = (show_percent(rules.margin_floor), epochs(rules.margin_decay));
+        text += &format!(" The margin falls to {floor} over the first {age} of a lead.");
+    }
+    text
+}
+
+impl Standings {
+    /// Who leads and for how long, such as `uid 4, for 12 epochs, won by +3.10 %`.
+    #[must_use]
+    pub fn leader_text(&self) -> String {
+        match self.leader {
+            None => "none yet, so the miners' pay is burned".into(),
+            Some(Contender { uid, epochs: age, lead_ppm: 0 }) => {
+                format!("uid {uid}, for {}", epochs(age))
+            }
+            Some(Contender { uid, epochs: age, lead_ppm }) => {
+                format!("uid {uid}, for {}, won by {}", epochs(age), show_lead(lead_ppm))
+            }
+        }
+    }
+
+    /// Who challenges, by how much and for how long.
+    #[must_use]
+    pub fn challenger_text(&self) -> String {
+        let Some(Contender { uid, epochs: counted, lead_ppm }) = self.challenger else {
+            return "none".into();
+        };
+        let progress = format!("{counted} of {}", epochs(self.hold));
+        match self.leader {
+            None => format!("uid {uid}, {progress}"),
+            Some(_) => format!(
+                "uid {uid}, lead {} (needs over {}), {progress}",
+                show_lead(lead_ppm),
+                show_percent(self.margin_ppm)
+            ),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_description_accounts_for_the_whole_pay() {
+        let mut rules = PayoutRules::LEADER;
+        (rules.burn, rules.margin_decay) = (2_500, 100);
+        rules.shares = [700_000, 200_000, 0, 0];
+        let mut extensions = Extensions::default();
+        extensions.payout = Some(rules);
+        assert_eq!(
+            describe_payout(&extensions),
+            [
+                "0.25 % of the miners' pay is burned.",
+                "The leader gets 70 % of the rest, and the last former leader 20 %; 10 % is split \
+                 by incentive. While there is no leader, all of it is burned.",
+                "A challenger takes the lead if its weight exceeds the leader's by more than 2 % \
+                 for 48 epochs in a row. The margin falls to 1 % over the first 100 epochs of a lead.",
+            ]
+        );
+    }
+}

@@ -1,0 +1,99 @@
+//! Describes the fields of `[payout]`, `[records]` and `[competition]`.
+
+use ganglion_base::document::Field;
+
+const fn field(
+    (key, unit): (&'static str, &'static str),
+    (bounds, default): (&'static str, &'static str),
+    about: &'static str,
+) -> Field {
+    Field { key, unit, bounds, default, about, origin: "" }
+}
+
+pub(super) const BURN: Field =
+    field(("burn", "decimal"), ("0 to 1", "0"), "Share of the miners' pay that is destroyed.");
+pub(super) const LEADER: Field = field(
+    ("leader", "true or false"),
+    ("true or false", "false"),
+    "Whether the leader rule is on. If omitted, it is true when a later field of this table or \
+     [competition] is given.",
+);
+pub(super) const MARGIN: Field = field(
+    ("margin", "decimal"),
+    ("0.01 to 0.5", "0.02"),
+    "How far a challenger's weight must exceed the leader's.",
+);
+pub(super) const HOLD: Field = field(
+    ("hold", "epochs"),
+    ("1 to 10000", "48"),
+    "Counted epochs for which a challenger must be ahead by the margin.",
+);
+pub(super) const MARGIN_FLOOR: Field = field(
+    ("margin_floor", "decimal"),
+    ("0.01 to margin", "0.01"),
+    "Margin against a leader whose lead is margin_decay epochs old.",
+);
+pub(super) const MARGIN_DECAY: Field = field(
+    ("margin_decay", "epochs"),
+    ("0 to 1000000", "0"),
+    "Age of a lead at which the margin has fallen to its floor; 0 keeps the margin constant.",
+);
+pub(crate) const SHARES: Field = field(
+    ("shares", "list of decimals"),
+    ("1 to 4 shares, not rising, at most 1 in all", "[1]"),
+    "Pay of the leader and of the last former leaders. The rest is split by incentive.",
+);
+/// One of [`SHARES`], as a revision stores it.
+pub(crate) const SHARE: Field = field(("share", "decimal"), ("0 to 1", ""), "");
+
+/// Fields of `[payout]`, all optional.
+pub const PAYOUT: [Field; 7] = [BURN, LEADER, MARGIN, HOLD, MARGIN_FLOOR, MARGIN_DECAY, SHARES];
+
+pub(super) const PER_UID: Field = field(
+    ("per_uid", "records"),
+    ("0 to 8", "0"),
+    "Small named values, such as a display name, that one participant may publish.",
+);
+
+/// Fields of `[records]`, all optional.
+pub const RECORDS: [Field; 1] = [PER_UID];
+
+pub(super) const MAX_BYTES: Field =
+    field(("max_bytes", "size"), ("4KiB to 16GiB", "\"256MiB\""), "Largest packed submission.");
+pub(super) const TRIALS: Field =
+    field(("trials", "submissions"), ("1 to 8", "3"), "Submissions on trial at once.");
+pub(super) const FETCH_EPOCHS: Field = field(
+    ("fetch_epochs", "epochs"),
+    ("1 to 10000", "10"),
+    "Time for validators to fetch a submission before its trial.",
+);
+pub(super) const WORK: Field = field(
+    ("work", "expected hashes"),
+    ("1 to 2^48", "10000000"),
+    "Proof of work for a submission to an empty queue. It grows with the queue.",
+);
+pub(super) const TIME_LIMIT: Field = field(
+    ("time_limit", "duration"),
+    ("100ms to 24h, and at most commit_deadline / (trials + 1)", "\"10s\""),
+    "Time for one submission to load and to answer all tasks of a round.",
+);
+pub(super) const MEMORY: Field =
+    field(("memory", "size"), ("64MiB to 1TiB", "\"2GiB\""), "Memory of a running submission.");
+pub(super) const PROCESSES: Field = field(
+    ("processes", "processes"),
+    ("8 to 4096", "64"),
+    "Processes and threads of a running submission.",
+);
+pub(super) const SCRATCH: Field = field(
+    ("scratch", "size"),
+    ("1MiB to 1TiB", "\"256MiB\""),
+    "Temporary files of a running submission.",
+);
+
+/// Fields of `[competition]`, all optional.
+pub const COMPETITION: [Field; 8] =
+    [MAX_BYTES, TRIALS, FETCH_EPOCHS, WORK, TIME_LIMIT, MEMORY, PROCESSES, SCRATCH];
+
+/// The name and the fields of each table.
+pub const TABLES: [(&str, &[Field]); 3] =
+    [("payout", &PAYOUT), ("records", &RECORDS), ("competition", &COMPETITION)];

@@ -1,0 +1,71 @@
+//! The values that `subnet show` takes from a running node, if there is one.
+
+use ganglion_types::{Change, Manifest, Parameters, Role};
+
+use super::marking_warnings::Members;
+use crate::api::Client;
+use crate::api::types::{InForce, Metagraph, Status};
+use crate::cli::common::api::ApiArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+
+/// A subnet's parameters and participants at one time.
+pub(super) struct Current {
+    /// The epoch in which they are in force; `None` at genesis.
+    pub(super) epoch: Option<u64>,
+    /// With that time's hyperparameters and timing.
+    pub(super) manifest: Manifest,
+    pub(super) members: Members,
+}
+
+impl Current {
+    /// As a running node of this subnet has them, or else as the manifest does.
+    pub(super) fn of(global: &Global, api: &ApiArgs, manifest: &Manifest) -> Self {
+        let in_force = api.known_client(global).map(|client| Self::in_force(&client?, manifest));
+        match in_force {
+            Some(Ok(Some(view))) => return view,
+            Some(Ok(None)) if api.is_given() => {
+                output::note("Note: the node belongs to another subnet; showing genesis values.");
+            }
+            Some(Err(_)) if api.is_given() => {
+                output::note("Note: cannot query the node; showing genesis values.");
+            }
+            _ => {}
+        }
+        Self { epoch: None, manifest: manifest.clone(), members: Members::at_genesis(manifest) }
+    }
+
+    /// `None` if the node belongs to another subnet.
+    fn in_force(client: &Client, manifest: &Manifest) -> Result<Option<Self>, Failure> {
+        if client.get::<Status>("/v1/status")?.subnet != manifest.subnet_id().to_hex() {
+            return Ok(None);
+        }
+        let now: InForce = client.get("/v1/parameters")?;
+        let mut values = Parameters::of(manifest);
+        for row in &now.parameters {
+            // Setting an unchanged value could add a table that the subnet does not have.
+            if values.get(row.number) != Some(row.value.0) {
+                // A later release may know more parameters.
+                let _ = values.set(&Change { parameter: row.number, value: row.value.0 });
+            }
+        }
+        let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
+        let validators = rows.iter().filter(|row| row.permit && row.active);
+        let members = Members {
+            validators: validators.map(|row| (row.uid.into(), row.stake_rao.0)).collect(),
+            miners: rows.iter().filter(|row| row.role == Role::Miner.name()).count(),
+        };
+        let manifest = Manifest {
+            hyperparameters: values.hyperparameters,
+            epoch_ms: values.timing.epoch_ms,
+            phases: values.timing.phases,
+            ..manifest.clone()
+        };
+        Ok(Some(Self { epoch: Some(now.epoch), manifest, members }))
+    }
+
+    /// `at genesis` or `in epoch 12`.
+    pub(super) fn when(&self) -> String {
+        self.epoch.map_or("at genesis".into(), |epoch| format!("in epoch {epoch}"))
+    }
+}

@@ -1,0 +1,236 @@
+//! `[payout]`, `[records]` and `[competition]` in `subnet new`, `subnet show` and `subnet revise`.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{Change, Competition, Extensions, Parameter, PayoutRules};
+use serde_json::{Value, json};
+
+use super::current::Current;
+use crate::api::types::{InForce, ParameterRow};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+use crate::{manifest, parameters, units};
+
+/// `records.per_uid` of a new subnet with a leaderboard, so that miners can publish a name.
+const NEW_RECORDS_PER_UID: u16 = 4;
+/// Time in each round for making tasks and starting sandboxes, beside a tenth of the time limits.
+const ROUND_SPARE_MS: u64 = 3_000;
+/// The upload rate that a miner is assumed to have: 20 Mbit/s.
+const UPLOAD_BYTES_PER_MS: u64 = 2_500;
+
+/// The flags of `subnet new` that change how miners are paid.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(super) struct PayoutFlags {
+    /// Pay only the best miner, until a challenger beats it by a margin for long enough
+    #[arg(long)]
+    leader: bool,
+    /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
+    #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
+    margin: Option<u32>,
+    /// Epochs for which it must do so; implies --leader [default: 48]
+    #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u16).range(1..=10_000))]
+    hold: Option<u16>,
+    /// Share of the miners' pay to destroy, such as 0.25
+    #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
+    burn: Option<u32>,
+    /// Have miners submit a file that validators run in a sandbox; implies --leader
+    #[arg(long, conflicts_with = "marking")]
+    competition: bool,
+    /// Time for one submission to load and to answer all tasks of a round [default: 10s]
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "competition")]
+    time_limit: Option<u64>,
+    /// Largest packed submission [default: 256MiB]
+    #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "competition")]
+    max_submission_bytes: Option<u64>,
+}
+
+impl PayoutFlags {
+    /// The tables that the flags ask for.
+    pub(super) fn extensions(&self) -> Extensions {
+        let mut payout = PayoutRules::OFF;
+        payout.leader =
+            self.leader || self.competition || self.margin.is_some() || self.hold.is_some();
+        payout.margin = self.margin.unwrap_or(payout.margin);
+        payout.hold = self.hold.unwrap_or(payout.hold);
+        payout.burn = self.burn.unwrap_or(payout.burn);
+        let mut competition = Competition::DEFAULT;
+        competition.time_limit_ms = self.time_limit.unwrap_or(competition.time_limit_ms);
+        competition.max_bytes = self.max_submission_bytes.unwrap_or(competition.max_bytes);
+        let mut extensions = Extensions::default();
+        extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
+        extensions.records_per_uid = if payout.leader { NEW_RECORDS_PER_UID } else { 0 };
+        extensions.competition = self.competition.then_some(competition);
+        extensions
+    }
+}
+
+/// The answer time in which a validator can run the leader and all trials.
+pub(super) fn answer_time(extensions: &Extensions) -> u64 {
+    let limits = extensions.competition.map_or(0, |table| table.round_ms());
+    limits.saturating_add(limits / 10).saturating_add(ROUND_SPARE_MS)
+}
+
+/// Adds the rule, the tables and the warnings, if the subnet has any of the tables.
+pub(super) fn show(text: &mut String, current: &Current) {
+    let extensions = &current.manifest.hyperparameters.extensions;
+    if extensions.payout.is_some() {
+        let _ = writeln!(text, "\nPay of miners {}:", current.when());
+        for sentence in describe_payout(extensions) {
+            let _ = writeln!(text, "  {sentence}");
+        }
+        if extensions.leader_rule().is_some() {
+            text.push_str(
+                "  The committee decides every revision; the owner decides none alone.\n",
+            );
+        }
+    }
+    for (table, values) in manifest::extensions::values(extensions) {
+        let _ = writeln!(text, "\n[{table}] {}:", current.when());
+        for (field, value) in values {
+            let _ = writeln!(
+                text,
+                "  {:30} {:>20}  {}",
+                field.key,
+                value.trim_matches('"'),
+                field.unit
+            );
+        }
+    }
+    for warning in warnings(current) {
+        let _ = writeln!(text, "WARNING: {warning}");
+    }
+}
+
+/// The objects `payout`, `records` and `competition` of `subnet show --json`; null without the table.
+pub(super) fn json(current: &Current) -> [Value; 3] {
+    let extensions = &current.manifest.hyperparameters.extensions;
+    let per_uid = extensions.records_per_uid;
+    [
+        json!(extensions.payout.map(PayoutRule::from)),
+        json!((per_uid > 0).then(|| json!({"per_uid": per_uid}))),
+        json!(extensions.competition.map(|table| CompetitionRule::new(&table, 0))),
+    ]
+}
+
+/// The reasons why the rule works badly in this subnet.
+pub(super) fn warnings(current: &Current) -> Vec<String> {
+    let extensions = &current.manifest.hyperparameters.extensions;
+    let Some(rules) = extensions.leader_rule() else {
+        let is_idle = extensions.payout.is_some() && extensions.active_payout().is_none();
+        let idle = "[payout] has no effect. Set payout.leader to true, or payout.burn above 0.";
+        return is_idle.then(|| idle.to_owned()).into_iter().collect();
+    };
+    let fetch = extensions.competition.and_then(|table| short_fetch(current, &table));
+    [few_samples(current, &rules), remainder(&rules), fetch].into_iter().flatten().collect()
+}
+
+/// With pass-or-fail scores near 90 %, the lead between equal miners over `n` tasks has the standard
+/// deviation `score_power · √(2 / 9n)`. The margin should be twice that.
+fn few_samples(current: &Current, rules: &PayoutRules) -> Option<String> {
+    let task = &current.manifest.task;
+    let validators = current.members.validators.len().max(1) as u64;
+    let per_epoch = validators * u64::from(task.batch_size.max(1));
+    let needed = (8 * (u64::from(task.score_power) * u64::from(MILLION)).pow(2))
+        .div_ceil(9 * u64::from(rules.margin.max(1)).pow(2));
+    let samples = per_epoch * u64::from(rules.hold);
+    (samples < needed).then(|| {
+        format!(
+            "a challenger is judged on {samples} tasks ({validators} × {} × {}: validators, \
+             batch_size, payout.hold), so with noisy scores an equal one can win by luck. A margin \
+             of {} needs about {needed}. Raise payout.hold to {}, or raise the margin or batch_size.",
+            task.batch_size,
+            rules.hold,
+            show_percent(rules.margin),
+            needed.div_ceil(per_epoch)
+        )
+    })
+}
+
+fn remainder(rules: &PayoutRules) -> Option<String> {
+    let rest = rules.shares.into_iter().fold(MILLION, u32::saturating_sub);
+    (rest > 0).then(|| {
+        format!(
+            "payout.shares leaves {} to be split by incentive, and copies on more hotkeys can take \
+             most of that. Make the shares add up to 1.",
+            show_percent(rest)
+        )
+    })
+}
+
+fn short_fetch(current: &Current, table: &Competition) -> Option<String> {
+    let epoch_ms = current.manifest.epoch_ms.max(1);
+    let needed = table.max_bytes.div_ceil(UPLOAD_BYTES_PER_MS * epoch_ms);
+    (u64::from(table.fetch_epochs) < needed).then(|| {
+        format!(
+            "validators have {} to fetch a submission, and at 20 Mbit/s one of {} takes {}. It \
+             scores 0 until it has arrived. Raise competition.fetch_epochs to {needed}, or lower \
+             competition.max_bytes.",
+            units::show_ms(epoch_ms * u64::from(table.fetch_epochs)),
+            units::show_bytes(table.max_bytes),
+            units::show_ms((table.max_bytes / UPLOAD_BYTES_PER_MS).next_multiple_of(1_000))
+        )
+    })
+}
+
+fn row<'a>(now: &'a InForce, name: &str) -> Option<&'a ParameterRow> {
+    now.parameters.iter().find(|row| row.name == name)
+}
+
+/// Whether the leader rule is in force, under which the owner decides nothing alone.
+pub(super) fn has_leader_rule(now: &InForce) -> bool {
+    row(now, "payout.leader").is_some_and(|row| row.value.0 != 0)
+}
+
+/// Refuses changes of a table that cannot be added, and warns of those that add one or have no effect.
+pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Failure> {
+    let names = changes.iter().filter_map(|change| Parameter::of(change.parameter));
+    let names: Vec<&str> = names.map(|one| one.name).filter(|name| is_extension(name)).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let is_missing =
+        |name: &&&str| name.starts_with(parameters::COMPETITION_PREFIX) && row(now, name).is_none();
+    if let Some(name) = names.iter().find(is_missing) {
+        let message = format!("cannot revise {name}: the subnet has no [competition]");
+        return Err(Failure::check(Code::CHANGE_UNKNOWN, message).with_hint(
+            "A revision cannot add that table. `ganglion subnet new --competition` writes a new subnet.",
+        ));
+    }
+    if lacks_extensions(now) {
+        output::note(
+            "Warning: this adds [payout] or [records] to the subnet. Every node must be upgraded \
+             before it is proposed: an earlier release stops at the cut that contains the proposal.",
+        );
+    }
+    let leader = Parameter::named("payout.leader").map(|one| one.number);
+    let proposed = changes.iter().find(|change| Some(change.parameter) == leader);
+    let is_tuned = names.iter().any(|name| name.starts_with("payout.") && *name != "payout.burn");
+    match (has_leader_rule(now), proposed.map(|change| change.value != 0)) {
+        (false, None) if is_tuned => {
+            output::note("Note: the leader rule stays off until payout.leader is true.");
+        }
+        (false, Some(true)) => output::note(
+            "Note: the miners' pay is burned until there is a first leader, for at least \
+             payout.hold epochs. The owner will decide no revision alone.",
+        ),
+        _ => {}
+    }
+    Ok(())
+}
+
+fn is_extension(name: &str) -> bool {
+    let table = name.split_once('.').map(|(table, _)| table);
+    manifest::extensions::fields::TABLES.iter().any(|(known, _)| Some(*known) == table)
+}
+
+/// The API shows a subnet without the tables as one that has their defaults.
+fn lacks_extensions(now: &InForce) -> bool {
+    let switches = ["payout.leader", "payout.burn", "records.per_uid"];
+    let is_off = |row: &ParameterRow| row.value.0 == 0 && row.text == row.genesis;
+    switches.into_iter().filter_map(|name| row(now, name)).all(is_off)
+}
