@@ -165,6 +165,42 @@ def marking(manifest):
     return varint(33 << 3 | 2) + varint(len(body)) + body
 
 
+def size(value):
+    found = re.fullmatch(r"([\d.]+) *(?:([kmgt])(i?)b|b|)", str(value).strip().lower())
+    if not found:
+        raise NoManifest(f"invalid size {value}")
+    power = "kmgt".index(found[2]) + 1 if found[2] else 0
+    return int(Decimal(found[1]) * (1024 if found[3] else 1000) ** power)
+
+
+def payout(table, is_competition):
+    shares = [millionths(share) for share in table.get("shares", [1])]
+    return encode(
+        millionths(table.get("burn", 0)), int(table.get("leader", is_competition or bool(set(table) - {"burn"}))),
+        millionths(table.get("margin", "0.02")), int(table.get("hold", 48)),
+        millionths(table.get("margin_floor", "0.01")), int(table.get("margin_decay", 0)), *shares,
+    )
+
+
+def competition(table):
+    return encode(
+        size(table.get("max_bytes", "256MiB")), int(table.get("trials", 3)), int(table.get("fetch_epochs", 10)),
+        int(table.get("work", 10_000_000)), duration(table.get("time_limit", "10s")),
+        size(table.get("memory", "2GiB")), int(table.get("processes", 64)), size(table.get("scratch", "256MiB")),
+    )
+
+
+def extensions(manifest):
+    """Field 34, with the defaults of docs/spec/competitions.md."""
+    is_competition = "competition" in manifest
+    body = encode(
+        payout(manifest.get("payout", {}), is_competition) if is_competition or "payout" in manifest else b"",
+        int(manifest.get("records", {}).get("per_uid", 0)),
+        competition(manifest["competition"]) if is_competition else b"",
+    )
+    return varint(34 << 3 | 2) + varint(len(body)) + body if body else b""
+
+
 def merkle(leaves):
     nodes = [blake3(b"\0" + leaf) for leaf in leaves]
     while len(nodes) > 1:
@@ -181,7 +217,7 @@ def derive(text):
         members = participants(text, manifest)
         rules = hyperparameters(manifest["hyperparameters"])
         named = dict(zip((name for name, _ in HYPERPARAMETERS), rules))
-        rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"]) + marking(manifest)]
+        rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"]) + marking(manifest) + extensions(manifest)]
         phases = [manifest["phases"][name] for name in PHASES]
         task = manifest["task"]
         task = [

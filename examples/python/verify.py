@@ -360,6 +360,46 @@ def marking_text(marking):
     return f", factor {shown} ({marking['status']}, {applied})"
 
 
+def header_payout(row):
+    """Burned pay and standings in field 7 of a header. Empty if it is absent or has an unknown layout."""
+    def contender(data):
+        if data is None:
+            return None
+        one = message(data, {1: ("uid", "u32"), 2: ("epochs", "u64"), 3: ("lead", "u32")})
+        lead = (one["lead"] >> 1) ^ -(one["lead"] & 1)
+        return {"uid": one["uid"], "epochs": one["epochs"], "lead_ppm": lead}
+
+    def by_number(data, wanted):
+        return {number: value for number, wire, value in fields(data) if wire == wanted}
+
+    try:
+        extensions = by_number(row, 2).get(7, b"")
+        burned, standings = by_number(extensions, 0).get(1), by_number(extensions, 2).get(2)
+        payout = {"burned_pay_rao": burned if burned <= 1 << 53 else str(burned)} if burned else {}
+        if standings is not None:
+            numbers, parts = by_number(standings, 0), by_number(standings, 2)
+            payout["standings"] = {
+                "counted": 1 in numbers, "margin_ppm": numbers.get(2, 0), "hold": numbers.get(3, 0),
+                "leader": contender(parts.get(4)), "challenger": contender(parts.get(5)),
+            }
+        return payout
+    except NotCanonical:
+        return {}
+
+
+def payout_text(payout):
+    text = f", {payout['burned_pay_rao']} rao burned" if "burned_pay_rao" in payout else ""
+    if "standings" not in payout:
+        return text
+    standings = payout["standings"]
+    leader, challenger = standings["leader"], standings["challenger"]
+    text += f", leader uid {leader['uid']} (epoch {leader['epochs']} of its lead)" if leader else ", no leader"
+    if challenger:
+        lead = f"lead {challenger['lead_ppm'] / 10000:+.2f} %, " if leader else ""
+        text += f", challenger uid {challenger['uid']} ({lead}{challenger['epochs']} of {standings['hold']} epochs)"
+    return text
+
+
 # ---- the file ----------------------------------------------------------------------------------
 
 
@@ -405,7 +445,10 @@ def unhex(text, where, length=None):
 
 def read_file(data):
     file = parse(data)
-    has_form(file, {"schema": str, "subnet": str, "checkpoint": dict, "links": list, "claim": dict})
+    form = {"schema": str, "subnet": str, "checkpoint": dict, "links": list, "claim": dict, "header": dict}
+    has_form(file, form, ("header",))
+    if "header" in file:
+        has_form(file["header"], {"row": str, "merkle": str})
     start, claim = file["checkpoint"], file["claim"]
     has_form(start, {"epoch": int, "cut_id": str, "cut": str})
     for link in file["links"]:
@@ -425,6 +468,7 @@ def read_file(data):
         "hotkey": unhex(claim["hotkey"], "claim.hotkey", 32),
         "row": unhex(claim["row"], "claim.row"),
         "merkle": unhex(claim["merkle"], "claim.merkle"),
+        "header": {name: unhex(text, f"header.{name}") for name, text in file.get("header", {}).items()},
     }
     readers = {"cut": read_cut, "certificate": read_certificate, "committee": read_committee}
     proof["checkpoint"] = canonical(read_cut, proof["checkpoint"], "checkpoint.cut")
@@ -433,6 +477,8 @@ def read_file(data):
         for at, link in enumerate(proof["links"])
     ]
     proof["merkle"] = canonical(read_merkle, proof["merkle"], "claim.merkle")
+    if proof["header"]:
+        proof["header"]["merkle"] = canonical(read_merkle, proof["header"]["merkle"], "header.merkle")
     return proof
 
 
@@ -476,10 +522,10 @@ def check_certificate(certificate, subnet, cut, committee):
         need(holds(signer, signed, signature), "signature", f"{signer.hex()} in epoch {epoch}")
 
 
-def check_merkle(root, row, proof):
+def check_merkle(root, row, proof, is_header=False):
     digest = blake3(b"\0" + row)
     at, width, siblings = proof["index"], proof["count"], list(proof["siblings"])
-    need(at > 0, "merkle", "leaf 0 is the header")
+    need((at == 0) == is_header, "merkle", "leaf 0 is the header")
     while width > 1:
         if at % 2 or at + 1 < width:
             need(siblings, "merkle", "a node is missing")
@@ -528,12 +574,16 @@ def verify(data, epoch, cut_id):
     uid, hotkey = row_owner(proof["row"])
     need(hotkey == proof["hotkey"], "hotkey", f"the row is that of {hotkey.hex()}")
     check_merkle(before["result_root"], proof["row"], proof["merkle"])
+    header = proof["header"]
+    if header:
+        check_merkle(before["result_root"], header["row"], header["merkle"], is_header=True)
     marking = row_marking(proof["row"])
     return {
         "holds": True, "epoch": before["epoch"], "uid": uid, "hotkey": hotkey.hex(),
         "cut": before["id"].hex(), "cuts": len(proof["links"]), "certificates": certificates,
         "not_checked": ["the checkpoint", "data availability", "execution", "anchors"],
         **({"marking": marking} if marking else {}),
+        **({"header": header_payout(header["row"])} if header else {}),
     }
 
 
@@ -576,7 +626,8 @@ def main():
             print(json.dumps({"file": name, **outcome}))
         elif outcome["holds"]:
             print(f"{name}: proven: uid {outcome['uid']}, hotkey {outcome['hotkey']}, "
-                  f"epoch {outcome['epoch']}{marking_text(outcome.get('marking'))}; "
+                  f"epoch {outcome['epoch']}{marking_text(outcome.get('marking'))}"
+                  f"{payout_text(outcome.get('header', {}))}; "
                   f"NOT checked: {', '.join(outcome['not_checked'])}")
         else:
             print(f"{name}: refused ({outcome['code']}): {outcome['reason']}", file=sys.stderr)

@@ -24,8 +24,8 @@ ROOT = pathlib.Path(__file__).parents[2]
 SELECTOR = re.compile(r"\b(?:ganglion_[a-z0-9_]+|up)\{[^}]*\}")
 # Empty until a gateway has served a call, which the digits testnet never does.
 NEEDS_CALLS = "ganglion_gateway_first_token_seconds"
-# Absent in a subnet without cross-marking, such as that testnet.
-NEEDS_MARKING = "_marking_"
+# Absent in a subnet without cross-marking or [payout], such as that testnet.
+NEEDS_RULE = re.compile("_marking_|_payout_")
 
 
 def ask(url, path, **query):
@@ -71,7 +71,7 @@ def look(url):
         data, error = ask(url, "/api/v1/query", query=expr)
         if error:
             wrong.append(f"{at}: {error}")
-        elif not finite(data) and NEEDS_CALLS not in expr and NEEDS_MARKING not in expr:
+        elif not finite(data) and NEEDS_CALLS not in expr and not NEEDS_RULE.search(expr):
             wrong.append(f"{at}: empty: {expr}")
     for alert, selector in selectors():
         series += 1
@@ -79,7 +79,7 @@ def look(url):
             wrong.append(f"{alert}: no selector found in it")
             continue
         data, error = ask(url, "/api/v1/query", query=selector)
-        if error or not (data["result"] or NEEDS_MARKING in selector):
+        if error or not (data["result"] or NEEDS_RULE.search(selector)):
             wrong.append(f"{alert}: {error or 'no series'}: {selector}")
     data, error = ask(url, "/api/v1/rules")
     rules = [rule for group in (data or {"groups": []})["groups"] for rule in group["rules"]]

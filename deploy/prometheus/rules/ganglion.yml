@@ -420,6 +420,8 @@ groups:
           and on (job, instance) (increase(ganglion_own_paid_rao_total{job="ganglion"}[1h]) == 0)
           and on (job, instance) (increase(ganglion_epochs_certified_total{job="ganglion"}[1h]) > 2)
           and on (job, instance) (increase(ganglion_emission_rao_total{job="ganglion"}[1h]) > 0)
+          unless on (job, instance) ((ganglion_payout_own_leading{job="ganglion"} == 0)
+          and on (job, instance) (ganglion_role{job="ganglion",role="miner"} == 1))
         for: 15m
         labels:
           severity: warning
@@ -431,7 +433,8 @@ groups:
             A participant earned nothing for an hour. Run `ganglion epoch show N --explain`. For a
             validator, check its permit, GanglionWeightsOld and its validator trust, which is near 0
             when its weights are clipped. For a miner, run `ganglion rounds` and
-            `ganglion worker check`. Widen the rule's window for epochs over 15 minutes.
+            `ganglion worker check`. Widen the rule's window for epochs over 15 minutes. Under the
+            leader rule, the only miner that raises it is the leader.
           runbook_url: docs/ALERTS.md#ganglionnotearning
       - alert: GanglionWeightsOld
         expr: >-
@@ -650,6 +653,24 @@ groups:
             `least_agreement` is too high. Align the scorers, or revise the parameters with
             `ganglion subnet revise`.
           runbook_url: docs/ALERTS.md#ganglionmarkingsuspended
+  - name: ganglion-payout
+    rules:
+      - alert: GanglionContestStalled
+        expr: >-
+          min by (job) (increase(ganglion_payout_uncounted_epochs_total{job="ganglion"}[30m])
+          / (increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2)) > 0.5
+          unless on (job) (ganglion_payout_queue_length{job="ganglion"} == 0)
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Most epochs do not count, so challengers hardly advance
+          runbook: >-
+            In most epochs, validators with half of the stake or more bring no new evaluation, so
+            streaks and trials stand still. Run `ganglion rounds` on the validators to see why
+            their rounds are void. Widen the rule's window for epochs over 10 minutes.
+          runbook_url: docs/ALERTS.md#ganglionconteststalled
   - name: ganglion-worker
     rules:
       - alert: GanglionWorkerRestarts

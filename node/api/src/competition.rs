@@ -6,6 +6,7 @@ use ganglion_types::{Competition, PayoutRules};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::history::Payouts;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 
@@ -128,7 +129,7 @@ pub struct LeaderRow {
     pub uid: Option<u16>,
     /// Its hotkey, SS58: the current one, or without a uid the one with which it won.
     pub hotkey: String,
-    /// Its record `name`, if that is text. Anyone can choose any name.
+    /// The first 40 characters of its record `name`, if that is text. Anyone can choose any name.
     pub name: Option<String>,
     /// The first epoch for which it was paid.
     pub since: u64,
@@ -312,4 +313,8 @@ with_payout! {
 with_payout! {
     /// One of `GET /v1/epochs`.
     EpochListEntry { summary: EpochSummary }
+}
+with_payout! {
+    /// `GET /v1/epochs/N/payouts`.
+    PayoutsReport { payouts: Payouts }
 }

@@ -78,7 +78,7 @@ pub struct Payouts {
     pub epoch: u64,
     /// Emission budget.
     pub budget_rao: Amount,
-    /// Paid out: the sum of the next four amounts.
+    /// The sum of the next four amounts and of any `burned_pay_rao`.
     pub emitted_rao: Amount,
     /// Paid to the subnet's owner.
     pub owner_rao: Amount,
@@ -88,7 +88,7 @@ pub struct Payouts {
     pub validators_rao: Amount,
     /// Paid to delegators.
     pub delegators_rao: Amount,
-    /// Burned for registrations.
+    /// Burned for registrations, and any `burned_pay_rao`.
     pub burned_rao: Amount,
     /// Slashed for offences.
     pub slashed_rao: Amount,

@@ -34,9 +34,9 @@ pub struct Ledger {
     pub supply_rao: Amount,
     /// Supply at genesis.
     pub genesis_rao: Amount,
-    /// Paid out since genesis.
+    /// Emitted since genesis, including pay that was burned.
     pub emitted_rao: Amount,
-    /// Burned for registrations since genesis.
+    /// Burned since genesis: for registrations, and of the miners' pay.
     pub burned_rao: Amount,
     /// Slashed for offences since genesis.
     pub slashed_rao: Amount,

@@ -11,6 +11,8 @@ mod client;
 pub mod competition;
 mod explanation;
 pub mod history;
+#[cfg(feature = "consensus")]
+mod leaderboard;
 mod ledger;
 mod marking;
 #[cfg(feature = "consensus")]

@@ -226,7 +226,7 @@ pub struct MetagraphRow {
     pub active: bool,
     /// Stake-weighted median weight.
     pub consensus: u16,
-    /// Share of the miner rewards.
+    /// Share of the miner rewards, unless the subnet has the leader rule.
     pub incentive: u16,
     /// Share of the validator rewards.
     pub dividends: u16,
@@ -286,7 +286,7 @@ pub struct EpochSummary {
     pub lists: usize,
     /// Number of items in the cut.
     pub items: usize,
-    /// Paid out.
+    /// Paid out, including any `burned_pay_rao`.
     pub emitted_rao: Amount,
     /// Stake slashed for offences.
     #[serde(default)]

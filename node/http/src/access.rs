@@ -11,10 +11,11 @@ use crate::error::ApiError;
 ///
 /// Left out are metrics, scores and round reports, which would show a validator's weights before it
 /// reveals them, and routes that replay epochs or query a chain on demand.
-const PUBLIC: [&str; 24] = [
+const PUBLIC: &[&str] = &[
     "/healthz",
     "/v1/accounts/{coldkey}",
     "/v1/anchors",
+    "/v1/competition",
     "/v1/epochs",
     "/v1/epochs/{epoch}",
     "/v1/epochs/{epoch}/explain",
@@ -169,7 +170,7 @@ mod tests {
     #[test]
     fn every_public_route_exists() {
         let document = crate::v1::openapi::document();
-        for route in PUBLIC {
+        for route in PUBLIC.iter().copied() {
             assert!(
                 document.paths.paths.get(route).is_some_and(|item| item.get.is_some()),
                 "{route}"

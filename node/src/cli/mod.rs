@@ -126,6 +126,8 @@ enum Command {
     Rounds(inspect::rounds::RoundsArgs),
     /// Show all participants and their rewards in the last epoch
     Metagraph(inspect::metagraph::MetagraphArgs),
+    /// Show the leader, its challengers and the queue of submissions
+    Leaderboard(inspect::leaderboard::LeaderboardArgs),
     /// List, explain, prove and replay certified epochs
     #[command(subcommand)]
     Epoch(inspect::epoch::EpochCommand),
@@ -249,6 +251,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Receipt(command) => gateway::receipt::run(&cli.global, command),
         Command::Status(args) => inspect::status::run(&cli.global, &args),
         Command::Rounds(args) => inspect::rounds::run(&cli.global, &args),
+        Command::Leaderboard(args) => inspect::leaderboard::run(&cli.global, &args),
         Command::Metagraph(args) => inspect::metagraph::run(&cli.global, &args),
         Command::Epoch(command) => inspect::epoch::run(&cli.global, command),
         Command::Anchor(command) => operate::anchor::run(&cli.global, &command),

@@ -89,6 +89,7 @@ const RUNNING_NODE: &str = "
     status --live
     rounds
     metagraph
+    leaderboard
     peers
     weights
     epoch list

@@ -69,13 +69,13 @@ impl Subnet {
 }
 
 /// A command's output with single spaces, so that neither wrapping nor column widths matter.
-fn screen(world: &World, args: &[&str]) -> String {
+pub(crate) fn screen(world: &World, args: &[&str]) -> String {
     let text = Ganglion::new().ok(&[args, &["--api", &world.api()]].concat());
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[track_caller]
-fn assert_shows(text: &str, parts: &[&str]) {
+pub(crate) fn assert_shows(text: &str, parts: &[&str]) {
     for part in parts {
         assert!(text.contains(part), "{part:?} in {text}");
     }

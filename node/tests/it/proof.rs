@@ -445,8 +445,49 @@ fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason()
     let (good, tampered) = (good_files(&world), tampered(&world));
     let codes: std::collections::BTreeSet<_> = tampered.values().map(|(_, code)| *code).collect();
     assert!(tampered.len() >= 75 && codes.len() == 23, "{} {codes:?}", tampered.len());
-    let files: Files = good.into_iter().chain(tampered).collect();
+    assert_verdicts(&good.into_iter().chain(tampered).collect(), checkpoint, "");
+}
 
+#[test]
+fn both_verifiers_take_good_files_with_standings_and_refuse_tampered_ones() {
+    let world = crate::leaderboard::challenged();
+    let file = |epoch: u64| {
+        world.client().get_value(&format!("/v1/epochs/{epoch}/proof/{}?from=1", hotkey(2))).unwrap()
+    };
+    let (good, earlier) = (file(5), file(4));
+    let changed = |change: &dyn Fn(&mut Value)| {
+        let mut value = good.clone();
+        change(&mut value);
+        value
+    };
+    let header = |value: Value| changed(&|file| file["header"] = value.clone());
+    let part = |key: &str, value: &Value| changed(&|file| file["header"][key] = value.clone());
+    let claim = json!({"row": good["claim"]["row"], "merkle": good["claim"]["merkle"]});
+    let files = [
+        ("a leader and a challenger", good.clone(), None),
+        ("no leader", file(2), None),
+        ("the checkpoint itself", file(1), None),
+        ("no header", changed(&|file| drop(file.as_object_mut().unwrap().remove("header"))), None),
+        ("the header of another epoch", header(earlier["header"].clone()), Some("merkle")),
+        ("other standings", part("row", &earlier["header"]["row"]), Some("merkle")),
+        ("a row as header", header(claim), Some("merkle")),
+        ("a null header", header(Value::Null), Some("json")),
+        (
+            "a list as header",
+            header(json!([good["header"]["row"], good["header"]["merkle"]])),
+            Some("json"),
+        ),
+        ("an unknown key", part("leader", &json!(3)), Some("json")),
+        ("a header that is not hex", part("row", &json!("0G")), Some("hex")),
+        ("an empty path", part("merkle", &json!("")), Some("encoding")),
+    ];
+    let files =
+        files.map(|(name, value, code)| (name.to_owned(), (value.to_string().into_bytes(), code)));
+    assert_verdicts(&files.into(), checkpoint(&world, 1), "leader");
+}
+
+/// Checks the files with both verifiers, and exports them to a subdirectory.
+fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
     let dir = tempfile::tempdir().unwrap();
     let (mut numbers, mut wrong) = (BTreeMap::new(), Vec::new());
     for (number, (name, (bytes, code))) in files.iter().enumerate() {
@@ -461,7 +502,7 @@ fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason()
     assert_eq!(wrong, [], "name, code given, code expected");
     let believed = format!("{}:{}", checkpoint.epoch, checkpoint.cut.to_hex());
     if let Some(dir) = std::env::var_os("GANGLION_TEST_PROOFS") {
-        export(Path::new(&dir), &files, &believed);
+        export(&Path::new(&dir).join(subdirectory), files, &believed);
     }
     let opinions = second_opinions(dir.path(), ["--checkpoint", &believed]);
     let Some(opinions) = opinions else { return };

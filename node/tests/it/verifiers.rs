@@ -173,3 +173,51 @@ fn the_second_verifier_proves_a_factor_from_a_manifest_with_an_empty_marking_tab
         assert!(miner.contains("epoch 1;"), "{miner}");
     }
 }
+
+#[test]
+fn both_verifiers_show_the_same_standings() {
+    let (world, ganglion) = (crate::leaderboard::challenged(), Ganglion::new());
+    let miner = crate::world::hotkey(3).to_string();
+    let proof = ganglion.ok(&["epoch", "prove", "5", &miner, "--api", &world.api()]);
+    let file = ganglion.file("proof.json", &proof, 0o644);
+    let manifest = ganglion.file("m.toml", &ganglion::manifest::render(&world.manifest), 0o644);
+    let text = ganglion.ok(&["verify", &file, "--genesis", &manifest]);
+    assert!(
+        text.contains("leader      uid 2, for 3 epochs\nchallenger  uid 3, lead +25"),
+        "{text}"
+    );
+    let Some(verify) = example("verify.py") else { return };
+    let second = |more: &[&str]| {
+        let mut command = Command::new("python3");
+        let output = command.arg(&verify).args([&file, "--genesis", &manifest]).args(more).output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    let first = ganglion.json(&["verify", &file, "--genesis", &manifest]);
+    assert_eq!(
+        serde_json::from_str::<Value>(&second(&["--json"])).unwrap()["header"],
+        first["header"]
+    );
+    assert!(second(&[]).contains("challenger uid 3 (lead +25.00 %, 2 of 3 epochs)"));
+}
+
+#[test]
+fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
+    let Some(derive) = example("genesis.py") else { return };
+    let ganglion = Ganglion::new();
+    let mut plain = crate::world::manifest(&[50, 50], 1, Hyperparameters::default());
+    (plain.epoch_ms, plain.hyperparameters) = (120_000, Hyperparameters::default());
+    for tables in [
+        "[records]",
+        "[payout]\nburn = 0.25\n[records]\nper_uid = 2",
+        "[payout]\nshares = [0.57, \"0.29\"]\nmargin_decay = 300",
+        "[competition]",
+        "[competition]\nmax_bytes = 5000\nmemory = \"1.5 GiB\"\nscratch = \"2gb\"\ntime_limit = \"1.5s\"",
+    ] {
+        let text = format!("{}\n{tables}\n", ganglion::manifest::render(&plain));
+        let file = ganglion.file("m.toml", &text, 0o644);
+        let manifest = ganglion::manifest::parse("m.toml", &text).unwrap();
+        let head = State::genesis(Arc::new(manifest)).unwrap().head().to_hex();
+        let output = Command::new("python3").arg(&derive).arg(&file).output().unwrap();
+        assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("0:{head}\n"), "{tables}");
+    }
+}

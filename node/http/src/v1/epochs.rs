@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_api::competition::{EpochListEntry, EpochReport};
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
 };
@@ -41,13 +42,13 @@ pub(crate) struct Page {
     responses((
         status = 200,
         description = "Epoch summaries; empty if there are no such epochs.",
-        body = Vec<EpochSummary>
+        body = Vec<EpochListEntry>
     ))
 )]
 pub(crate) async fn list(
     State(app): Shared,
     page: Result<Query<Page>, QueryRejection>,
-) -> Result<Json<Vec<EpochSummary>>, ApiError> {
+) -> Result<Json<Vec<EpochListEntry>>, ApiError> {
     let Query(page) = page?;
     let limit = page.limit.unwrap_or(LIMIT_DEFAULT);
     if !(1..=LIMIT_MAX).contains(&limit) {
@@ -67,7 +68,8 @@ pub(crate) async fn list(
         let mut summaries = Vec::new();
         for epoch in epochs {
             if let Some(decided) = load_summary(&reader, &now.state, Epoch::new(epoch))? {
-                summaries.push(summary(&now, &decided));
+                let payout = decided.result.header.extensions.into();
+                summaries.push(EpochListEntry::new(summary(&now, &decided), payout));
             }
         }
         Ok(Json(summaries))
@@ -79,17 +81,18 @@ pub(crate) async fn list(
 #[utoipa::path(
     get, path = "/epochs/{epoch}", operation_id = "epoch", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
-    responses((status = 200, description = "The epoch as it was certified.", body = EpochDetail))
+    responses((status = 200, description = "The epoch as it was certified.", body = EpochReport))
 )]
 pub(crate) async fn show(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<Json<EpochDetail>, ApiError> {
+) -> Result<Json<EpochReport>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let now = app.now();
         let whole = whole(app, &now, epoch)?;
-        Ok(Json(detail(&now, summary(&now, &whole.decided), &whole)))
+        let detail = detail(&now, summary(&now, &whole.decided), &whole);
+        Ok(Json(EpochReport::new(detail, whole.result().header.extensions.into())))
     })
     .await
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::competition::MetagraphReport;
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger};
 use ganglion_services::view::Snapshot;
@@ -14,15 +15,16 @@ use crate::{ApiError, App, Shared, epochs};
 /// All participants with their results from the last epoch.
 #[utoipa::path(
     get, path = "/metagraph", operation_id = "metagraph", tag = "subnet",
-    responses((status = 200, description = "One entry per uid, in ascending order.", body = Metagraph))
+    responses((status = 200, description = "One entry per uid, in ascending order.", body = MetagraphReport))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<Metagraph>, ApiError> {
+pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, ApiError> {
     app.read(|app| {
         let now = app.now();
         let result = last_result(app, &now)?;
         let (epoch, cut) = now.head();
         let rows = rows(&now.state, &result, |_| true);
-        Ok(Json(Metagraph { epoch: epoch.get(), cut: cut.to_hex(), rows }))
+        let metagraph = Metagraph { epoch: epoch.get(), cut: cut.to_hex(), rows };
+        Ok(Json(MetagraphReport::new(metagraph, result.header.extensions.into())))
     })
     .await
 }

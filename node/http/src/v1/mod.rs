@@ -3,6 +3,7 @@
 pub(super) mod about;
 pub(super) mod accounts;
 pub(super) mod anchors;
+pub(super) mod competition;
 pub(super) mod epochs;
 pub(super) mod events;
 pub(super) mod explain;
@@ -53,6 +54,7 @@ fn reading() -> Routes {
         .routes(routes!(about::subnet))
         .routes(routes!(peers::get))
         .routes(routes!(metagraph::get))
+        .routes(routes!(competition::get))
         .routes(routes!(epochs::list))
         .routes(routes!(epochs::show))
         .routes(routes!(explain::get))

@@ -3,6 +3,7 @@
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
+use ganglion_api::competition::PayoutsReport;
 use ganglion_api::history::Payouts;
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
@@ -16,12 +17,12 @@ use crate::{ApiError, Shared};
 #[utoipa::path(
     get, path = "/epochs/{epoch}/payouts", operation_id = "epoch_payouts", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
-    responses((status = 200, description = "The totals.", body = Payouts))
+    responses((status = 200, description = "The totals.", body = PayoutsReport))
 )]
 pub(crate) async fn get(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<Json<Payouts>, ApiError> {
+) -> Result<Json<PayoutsReport>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let decided = decided(&app.reader()?, &app.context.view.state(), epoch)?;
@@ -30,7 +31,8 @@ pub(crate) async fn get(
                 "the result of epoch {epoch} is no longer kept by this node"
             )));
         }
-        Ok(Json(payouts(epoch, &decided.result)))
+        let outcome = decided.result.header.extensions.into();
+        Ok(Json(PayoutsReport::new(payouts(epoch, &decided.result), outcome)))
     })
     .await
 }

@@ -4,7 +4,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use ganglion_base::diagnostics::{Diagnose as _, Fault};
-use ganglion_services::proof::{BuildError, ProofFile, build};
+use ganglion_services::proof::{BuildError, HeaderProof, ProofFile, build};
 use ganglion_types::{Epoch, Hotkey};
 use serde::Deserialize;
 use serde_json::Value;
@@ -58,8 +58,10 @@ pub(crate) async fn get(
     })?;
     app.audit(move |app| {
         let now = app.now();
-        let proof = build(&app.reader()?, now.state.manifest(), from, epoch, hotkey)?;
-        Ok(Json(ProofFile::to_value(&proof)))
+        let reader = app.reader()?;
+        let proof = build(&reader, now.state.manifest(), from, epoch, hotkey)?;
+        let header = HeaderProof::build(&reader, epoch)?;
+        Ok(Json(ProofFile::to_value_with(&proof, header.as_ref())))
     })
     .await
 }

@@ -197,6 +197,7 @@ impl DriverMetrics {
         }
         let own = result.rows.iter().find(|row| row.hotkey == *me);
         counter!(OWN_PAID).increment(own.map_or(0, |row| row.paid.get()));
+        super::payout::count(result, state);
         self.rows(&result.rows);
         self.seats(state);
         let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);

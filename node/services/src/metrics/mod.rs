@@ -10,6 +10,7 @@ mod http;
 mod marking;
 mod node_status;
 pub mod page;
+mod payout;
 mod process;
 pub mod table;
 mod tally;
@@ -105,7 +106,10 @@ pub fn scrape(
     of_libp2p: &str,
 ) -> String {
     node_status::record(now, ready);
-    text_of(handle, of_libp2p)
+    let mut text = Text::new(text_of(handle, of_libp2p));
+    let result = now.result.as_deref().filter(|result| result.header.epoch == now.state.epoch());
+    payout::write(&mut text, &now.state, result, &now.hotkey);
+    text.into_string()
 }
 
 fn text_of(handle: &PrometheusHandle, of_libp2p: &str) -> String {

@@ -5,7 +5,9 @@
 
 mod build;
 mod fork;
+mod header;
 
+use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_consensus::proof::{self, Checkpoint, ProofError, Proven};
 use ganglion_types::proof::LINKS_MAX;
 use ganglion_types::{
@@ -15,6 +17,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 pub use build::{BuildError, build};
 pub use fork::{ForkError, fork};
+pub use header::HeaderProof;
 
 /// The format that this page and `docs/spec/proofs.md` describe.
 pub const SCHEMA: &str = "ganglion/proof/1";
@@ -86,6 +89,15 @@ struct File {
     checkpoint: Start,
     links: Vec<Link>,
     claim: Claim,
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    header: Option<Header>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Header {
+    row: String,
+    merkle: String,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -116,8 +128,8 @@ struct Claim {
 }
 
 /// What may be left out may not be null.
-fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
-    String::deserialize(from).map(Some)
+fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(from: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(from).map(Some)
 }
 
 /// A proof as it was read, with the checkpoint that it says it starts from.
@@ -141,6 +153,12 @@ impl ProofFile {
     /// The same as a value.
     #[must_use]
     pub fn to_value(proof: &EpochProof) -> serde_json::Value {
+        Self::to_value_with(proof, None)
+    }
+
+    /// The same, with a proof of the result's header.
+    #[must_use]
+    pub fn to_value_with(proof: &EpochProof, header: Option<&HeaderProof>) -> serde_json::Value {
         let text = |bytes: Vec<u8>| hex(&bytes);
         let file = File {
             schema: SCHEMA.into(),
@@ -165,6 +183,8 @@ impl ProofFile {
                 row: hex(&proof.row),
                 merkle: text(proof.merkle.to_bytes()),
             },
+            header: header
+                .map(|one| Header { row: hex(&one.row), merkle: text(one.merkle.to_bytes()) }),
         };
         serde_json::to_value(file).unwrap_or_default()
     }
@@ -174,6 +194,10 @@ impl ProofFile {
     /// # Errors
     /// See [`Refusal`].
     pub fn parse(bytes: &[u8]) -> Result<Self, Refusal> {
+        Self::parse_with_header(bytes).map(|(file, _)| file)
+    }
+
+    fn parse_with_header(bytes: &[u8]) -> Result<(Self, Option<HeaderProof>), Refusal> {
         if bytes.len() > FILE_BYTES_MAX {
             return Err(Refusal::Size);
         }
@@ -193,7 +217,10 @@ impl ProofFile {
 /// An object may be given as such only, never as the list of its values.
 fn only_objects(file: &serde_json::Value) -> Result<(), Refusal> {
     let links = file["links"].as_array().into_iter().flatten();
-    let parts = [file, &file["checkpoint"], &file["claim"]].into_iter().chain(links);
+    let parts = [file, &file["checkpoint"], &file["claim"]]
+        .into_iter()
+        .chain(links)
+        .chain(file.get("header"));
     match parts.into_iter().all(serde_json::Value::is_object) {
         true => Ok(()),
         false => Err(Refusal::Json("expected an object, found a list".into())),
@@ -210,6 +237,8 @@ struct Raw {
     hotkey: Hotkey,
     row: Vec<u8>,
     merkle: Vec<u8>,
+    /// The row and its Merkle proof.
+    header: Option<(Vec<u8>, Vec<u8>)>,
 }
 
 struct RawLink {
@@ -253,10 +282,16 @@ impl Raw {
             hotkey: id("claim.hotkey", &file.claim.hotkey, Hotkey::new)?,
             row: unhex("claim.row", &file.claim.row)?,
             merkle: unhex("claim.merkle", &file.claim.merkle)?,
+            header: match file.header {
+                Some(one) => {
+                    Some((unhex("header.row", &one.row)?, unhex("header.merkle", &one.merkle)?))
+                }
+                None => None,
+            },
         })
     }
 
-    fn decode(self) -> Result<ProofFile, Refusal> {
+    fn decode(self) -> Result<(ProofFile, Option<HeaderProof>), Refusal> {
         let links = self.links.iter().enumerate().map(|(at, link)| {
             let field = |name| format!("links[{at}].{name}");
             Ok(EpochLink {
@@ -274,7 +309,10 @@ impl Raw {
             row: self.row,
             merkle: canonical("claim.merkle".into(), &self.merkle)?,
         };
-        Ok(ProofFile { checkpoint: self.checkpoint, proof })
+        let header = self.header.map(|(row, merkle)| {
+            canonical("header.merkle".into(), &merkle).map(|merkle| HeaderProof { row, merkle })
+        });
+        Ok((ProofFile { checkpoint: self.checkpoint, proof }, header.transpose()?))
     }
 }
 
@@ -292,7 +330,18 @@ fn canonical<T: Canonical>(field: String, bytes: &[u8]) -> Result<T, Refusal> {
 /// # Errors
 /// The first rule that is broken, in the order of `docs/spec/proofs.md`.
 pub fn check(bytes: &[u8], checkpoint: Checkpoint) -> Result<(EpochProof, Proven), Refusal> {
-    let ProofFile { checkpoint: said, proof } = ProofFile::parse(bytes)?;
+    check_with_header(bytes, checkpoint).map(|(proof, proven, _)| (proof, proven))
+}
+
+/// Like [`check`], and also returns the burned pay and the standings if the file proves them.
+///
+/// # Errors
+/// As for [`check`].
+pub fn check_with_header(
+    bytes: &[u8],
+    checkpoint: Checkpoint,
+) -> Result<(EpochProof, Proven, Option<ResultExtensions>), Refusal> {
+    let (ProofFile { checkpoint: said, proof }, header) = ProofFile::parse_with_header(bytes)?;
     if said != checkpoint {
         let Checkpoint { epoch, cut } = said;
         return Err(ProofError::Checkpoint { epoch, cut }.into());
@@ -301,5 +350,6 @@ pub fn check(bytes: &[u8], checkpoint: Checkpoint) -> Result<(EpochProof, Proven
         return Err(Refusal::CheckpointCut);
     }
     let proven = proof::verify(&proof, checkpoint)?;
-    Ok((proof, proven))
+    let extensions = header.map(|header| header.verify(&proof)).transpose()?;
+    Ok((proof, proven, extensions))
 }

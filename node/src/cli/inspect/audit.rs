@@ -23,7 +23,7 @@ use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
 use crate::diagnostics::Code;
 use crate::node::NodeError;
-use crate::proof::{ProofFile, build};
+use crate::proof::{HeaderProof, ProofFile, build};
 use crate::{files, manifest};
 
 /// A running node gives up a little earlier.
@@ -119,7 +119,8 @@ pub(crate) fn prove(global: &Global, args: &ProveArgs) -> Result<(), Failure> {
     let stopped = Stopped::open(dir)?;
     let (start, epoch) = (Epoch::new(start), Epoch::new(args.epoch));
     let proof = build(&stopped.reader, &stopped.manifest, start, epoch, hotkey)?;
-    output::print(&ProofFile::to_json(&proof))
+    let header = HeaderProof::build(&stopped.reader, epoch)?;
+    output::print(&format!("{:#}\n", ProofFile::to_value_with(&proof, header.as_ref())))
 }
 
 pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {

@@ -5,9 +5,10 @@ use std::fmt::Write as _;
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
 
-use super::{audit, marking};
-use crate::api::types::{EpochDetail, EpochSummary, ResultRow, Status};
-use crate::api::{Client, Explanation};
+use super::{audit, marking, payout};
+use crate::api::Explanation;
+use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome, Standings};
+use crate::api::types::{Amount, EpochSummary, ResultRow, Status};
 use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash, units, with_hint};
 use crate::cli::exit::Failure;
@@ -90,7 +91,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let epochs: Vec<EpochSummary> = client.typed(output::escaped(value))?;
+    let epochs: Vec<EpochListEntry> = client.typed(output::escaped(value))?;
     let mut rows = Rows::new(&[
         ">EPOCH",
         "CUT",
@@ -103,7 +104,8 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         ">LATENCY",
         "",
     ]);
-    for epoch in &epochs {
+    for entry in &epochs {
+        let epoch = &entry.summary;
         let latency = epoch.latency_ms.map_or_else(String::new, |ms| format!("{ms} ms"));
         let missed = match epoch.missed {
             true => Cell::new("missed").fg(Color::Red),
@@ -117,7 +119,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
             Cell::new(epoch.signers),
             Cell::new(epoch.lists),
             Cell::new(epoch.items),
-            Cell::new(about(epoch.emitted_rao)),
+            Cell::new(about(paid_out(epoch, &entry.payout))),
             Cell::new(latency),
             missed,
         ]);
@@ -144,12 +146,13 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let explanation: Explanation = client.typed(output::escaped(value))?;
         return output::print(&explanation_text(&explanation));
     }
-    let detail: EpochDetail = typed_detail(&client, value)?;
-    output::print(&detail_text(&detail))
+    let report: EpochReport = client.typed(output::escaped(value))?;
+    output::print(&detail_text(&report))
 }
 
-fn typed_detail(client: &Client, value: serde_json::Value) -> Result<EpochDetail, Failure> {
-    Ok(client.typed(output::escaped(value))?)
+/// The emission without the pay that was burned.
+fn paid_out(epoch: &EpochSummary, outcome: &PayoutOutcome) -> Amount {
+    Amount(epoch.emitted_rao.0.saturating_sub(outcome.burned_pay_rao.unwrap_or_default().0))
 }
 
 fn explanation_text(explanation: &Explanation) -> String {
@@ -181,8 +184,8 @@ pub(super) fn wrapped(paragraph: &str) -> String {
     text
 }
 
-fn detail_text(detail: &EpochDetail) -> String {
-    let head = &detail.summary;
+fn detail_text(report: &EpochReport) -> String {
+    let (detail, head) = (&report.detail, &report.detail.summary);
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:12} {value}");
@@ -207,9 +210,12 @@ fn detail_text(detail: &EpochDetail) -> String {
         false => kinds.join(", "),
     };
     line("items", format!("{kinds}; named by {} lists", head.lists));
-    line("paid out", format!("{} units", units(head.emitted_rao)));
+    line("paid out", format!("{} units", units(paid_out(head, &report.payout))));
+    for (name, value) in payout::lines(&report.payout) {
+        line(name, value);
+    }
     if !detail.rows.is_empty() {
-        let _ = write!(text, "\n{}", rewards_text(&detail.rows));
+        let _ = write!(text, "\n{}", rewards_text(&detail.rows, report.payout.standings));
     }
     if !detail.operations.is_empty() {
         let mut rows = Rows::new(&["OPERATION", "BY", "OUTCOME"]);
@@ -222,13 +228,14 @@ fn detail_text(detail: &EpochDetail) -> String {
     text
 }
 
-fn rewards_text(results: &[ResultRow]) -> String {
+fn rewards_text(results: &[ResultRow], standings: Option<Standings>) -> String {
     let marked: Vec<_> =
         results.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
     let mut heads = vec![">UID", "HOTKEY", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"];
     heads.extend(has_factors.then_some(">FACTOR"));
     heads.push(">PAID");
+    heads.extend(standings.map(|_| "STANDING"));
     let mut rows = Rows::new(&heads);
     for row in results {
         let mut cells = vec![Cell::new(row.uid), Cell::new(short(&row.hotkey))];
@@ -236,6 +243,7 @@ fn rewards_text(results: &[ResultRow]) -> String {
         cells.extend(shares.map(share).map(Cell::new));
         cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
         cells.push(Cell::new(about(row.paid_rao)));
+        cells.extend(standings.map(|all| payout::standing_cell(&all, row.uid)));
         rows.add(cells);
     }
     [rows.render(), marking::measures(&marked), marking::notes(&marked)].concat()

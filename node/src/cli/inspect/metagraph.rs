@@ -3,8 +3,9 @@
 use clap::Args;
 use comfy_table::{Cell, Color};
 
-use super::marking;
-use crate::api::types::{Metagraph, MetagraphRow};
+use super::{marking, payout};
+use crate::api::competition::MetagraphReport;
+use crate::api::types::MetagraphRow;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::wallet::describe::percent;
@@ -17,6 +18,7 @@ Amounts are in units; consensus, trust, incentive and dividends are Yuma's fract
 A * after the permit marks a validator that set no weights within the activity cutoff. STAKE is its
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
 With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
+Under the leader rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`.
 
 Examples:
   ganglion metagraph
@@ -35,11 +37,12 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
     if global.json {
         return output::print_json(&value);
     }
-    let graph: Metagraph = client.typed(output::escaped(value))?;
+    let graph: MetagraphReport = client.typed(output::escaped(value))?;
     output::print(&text(&graph, args.long))
 }
 
-fn text(graph: &Metagraph, long: bool) -> String {
+fn text(report: &MetagraphReport, long: bool) -> String {
+    let (graph, standings) = (&report.metagraph, report.payout.standings);
     let mut heads = vec![">UID", "ROLE", "HOTKEY"];
     if long {
         heads.push("COLDKEY");
@@ -53,12 +56,17 @@ fn text(graph: &Metagraph, long: bool) -> String {
     if long {
         heads.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
+    heads.extend(standings.map(|_| "STANDING"));
     let mut rows = Rows::new(&heads);
     for row in &graph.rows {
-        rows.add(cells(graph.epoch, row, long, has_factors));
+        let standing = standings.map(|all| payout::standing_cell(&all, row.uid));
+        rows.add(cells(graph.epoch, row, long, has_factors).into_iter().chain(standing));
     }
     let (cut, notes) = (short_hash(&graph.cut), marking::notes(&marked));
-    format!("After epoch {}, cut {cut}\n\n{}{notes}", graph.epoch, rows.render())
+    let lines = payout::lines(&report.payout).into_iter();
+    let lines =
+        lines.map(|(name, value)| format!("{name:12} {value}\n")).collect::<Vec<_>>().concat();
+    format!("After epoch {}, cut {cut}\n{lines}\n{}{notes}", graph.epoch, rows.render())
 }
 
 fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<Cell> {

@@ -3,8 +3,10 @@
 pub(crate) mod anchored;
 pub(crate) mod audit;
 pub(crate) mod epoch;
+pub(crate) mod leaderboard;
 mod marking;
 pub(crate) mod metagraph;
+mod payout;
 pub(crate) mod peers;
 pub(crate) mod registry;
 pub(crate) mod rounds;

@@ -12,12 +12,13 @@ use ganglion_consensus::proof::{Checkpoint, Proven};
 use ganglion_types::{CutId, Epoch, EpochProof};
 use serde_json::{Value, json};
 
+use crate::api::competition::PayoutOutcome;
 use crate::api::types::MarkingReport;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::manifest;
-use crate::proof::{FILE_BYTES_MAX, Refusal, check};
+use crate::proof::{FILE_BYTES_MAX, Refusal, check_with_header};
 
 /// What a proof does not show, whoever checks it.
 const NOT_CHECKED: [&str; 4] = [
@@ -58,13 +59,17 @@ pub(crate) struct VerifyArgs {
 pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let checkpoint = checkpoint(args)?;
     let bytes = read(&args.file)?;
-    match check(&bytes, checkpoint) {
-        Ok((proof, proven)) => {
+    match check_with_header(&bytes, checkpoint) {
+        Ok((proof, proven, header)) => {
             let mut report = report(&proof, &proven, checkpoint);
+            let header = header.map(PayoutOutcome::from);
+            if let Some(header) = header {
+                report["header"] = json!(header);
+            }
             args.anchored.check(&proof, &proven, &mut report)?;
             match global.json {
                 true => output::print_json(&report),
-                false => output::print(&text(&report)),
+                false => output::print(&text(&report, &header.unwrap_or_default())),
             }
         }
         Err(refusal) => {
@@ -172,7 +177,7 @@ fn checked(proven: &Proven) -> Vec<String> {
     ]
 }
 
-fn text(report: &Value) -> String {
+fn text(report: &Value, header: &PayoutOutcome) -> String {
     let mut text = String::new();
     let string = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let mut line = |name: &str, value: String| {
@@ -186,6 +191,9 @@ fn text(report: &Value) -> String {
         if let Some(reason) = row["marking"]["reason"].as_str() {
             line("marking", reason.into());
         }
+    }
+    for (name, value) in super::payout::lines(header) {
+        line(name, value);
     }
     line("cut", string(&report["cut"]));
     let start = &report["checkpoint"];

@@ -6,6 +6,7 @@
 //! exact.
 
 mod marking;
+mod payout;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +23,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use self::marking::Factors;
+use self::payout::Contest;
 use super::epochs::{epoch_of, whole};
 use crate::epochs::{CountedRow, result};
 use crate::{ApiError, App, Shared};
@@ -108,6 +110,7 @@ struct Facts<'a> {
     /// Stake of validators that counted, in 65535ths of all stake.
     stakes: BTreeMap<Uid, u64>,
     factors: Option<Factors<'a>>,
+    contest: Option<Contest<'a>>,
 }
 
 impl<'a> Facts<'a> {
@@ -135,7 +138,9 @@ impl<'a> Facts<'a> {
         let stakes = stakes.map(|row| (row.uid, u64::from(row.stake_weight)));
         let stakes = stakes.filter(|(_, stake)| *stake > 0).collect();
         let factors = Factors::of(result);
-        Self { rules: state.hyperparameters(), result, weights, roles, permits, stakes, factors }
+        let rules = state.hyperparameters();
+        let contest = Contest::of(result, rules.extensions.competition.is_some());
+        Self { rules, result, weights, roles, permits, stakes, factors, contest }
     }
 
     fn all_stake(&self) -> u64 {
@@ -153,6 +158,7 @@ impl<'a> Facts<'a> {
 
     fn summary(&self) -> Vec<String> {
         let mut text = vec![self.paid_out()];
+        text.extend(self.contest.as_ref().and_then(Contest::summary));
         if self.by_merit() {
             text.extend(self.yuma());
         }
@@ -194,6 +200,9 @@ impl<'a> Facts<'a> {
                 "no participant was eligible, or the supply has reached its cap"
             };
             return format!("Epoch {epoch} paid nothing out: {why}.");
+        }
+        if let Some(contest) = &self.contest {
+            return contest.division(self.by_merit());
         }
         let shared = Rao::new(header.emitted.get().saturating_sub(header.owner_part.get()));
         let owner = match header.owner_part.is_zero() {
@@ -268,6 +277,7 @@ impl<'a> Facts<'a> {
         if role != Some(Role::Validator) || row.incentive > 0 {
             text.push(' ');
             text.push_str(&self.mining(row));
+            text.extend(self.contest.as_ref().map(|contest| contest.explain(row)));
         }
         if role == Some(Role::Validator) || row.dividends > 0 {
             text.push(' ');
@@ -312,8 +322,10 @@ impl<'a> Facts<'a> {
             .filter(|(_, share)| *share > row.consensus)
             .collect();
         let consensus = weight(row.consensus);
+        let is_paid = !self.contest.as_ref().is_some_and(Contest::has_leader_rule);
+        let of = if is_paid { " of the miner rewards" } else { "" };
         let mut text = format!(
-            "Its incentive is {} of the miner rewards: validators with {} of the active stake gave it \
+            "Its incentive is {}{of}: validators with {} of the active stake gave it \
              {consensus} or more, which is therefore its consensus weight.",
             percent(u64::from(row.incentive), 65_535),
             percent(gave(row.consensus), all),

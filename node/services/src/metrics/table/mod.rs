@@ -9,6 +9,7 @@ mod libp2p;
 mod machine;
 mod marking;
 mod network;
+mod payout;
 mod subnet;
 
 /// What a metric is to Prometheus.
@@ -144,11 +145,12 @@ pub struct Section {
 }
 
 /// All of them, in the order of the page.
-pub const SECTIONS: [&Section; 14] = [
+pub const SECTIONS: [&Section; 15] = [
     &subnet::EPOCHS,
     &subnet::AGREEMENT,
     &subnet::REWARDS,
     &marking::MARKING,
+    &payout::PAYOUT,
     &subnet::REGISTRY,
     &subnet::ANCHORS,
     &machine::NODE,

@@ -233,7 +233,7 @@ pub(super) const REWARDS: Section = Section {
     title: "Rewards",
     text: "",
     metrics: &[
-        counter("ganglion_emission_rao_total", Unit::Rao, "Total paid out by the subnet since genesis")
+        counter("ganglion_emission_rao_total", Unit::Rao, "Total paid out by the subnet since genesis, including burned pay")
             .since(Since::Epoch),
         gauge("ganglion_participants", Unit::Of("uids"), "Registered uids, by role")
             .by(&[words("role", &["validator", "miner"])])

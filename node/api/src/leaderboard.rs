@@ -1,0 +1,219 @@
+//! Converts the ledger's leader, streaks and submissions to their API types.
+
+use std::cmp::Reverse;
+
+use ganglion_base::text;
+use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
+use ganglion_consensus::ledger::{Submission, SubmissionStatus};
+use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
+
+use crate::competition::{
+    ChallengerRow, CompetitionRule, Contender, LeaderRow, Leaderboard, PayoutOutcome, QueueRow,
+    Standings, ValidatorLead, VerdictRow, describe_payout,
+};
+use crate::types::Amount;
+
+/// Characters of a display name that are shown.
+const NAME_CHARS: usize = 40;
+
+impl From<ResultExtensions> for PayoutOutcome {
+    fn from(extensions: ResultExtensions) -> Self {
+        let contender = |one: ledger::Contender| Contender {
+            uid: one.uid.get(),
+            epochs: one.epochs,
+            lead_ppm: one.lead,
+        };
+        let standings = extensions.standings.map(|one| Standings {
+            counted: one.counted,
+            margin_ppm: one.margin,
+            hold: one.hold,
+            leader: one.leader.map(contender),
+            challenger: one.challenger.map(contender),
+        });
+        let burned = extensions.burned_pay.get();
+        Self { burned_pay_rao: (burned > 0).then_some(Amount(burned)), standings }
+    }
+}
+
+impl Leaderboard {
+    /// The leaderboard of a state. `result` is that of its last epoch.
+    #[must_use]
+    pub fn new(state: &State, result: &EpochResult) -> Self {
+        let extensions = state.hyperparameters().extensions;
+        let outcome = result.header.extensions;
+        let rules = extensions.leader_rule();
+        let board = Board { state, rules: rules.unwrap_or(PayoutRules::OFF) };
+        let (mode, challengers) = match (rules, extensions.competition) {
+            (None, _) => ("proportional", Vec::new()),
+            (Some(_), None) => ("live", board.streaks(result)),
+            (Some(_), Some(_)) => ("submissions", board.trials()),
+        };
+        let (leader, former_leaders) = board.leaders();
+        let pending = state.queue().len();
+        Self {
+            epoch: state.epoch().get(),
+            cut: state.head().to_hex(),
+            mode: mode.into(),
+            rule: describe_payout(&extensions),
+            payout: extensions.payout.map(Into::into),
+            competition: extensions.competition.map(|table| CompetitionRule::new(&table, pending)),
+            margin_ppm: state.margin(),
+            counted: outcome.standings.map(|standings| standings.counted),
+            burned_pay_rao: Amount(outcome.burned_pay.get()),
+            leader,
+            challengers,
+            queue: extensions.competition.map(|table| board.queue(&table)).unwrap_or_default(),
+            decided: board.decided(),
+            former_leaders,
+        }
+    }
+}
+
+struct Board<'a> {
+    state: &'a State,
+    rules: PayoutRules,
+}
+
+impl Board<'_> {
+    fn hotkey(&self, uid: Uid) -> String {
+        self.state.participant(uid).map(|one| one.hotkey.to_string()).unwrap_or_default()
+    }
+
+    /// The record `name`, shortened and without control characters.
+    fn name(&self, uid: Uid) -> Option<String> {
+        let (_, record) = self.state.records(uid).find(|(name, _)| *name == "name")?;
+        let name = std::str::from_utf8(&record.value).ok()?.trim();
+        let short: String = name.chars().take(NAME_CHARS).collect();
+        (!short.is_empty()).then(|| text::line(&short).to_string())
+    }
+
+    fn leaders(&self) -> (Option<LeaderRow>, Vec<LeaderRow>) {
+        let leader = self.state.leader();
+        let shares = self.rules.shares.into_iter().skip(1).chain(std::iter::repeat(0));
+        let former = self.state.former_leaders().iter().zip(shares).map(|(reign, share)| {
+            self.reign(reign, if leader.is_some() && reign.uid.is_some() { share } else { 0 })
+        });
+        let former: Vec<LeaderRow> = former.collect();
+        let all: u32 = self.rules.shares.into_iter().sum();
+        let rest = former.iter().map(|row| row.share_ppm).fold(all, u32::saturating_sub);
+        (leader.map(|reign| self.reign(reign, rest)), former)
+    }
+
+    fn reign(&self, reign: &Reign, share_ppm: u32) -> LeaderRow {
+        let end = reign.until.unwrap_or_else(|| self.state.next_epoch());
+        let submission = reign.uid.and_then(|uid| self.state.submissions().get(&uid));
+        let submission = submission.filter(|one| Some(one.commitment) == reign.submission);
+        LeaderRow {
+            uid: reign.uid.map(Uid::get),
+            hotkey: reign.uid.map_or_else(|| reign.hotkey.to_string(), |uid| self.hotkey(uid)),
+            name: reign.uid.and_then(|uid| self.name(uid)),
+            since: reign.since.get(),
+            until: reign.until.map(Epoch::get),
+            epochs: end.get().saturating_sub(reign.since.get()).max(1),
+            lead_ppm: reign.lead,
+            share_ppm,
+            commitment: reign.submission.map(|commitment| commitment.to_hex()),
+            size: submission.map(|one| one.size),
+        }
+    }
+
+    fn challenger(&self, uid: Uid, epochs: u16, lead_ppm: i32) -> ChallengerRow {
+        ChallengerRow {
+            uid: uid.get(),
+            hotkey: self.hotkey(uid),
+            name: self.name(uid),
+            lead_ppm,
+            epochs,
+            hold: self.rules.hold,
+            starts: None,
+            commitment: None,
+            size: None,
+            validators: Vec::new(),
+        }
+    }
+
+    fn streaks(&self, result: &EpochResult) -> Vec<ChallengerRow> {
+        let streaks = self.state.streaks().iter();
+        let mut rows: Vec<_> = streaks
+            .map(|(uid, streak)| self.challenger(*uid, streak.epochs, streak.lead))
+            .collect();
+        rows.sort_by_key(|row| Reverse((row.epochs, row.lead_ppm)));
+        if rows.is_empty() {
+            // The uid may have changed hands after the epoch was paid.
+            let is_same = |one: &ledger::Contender| {
+                result.row(one.uid).and_then(|row| self.state.uid_of(&row.hotkey)) == Some(one.uid)
+            };
+            let rival = result.header.extensions.standings.and_then(|one| one.challenger);
+            rows.extend(rival.filter(is_same).map(|one| self.challenger(one.uid, 0, one.lead)));
+        }
+        rows
+    }
+
+    /// The pending submissions with a status, each with the number of others ahead of it.
+    fn pending(&self, status: SubmissionStatus) -> impl Iterator<Item = (usize, Uid, &Submission)> {
+        self.state.queue().into_iter().enumerate().filter_map(move |(ahead, uid)| {
+            let one = self.state.submissions().get(&uid)?;
+            (one.status == status).then_some((ahead, uid, one))
+        })
+    }
+
+    fn trials(&self) -> Vec<ChallengerRow> {
+        let row = |(_, uid, one): (usize, Uid, &Submission)| {
+            let validators = one.tallies.iter().map(|(uid, tally)| ValidatorLead {
+                uid: uid.get(),
+                epochs: tally.epochs,
+                lead_ppm: tally.mean(),
+            });
+            ChallengerRow {
+                starts: one.starts.map(Epoch::get),
+                commitment: Some(one.commitment.to_hex()),
+                size: Some(one.size),
+                validators: validators.collect(),
+                ..self.challenger(uid, one.epochs, one.lead)
+            }
+        };
+        self.pending(SubmissionStatus::OnTrial).map(row).collect()
+    }
+
+    fn queue(&self, table: &Competition) -> Vec<QueueRow> {
+        let row = |(ahead, uid, one): (usize, Uid, &Submission)| {
+            let starts = one.starts.map(Epoch::get);
+            let longest_wait = match starts.filter(|_| ahead < usize::from(table.trials)) {
+                Some(starts) => starts.saturating_sub(self.state.epoch().get()),
+                None => table.longest_wait(self.rules.hold, ahead as u64, 0),
+            };
+            QueueRow {
+                place: ahead + 1,
+                uid: uid.get(),
+                hotkey: self.hotkey(uid),
+                name: self.name(uid),
+                commitment: one.commitment.to_hex(),
+                size: one.size,
+                submitted_at: one.submitted_at.get(),
+                starts,
+                longest_wait,
+            }
+        };
+        self.pending(SubmissionStatus::Queued).map(row).collect()
+    }
+
+    fn decided(&self) -> Vec<VerdictRow> {
+        let row = |(uid, one): (&Uid, &Submission)| {
+            Some(VerdictRow {
+                decided_at: one.decided_at?.get(),
+                uid: uid.get(),
+                hotkey: self.hotkey(*uid),
+                name: self.name(*uid),
+                commitment: one.commitment.to_hex(),
+                size: one.size,
+                submitted_at: one.submitted_at.get(),
+                status: one.status.name().into(),
+                lead_ppm: one.lead,
+                epochs: one.epochs,
+            })
+        };
+        let mut rows: Vec<_> = self.state.submissions().iter().filter_map(row).collect();
+        rows.sort_by_key(|row| Reverse(row.decided_at));
+        rows
+    }
+}

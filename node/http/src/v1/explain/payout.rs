@@ -1,0 +1,123 @@
+//! The sentences about the burn and the leader rule (`docs/spec/competitions.md`).
+//!
+//! They use only the epoch's result, because the rule's parameters may have been revised since.
+
+use ganglion_api::competition::{PayoutOutcome, Standings, show_lead, show_percent};
+use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_types::Rao;
+
+use crate::payments::Payments;
+
+/// An epoch in which `[payout]` had an effect.
+pub(super) struct Contest<'a> {
+    result: &'a EpochResult,
+    payments: Payments,
+    standings: Option<Standings>,
+    is_competition: bool,
+}
+
+impl<'a> Contest<'a> {
+    /// `None` if miners were paid by incentive alone.
+    pub(super) fn of(result: &'a EpochResult, is_competition: bool) -> Option<Self> {
+        let outcome = PayoutOutcome::from(result.header.extensions);
+        let (payments, standings) = (Payments::of(&result.rows), outcome.standings);
+        (outcome != PayoutOutcome::default()).then_some(Self {
+            result,
+            payments,
+            standings,
+            is_competition,
+        })
+    }
+
+    pub(super) const fn has_leader_rule(&self) -> bool {
+        self.standings.is_some()
+    }
+
+    /// Where the emission went.
+    pub(super) fn division(&self, by_merit: bool) -> String {
+        let EpochResult { header, rows } = self.result;
+        let sum = |part: fn(Payments, &ResultRow) -> u64| {
+            Rao::new(rows.iter().map(|row| part(self.payments, row)).fold(0, u64::saturating_add))
+        };
+        let owner = match header.owner_part.is_zero() {
+            true => String::new(),
+            false => format!("{} to the owner, ", header.owner_part),
+        };
+        format!(
+            "Epoch {} emitted {} units: {owner}{} to miners and {} to validators, by {}. {} units \
+             of the miners' part were burned.",
+            header.epoch,
+            header.emitted,
+            sum(Payments::for_mining),
+            sum(Payments::for_validating),
+            if by_merit { "dividends" } else { "stake" },
+            header.extensions.burned_pay,
+        )
+    }
+
+    /// The leader and its challenger.
+    pub(super) fn summary(&self) -> Option<String> {
+        let standings = self.standings?;
+        let stalled = match standings.counted {
+            true => "",
+            false => {
+                " This epoch did not count for any challenge, because validators with half of the \
+                 stake or more brought no new evaluation."
+            }
+        };
+        Some(format!(
+            "Leader rule: the miners' part goes to the leader, apart from what [payout] burns or \
+             gives to others. Leader: {}. Challenger: {}.{stalled}",
+            standings.leader_text(),
+            standings.challenger_text(),
+        ))
+    }
+
+    /// Why a miner's pay differs from its incentive, each sentence after a space.
+    pub(super) fn explain(&self, row: &ResultRow) -> String {
+        let mining = self.payments.for_mining(row);
+        let Some(standings) = self.standings else {
+            let burned = " [payout] burned a share of every miner's pay.";
+            return if row.incentive > 0 { burned.into() } else { String::new() };
+        };
+        let uid = row.uid.get();
+        let mut text = match standings.leader {
+            None => " There is no leader, so the miners' part was burned.".into(),
+            Some(leader) if leader.uid == uid => return leading(row, mining, leader.epochs),
+            Some(leader) => {
+                let pay = match (mining, row.incentive) {
+                    (0, 0) => "",
+                    (0, _) => ", so its incentive is not paid",
+                    (_, 0) => ", and it is paid as a former leader",
+                    (_, _) => ", and it is paid as a former leader or from what the shares leave",
+                };
+                format!(" It is not the leader: uid {} is{pay}.", leader.uid)
+            }
+        };
+        if let Some(challenger) = standings.challenger.filter(|one| one.uid == uid) {
+            text += &format!(
+                " As challenger it has {} of the {} counted epochs that it needs",
+                challenger.epochs, standings.hold
+            );
+            if standings.leader.is_some() {
+                let (lead, margin) =
+                    (show_lead(challenger.lead_ppm), show_percent(standings.margin_ppm));
+                text += &format!("; its lead is {lead} and must exceed {margin}");
+            }
+            text.push('.');
+        } else if self.is_competition && row.consensus == 0 {
+            text += " Validators run only the leader and the submissions on trial; `ganglion \
+                     leaderboard` shows the queue.";
+        }
+        text
+    }
+}
+
+fn leading(row: &ResultRow, mining: u64, epochs: u64) -> String {
+    let pay = match (row.consensus, mining) {
+        (0, _) => "its share was burned, because its consensus weight is 0",
+        (_, 0) => "nothing was left for it after the burn, or nothing was emitted",
+        (_, _) => "it is paid the leader's share, whatever its incentive",
+    };
+    format!(" This is epoch {epochs} of its lead: {pay}.")
+}

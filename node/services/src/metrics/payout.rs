@@ -1,0 +1,87 @@
+//! Metrics of the burn and the leader rule.
+//!
+//! The gauges bypass the recorder, which cannot remove a series, so that they are absent while there
+//! is no leader or challenger.
+
+use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus};
+use ganglion_types::Hotkey;
+use metrics::counter;
+
+use super::text::Text;
+use super::{float, float64};
+
+/// Counts an epoch. The counters appear with the first epoch that has the rule.
+pub(super) fn count(result: &EpochResult, state: &State) {
+    let outcome = result.header.extensions;
+    if state.hyperparameters().extensions.active_payout().is_some() || !outcome.burned_pay.is_zero()
+    {
+        counter!("ganglion_payout_burned_rao_total").increment(outcome.burned_pay.get());
+    }
+    if let Some(standings) = outcome.standings {
+        counter!("ganglion_payout_uncounted_epochs_total").increment((!standings.counted).into());
+    }
+}
+
+/// Writes the gauges. `result` is that of the state's last epoch, if the node has it in memory.
+pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>, me: &Hotkey) {
+    let extensions = state.hyperparameters().extensions;
+    let Some(rules) = extensions.leader_rule() else { return };
+    let fraction = |millionths: f64| millionths / 1e6;
+    let leader = state.leader();
+    let age = leader.map(|reign| state.next_epoch().get().saturating_sub(reign.since.get()));
+    let challenger = result.and_then(|result| result.header.extensions.standings?.challenger);
+    let lead = challenger.filter(|_| leader.is_some()).map(|one| fraction(one.lead.into()));
+    let own = state.uid_of(me);
+    let own_epochs = own.and_then(|uid| {
+        let trial =
+            state.submissions().get(&uid).filter(|one| one.status == SubmissionStatus::OnTrial);
+        trial.map(|one| one.epochs).or_else(|| Some(state.streaks().get(&uid)?.epochs))
+    });
+    for (name, value) in [
+        ("ganglion_payout_leader_uid", state.leader_uid().map(|uid| uid.get().into())),
+        ("ganglion_payout_leader_epochs", age.map(float64)),
+        ("ganglion_payout_margin_ratio", leader.map(|_| fraction(state.margin().into()))),
+        ("ganglion_payout_hold_epochs", Some(rules.hold.into())),
+        ("ganglion_payout_challenger_uid", challenger.map(|one| one.uid.get().into())),
+        ("ganglion_payout_challenger_lead", lead),
+        ("ganglion_payout_challenger_epochs", challenger.map(|one| float64(one.epochs))),
+        (
+            "ganglion_payout_queue_length",
+            extensions.competition.map(|_| float(state.queue().len())),
+        ),
+        ("ganglion_payout_own_leading", own.map(|uid| (state.leader_uid() == Some(uid)).into())),
+        ("ganglion_payout_own_challenge_epochs", own_epochs.map(f64::from)),
+    ] {
+        if let Some(value) = value {
+            text.sample(name, "", value);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use ganglion_types::{Manifest, PayoutRules};
+
+    use super::*;
+    use crate::fixture::{close, genesis};
+    use crate::metrics::builder;
+
+    #[test]
+    fn only_a_subnet_with_the_rule_counts_burned_pay_and_idle_epochs() {
+        let recorder = builder().unwrap().build_recorder();
+        let record = |state: &State| {
+            let closed = close(state, Vec::new());
+            metrics::with_local_recorder(&recorder, || count(&closed.result, &closed.state));
+            recorder.handle().render()
+        };
+        let plain = genesis(true);
+        assert_eq!(record(&plain), "");
+        let mut manifest = Manifest::clone(plain.manifest());
+        manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+        let text = record(&State::genesis(Arc::new(manifest)).unwrap());
+        assert!(text.contains("ganglion_payout_uncounted_epochs_total 1\n"), "{text}");
+        assert!(text.contains("ganglion_payout_burned_rao_total 500000000"), "{text}");
+    }
+}

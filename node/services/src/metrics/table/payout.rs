@@ -1,0 +1,56 @@
+//! Metrics for the burn and the leader rule.
+
+use super::{Metric, Section, Since, Unit, counter, gauge};
+
+const UID: Unit = Unit::Of("uid");
+const EPOCHS: Unit = Unit::Of("epochs");
+const RULE: Since = Since::Where("with the leader rule");
+const LEADER: Since = Since::Where("while there is a leader");
+const CHALLENGER: Since = Since::Where("while there is a challenger");
+
+const METRICS: &[Metric] = &[
+    counter("ganglion_payout_burned_rao_total", Unit::Rao, "Miners' pay that was burned")
+        .since(Since::Where("first epoch with a burn or the leader rule")),
+    counter(
+        "ganglion_payout_uncounted_epochs_total",
+        EPOCHS,
+        "Epochs in which half of the stake or more brought no new evaluation",
+    )
+    .since(Since::Where("first epoch with the leader rule")),
+    gauge("ganglion_payout_leader_uid", UID, "Uid of the leader").since(LEADER),
+    gauge("ganglion_payout_leader_epochs", EPOCHS, "Age of its lead").since(LEADER),
+    gauge("ganglion_payout_margin_ratio", Unit::Ratio, "Lead that a challenger must exceed")
+        .since(LEADER),
+    gauge("ganglion_payout_hold_epochs", EPOCHS, "Counted epochs that a challenger needs")
+        .since(RULE),
+    gauge("ganglion_payout_challenger_uid", UID, "Uid of the foremost challenger")
+        .since(CHALLENGER),
+    gauge(
+        "ganglion_payout_challenger_lead",
+        Unit::Of("fraction"),
+        "Its lead over the leader; negative if it is behind",
+    )
+    .since(Since::Where("while there are both")),
+    gauge("ganglion_payout_challenger_epochs", EPOCHS, "Counted epochs of its streak or trial")
+        .since(CHALLENGER),
+    gauge(
+        "ganglion_payout_queue_length",
+        Unit::Of("submissions"),
+        "Submissions that are queued or on trial",
+    )
+    .since(Since::Where("in a competition")),
+    gauge("ganglion_payout_own_leading", Unit::Flag, "1 while this node's uid is the leader")
+        .since(Since::Where("with the leader rule and a uid")),
+    gauge(
+        "ganglion_payout_own_challenge_epochs",
+        EPOCHS,
+        "Counted epochs of this miner's streak or trial",
+    )
+    .since(Since::Where("while it has one")),
+];
+
+pub(super) const PAYOUT: Section = Section {
+    title: "Leader rule",
+    text: "These describe a subnet with [`[payout]`](spec/competitions.md); other subnets have none of them. A gauge is absent while it has no value.",
+    metrics: METRICS,
+};

@@ -1,0 +1,191 @@
+//! `ganglion leaderboard`: shows the leader, its challengers and the queue of submissions.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use comfy_table::Cell;
+
+use super::epoch::wrapped;
+use super::payout::NOT_COUNTED;
+use crate::api::competition::{
+    ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_lead, show_percent,
+};
+use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, units, with_hint};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::units::show_bytes;
+
+/// Rows of each table without `--long`.
+const ROWS_SHOWN: usize = 10;
+
+/// Show the leader, its challengers and the queue of submissions.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+LEAD is how far a miner's weight exceeds the leader's, and EPOCHS the counted epochs of its streak or
+trial. A NAME is the miner's own record `name`; anyone can choose any. LONGEST WAIT is in epochs, if
+every epoch counts and the leader does not change.
+
+Examples:
+  ganglion leaderboard
+  ganglion leaderboard --long --api http://127.0.0.1:7881")]
+pub(crate) struct LeaderboardArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+    /// Show all rows, full hotkeys and commitments, and each validator's comparison
+    #[arg(long)]
+    long: bool,
+}
+
+pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    let hint = "That node runs an earlier release. Upgrade it, or ask another node.";
+    let value = client.get_value("/v1/competition").map_err(|error| with_hint(error, 404, hint))?;
+    if global.json {
+        return output::print_json(&value);
+    }
+    let board: Leaderboard = client.typed(output::escaped(value))?;
+    output::print(&Page { board: &board, long: args.long }.text())
+}
+
+/// A miner's uid, hotkey and name, and its submission's commitment and size.
+type Entrant<'a> = (Option<u16>, &'a str, Option<&'a str>, Option<&'a str>, Option<u64>);
+
+struct Page<'a> {
+    board: &'a Leaderboard,
+    long: bool,
+}
+
+impl Page<'_> {
+    fn text(&self) -> String {
+        let board = self.board;
+        let mut text = format!("After epoch {}, cut {}\n\n", board.epoch, short_hash(&board.cut));
+        text.push_str(&wrapped(&board.rule.join(" ")));
+        if board.burned_pay_rao.0 > 0 {
+            let burned = units(board.burned_pay_rao);
+            let _ = writeln!(text, "This epoch burned {burned} units of the miners' pay.");
+        }
+        if board.counted == Some(false) {
+            let _ = writeln!(text, "This epoch did not count: {NOT_COUNTED}.");
+        }
+        if board.payout.as_ref().is_some_and(|rule| rule.leader) {
+            match &board.leader {
+                Some(leader) => text += &self.leaders("Leader", std::slice::from_ref(leader)),
+                None => text += "\nThere is no leader yet.\n",
+            }
+            text += &self.challengers();
+        }
+        let former = self.leaders("Former leaders", &board.former_leaders);
+        [text, self.queue(), self.decided(), former].concat()
+    }
+
+    /// A titled table that begins with the columns of an [`Entrant`]; empty without rows.
+    fn table<'r, T>(
+        &self,
+        (title, heads): (&str, &[&str]),
+        all: &'r [T],
+        cells: impl Fn(&'r T) -> (Entrant<'r>, Vec<String>),
+    ) -> String {
+        if all.is_empty() {
+            return String::new();
+        }
+        let has_files = self.board.competition.is_some();
+        let file_heads: &[&str] = if has_files { &["SUBMISSION", ">SIZE"] } else { &[] };
+        let mut rows = Rows::new(&[&[">UID", "HOTKEY", "NAME"], file_heads, heads].concat());
+        let shown = if self.long { all.len() } else { all.len().min(ROWS_SHOWN) };
+        for ((uid, hotkey, name, commitment, size), rest) in all.iter().take(shown).map(cells) {
+            let hotkey = if self.long { hotkey.into() } else { short(hotkey) };
+            let mut row = vec![or_dash(uid), hotkey, name.unwrap_or_default().into()];
+            if has_files {
+                row.push(or_dash(
+                    commitment.map(|all| if self.long { all } else { short_hash(all) }),
+                ));
+                row.push(or_dash(size.map(show_bytes)));
+            }
+            rows.add(row.into_iter().chain(rest).map(Cell::new));
+        }
+        let more = match all.len() - shown {
+            0 => String::new(),
+            more => format!(" and {more} more; --long shows all\n"),
+        };
+        format!("\n{title}:\n{}{more}", rows.render())
+    }
+
+    fn leaders(&self, title: &str, leaders: &[LeaderRow]) -> String {
+        self.table((title, &[">SINCE", ">EPOCHS", ">WON BY", ">SHARE"]), leaders, |one| {
+            let won_by = or_dash((one.lead_ppm != 0).then(|| show_lead(one.lead_ppm)));
+            (
+                (one.uid, &one.hotkey, one.name.as_deref(), one.commitment.as_deref(), one.size),
+                vec![
+                    one.since.to_string(),
+                    one.epochs.to_string(),
+                    won_by,
+                    show_percent(one.share_ppm),
+                ],
+            )
+        })
+    }
+
+    fn challengers(&self) -> String {
+        let board = self.board;
+        if board.challengers.is_empty() {
+            return "\nThere is no challenger.\n".into();
+        }
+        let title = match board.leader {
+            Some(_) => {
+                format!("Challengers (they need a lead over {})", show_percent(board.margin_ppm))
+            }
+            None => "Challengers (they need a weight above 0)".into(),
+        };
+        let has_validators = self.long && board.competition.is_some();
+        let mut heads = vec![">LEAD", ">EPOCHS"];
+        heads.extend(has_validators.then_some("BY VALIDATOR"));
+        self.table((&title, &heads), &board.challengers, |one: &ChallengerRow| {
+            let is_compared = board.leader.is_some() && (one.starts.is_none() || one.epochs > 0);
+            let lead = or_dash(is_compared.then(|| show_lead(one.lead_ppm)));
+            let mut cells = vec![lead, format!("{} of {}", one.epochs, one.hold)];
+            let means = one.validators.iter();
+            let means = means.map(|mean| format!("uid {} {}", mean.uid, show_lead(mean.lead_ppm)));
+            cells.extend(has_validators.then(|| means.collect::<Vec<_>>().join(", ")));
+            let (name, commitment) = (one.name.as_deref(), one.commitment.as_deref());
+            ((Some(one.uid), &one.hotkey, name, commitment, one.size), cells)
+        })
+    }
+
+    fn queue(&self) -> String {
+        let heads = [">PLACE", ">SUBMITTED", ">EARLIEST START", ">LONGEST WAIT"];
+        self.table(("Queue", &heads), &self.board.queue, |one: &QueueRow| {
+            let (place, submitted) = (one.place.to_string(), one.submitted_at.to_string());
+            (
+                (
+                    Some(one.uid),
+                    &one.hotkey,
+                    one.name.as_deref(),
+                    Some(&one.commitment),
+                    Some(one.size),
+                ),
+                vec![place, submitted, or_dash(one.starts), one.longest_wait.to_string()],
+            )
+        })
+    }
+
+    fn decided(&self) -> String {
+        let heads = ["VERDICT", ">IN EPOCH", ">LEAD", ">EPOCHS"];
+        self.table(("Decided", &heads), &self.board.decided, |one: &VerdictRow| {
+            let (epoch, lead) = (one.decided_at.to_string(), show_lead(one.lead_ppm));
+            (
+                (
+                    Some(one.uid),
+                    &one.hotkey,
+                    one.name.as_deref(),
+                    Some(&one.commitment),
+                    Some(one.size),
+                ),
+                vec![one.status.clone(), epoch, lead, one.epochs.to_string()],
+            )
+        })
+    }
+}
+
+fn or_dash(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "-".into(), |value| value.to_string())
+}
