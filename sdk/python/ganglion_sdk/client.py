@@ -33,6 +33,8 @@ class Answer:
     """None if verification was turned off."""
     raw: dict[str, Any] = field(repr=False)
     """The answer as the node sent it, for `verify_receipt`."""
+    submission: str | None = None
+    """In a competition, the leader's commitment. `hotkey` is then the node that ran it."""
 
 
 @dataclass(frozen=True)
@@ -174,7 +176,8 @@ class Client:
                 raw, input_json=input_json, task=self._task, subnet=self._subnet
             )
         output = receipt.output if receipt else raw["output"]
-        return Answer(output, raw["uid"], raw["hotkey"], raw["latency_ms"], receipt, raw)
+        uid, hotkey, submission = raw["uid"], raw["hotkey"], raw.get("submission")
+        return Answer(output, uid, hotkey, raw["latency_ms"], receipt, raw, submission)
 
     def _request(
         self,

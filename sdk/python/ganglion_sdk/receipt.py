@@ -5,6 +5,7 @@ The formats are specified in docs/spec/items.md and section 7 of docs/spec/tasks
 
 import hashlib
 import json
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -31,6 +32,8 @@ class Receipt:
     """When the miner signed, by its own clock, in milliseconds since 1970."""
     subnet: str
     """The id of the subnet that the receipt was signed for."""
+    submission: str | None = None
+    """In a competition, the commitment of the submission that `hotkey` says it ran."""
 
 
 def verify_receipt(
@@ -39,7 +42,8 @@ def verify_receipt(
     """Verifies one element of `answers` from `POST /v1/tasks`, without contacting a node.
 
     `input_json` is the exact JSON text of the request's `input`. Raises ReceiptError unless the
-    answer's hotkey signed this output for this input, task type and subnet.
+    answer's hotkey signed this output for this input, task type and subnet, and for the
+    answer's `submission` if it has one.
     """
     if missing := [name for name in ("nonce", "caller", "output_json") if name not in answer]:
         raise ReceiptError(
@@ -49,9 +53,14 @@ def verify_receipt(
     try:
         request = input_json.encode() if isinstance(input_json, str) else input_json
         output = answer["output_json"]
+        submission = answer.get("submission")
+        if submission is not None:
+            if not re.fullmatch("[0-9a-f]{64}", submission):
+                raise ValueError("the submission is not a commitment")
+            task = f"{task}@{submission}"
         time_ms = verify_signed(answer, bytes.fromhex(subnet), task, request, output.encode())
         # The output is taken from the signed text, never from the node's parsed copy.
-        return Receipt(answer["hotkey"], json.loads(output), time_ms, subnet)
+        return Receipt(answer["hotkey"], json.loads(output), time_ms, subnet, submission)
     except MALFORMED as error:
         raise ReceiptError(f"malformed answer: {describe(error)}") from None
 

@@ -4,10 +4,12 @@ import json
 import socket
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from typing import Any
 
 import pytest
 
-from ganglion_sdk import ApiError, Client, ReceiptError, Testnet, TestnetError
+from ganglion_sdk import Answer, ApiError, Client, ReceiptError, Testnet, TestnetError
+from signing import SUBNET, sign
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -80,6 +82,28 @@ def test_an_older_node_is_trusted_only_on_request(server):
     unverified = client.submit(b"a", miners=2, timeout=1.5, verify=False).answers[0]
     assert (unverified.output, unverified.receipt) == (2, None)
     assert server.requests[-1][2] == b'{"input":"YQ==","miners":2,"timeout_ms":1500}'
+
+
+def test_a_hosted_answer_is_bound_to_its_submission(server: Any) -> None:
+    commitment = "ab" * 32
+    answer = {**sign(f"t@{commitment}", b"1", b"2"), "output_json": "2", "latency_ms": 1.0}
+    client = Client(server.address, subnet=SUBNET.hex())
+
+    def ask(submission: object) -> Answer:
+        answers = [{**answer, "submission": submission}]
+        server.routes["/v1/tasks"] = (200, {"answers": answers, "failures": []})
+        return client.submit(1).answers[0]
+
+    hosted = ask(commitment)
+    assert hosted.receipt is not None
+    assert (hosted.output, hosted.submission) == (2, commitment)
+    assert hosted.receipt.submission == commitment
+    for other in ("cd" * 32, None):
+        with pytest.raises(ReceiptError, match="another request"):
+            ask(other)
+    for malformed in ("", "ab", 7):
+        with pytest.raises(ReceiptError, match="malformed answer"):
+            ask(malformed)
 
 
 def test_an_unreachable_node_is_named():
