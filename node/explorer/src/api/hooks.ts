@@ -3,7 +3,7 @@ import { createContext } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
 import { live } from "./live.ts";
 import { useStore } from "./store.ts";
-import type { EpochSummary, NodeInfo, Status, Subnet } from "./types.ts";
+import type { EpochSummary, Leaderboard, NodeInfo, Status, Subnet } from "./types.ts";
 
 export { useApi, useLoad, type Resource } from "./resource.ts";
 
@@ -12,6 +12,7 @@ export interface Basics {
   node: NodeInfo;
   /** The latest epochs, newest first. */
   epochs: EpochSummary[];
+  board: Leaderboard;
 }
 
 export const BasicsContext = createContext<Basics | undefined>(undefined);
@@ -25,6 +26,7 @@ export const useStatus = (): Status => loaded(useStore(live).status);
 export const useConnected = (): boolean => useStore(live).connection === "live";
 export const useSubnet = (): Subnet => loaded(useContext(BasicsContext)).subnet;
 export const useNode = (): NodeInfo => loaded(useContext(BasicsContext)).node;
+export const useBoard = (): Leaderboard => loaded(useContext(BasicsContext)).board;
 export const useRecentEpochs = (): EpochSummary[] => loaded(useContext(BasicsContext)).epochs;
 
 /** Renders the component again at this interval, and returns this computer's time. */

@@ -3,7 +3,7 @@ import { get } from "../api/client.ts";
 import { BasicsContext, useLoad, type Basics, type Resource } from "../api/hooks.ts";
 import { isJoining, live } from "../api/live.ts";
 import { useStore } from "../api/store.ts";
-import type { EpochSummary, NodeInfo, Status, Subnet } from "../api/types.ts";
+import type { EpochSummary, Leaderboard, NodeInfo, Status, Subnet } from "../api/types.ts";
 import { Empty, ErrorState, Hash, Loading, Text } from "../ui/index.ts";
 import { Banners } from "./banners.tsx";
 import { Header } from "./header.tsx";
@@ -15,12 +15,13 @@ const RECENT_EPOCHS = 12;
 const BASICS_INTERVAL_MS = 10_000;
 
 async function loadBasics(signal: AbortSignal): Promise<Basics> {
-  const [subnet, node, epochs] = await Promise.all([
+  const [subnet, node, epochs, board] = await Promise.all([
     get<Subnet>("v1/subnet", signal),
     get<NodeInfo>("v1/node", signal),
     get<EpochSummary[]>(`v1/epochs?limit=${RECENT_EPOCHS}`, signal),
+    get<Leaderboard>("v1/competition", signal),
   ]);
-  return { subnet, node, epochs };
+  return { subnet, node, epochs, board };
 }
 
 /** Stands in for every view until the node has told which subnet it serves. */
@@ -83,7 +84,7 @@ export function App() {
       <a class="skip button primary" href="#main" onClick={skip}>
         Skip to content
       </a>
-      <Header path={path} />
+      <Header path={path} hasPayout={basics.data?.board.payout != null} />
       <Banners />
       <main id="main" class="frame stack" ref={main} tabIndex={-1}>
         {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}

@@ -7,6 +7,7 @@ import { chooseTheme, useTheme } from "./theme.ts";
 
 const SECTIONS = [
   { label: "Overview", path: "/" },
+  { label: "Leaderboard", path: "/leaderboard", needsPayout: true },
   { label: "Metagraph", path: "/metagraph", within: /^\/(uid|account)\// },
   { label: "Epochs", path: "/epochs", within: /^\/(epoch|operation)\// },
   { label: "Network", path: "/network" },
@@ -58,7 +59,7 @@ function ThemeSwitch() {
   );
 }
 
-export function Header({ path }: { path: string }) {
+export function Header({ path, hasPayout }: { path: string; hasPayout: boolean }) {
   const { status } = useStore(live);
   return (
     <header class="header">
@@ -72,8 +73,9 @@ export function Header({ path }: { path: string }) {
         <LiveIndicator />
         <ThemeSwitch />
         <nav aria-label="Sections">
-          {SECTIONS.map((section) => (
+          {SECTIONS.filter(({ needsPayout }) => hasPayout || !needsPayout).map((section) => (
             <a
+              key={section.path}
               href={`#${section.path}`}
               aria-current={section.path === path ? "page" : section.within?.test(path)}
             >

@@ -2,6 +2,7 @@ import type { ComponentType } from "preact";
 import { Account } from "../views/account/account.tsx";
 import { Epoch } from "../views/epoch/epoch.tsx";
 import { Epochs } from "../views/epochs/epochs.tsx";
+import { Leaderboard } from "../views/leaderboard/leaderboard.tsx";
 import { Metagraph } from "../views/metagraph/metagraph.tsx";
 import { Network } from "../views/network/network.tsx";
 import { Operation } from "../views/operation/operation.tsx";
@@ -15,6 +16,7 @@ import type { ViewProps } from "./router.ts";
 /** The view of each path. A colon stands for the view's `param`. */
 export const routes: Record<string, ComponentType<ViewProps>> = {
   "/": Overview,
+  "/leaderboard": Leaderboard,
   "/metagraph": Metagraph,
   "/uid/:": Participant,
   "/epochs": Epochs,

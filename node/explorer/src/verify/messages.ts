@@ -2,7 +2,7 @@
 
 import { concatBytes } from "@noble/hashes/utils.js";
 import { compare, taggedHash, toHex, u64 } from "./bytes.ts";
-import { decode, ensure, Message, NotCanonical } from "./protobuf.ts";
+import { decode, ensure, Message, orNull } from "./protobuf.ts";
 
 const MEMBERS_MAX = 256;
 const CUT_ITEMS_MAX = 6400;
@@ -117,15 +117,6 @@ export function decodeMerklePath(bytes: Uint8Array): MerklePath {
     ensure(index < count, "the index is not below the count");
     return { index, count, siblings: path.repeated(3, SIBLINGS_MAX, 32) };
   });
-}
-
-function orNull<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof NotCanonical) return null;
-    throw error;
-  }
 }
 
 /** Fields 1 and 2 of a result row, whatever fields follow. Null if the row is not canonical. */

@@ -29,6 +29,8 @@ export interface Proof {
   links: Link[];
   /** The row stays in hex until its length has been checked. */
   claim: { epoch: bigint; hotkey: Uint8Array; row: string; merkle: MerklePath };
+  /** The header of the same result, which nodes add under `[payout]`. */
+  header: { row: string; merkle: MerklePath } | null;
 }
 
 interface LinkText {
@@ -43,6 +45,7 @@ interface ProofText {
   checkpoint: { epoch: bigint; cut_id: string; cut: string };
   links: LinkText[];
   claim: { epoch: bigint; hotkey: string; row: string; merkle: string };
+  header?: { row: string; merkle: string };
 }
 
 type Form<T> = { [Key in keyof T]-?: () => T[Key] | Promise<T[Key]> };
@@ -74,13 +77,18 @@ async function readJson(text: string, pacer: Pacer): Promise<ProofText> {
     }
     return all;
   }
-  const file = await readObject<ProofText>(json, {
-    schema: string,
-    subnet: string,
-    checkpoint: () => readObject(json, { epoch, cut_id: string, cut: string }),
-    links,
-    claim: () => readObject(json, { epoch, hotkey: string, row: string, merkle: string }),
-  });
+  const file = await readObject<ProofText>(
+    json,
+    {
+      schema: string,
+      subnet: string,
+      checkpoint: () => readObject(json, { epoch, cut_id: string, cut: string }),
+      links,
+      claim: () => readObject(json, { epoch, hotkey: string, row: string, merkle: string }),
+      header: () => readObject(json, { row: string, merkle: string }),
+    },
+    ["header"],
+  );
   json.end();
   return file;
 }
@@ -90,7 +98,10 @@ function checkHex(field: string, text = "", bytes = text.length >> 1): void {
   check(isValid, "hex", `invalid ${field}: expected lowercase hex of the correct length`);
 }
 
-async function checkAllHex({ subnet, checkpoint, links, claim }: ProofText, pacer: Pacer): Promise<void> {
+async function checkAllHex(
+  { subnet, checkpoint, links, claim, header }: ProofText,
+  pacer: Pacer,
+): Promise<void> {
   checkHex("subnet", subnet, 32);
   checkHex("checkpoint.cut_id", checkpoint.cut_id, 32);
   checkHex("checkpoint.cut", checkpoint.cut);
@@ -102,6 +113,8 @@ async function checkAllHex({ subnet, checkpoint, links, claim }: ProofText, pace
   checkHex("claim.hotkey", claim.hotkey, 32);
   checkHex("claim.row", claim.row);
   checkHex("claim.merkle", claim.merkle);
+  checkHex("header.row", header?.row);
+  checkHex("header.merkle", header?.merkle);
 }
 
 function decodePart<T>(field: string, hex: string, decode: (bytes: Uint8Array) => T): T {
@@ -127,7 +140,7 @@ function decodeLink(link: LinkText, at: number): Link {
 }
 
 async function decodeParts(file: ProofText, pacer: Pacer): Promise<Proof> {
-  const { checkpoint, claim } = file;
+  const { checkpoint, claim, header } = file;
   const start = decodePart("checkpoint.cut", checkpoint.cut, decodeCut);
   const links: Link[] = [];
   for (const [at, link] of file.links.entries()) {
@@ -141,6 +154,9 @@ async function decodeParts(file: ProofText, pacer: Pacer): Promise<Proof> {
     start,
     links,
     claim: { ...claim, hotkey: fromHex(claim.hotkey), merkle },
+    header: header
+      ? { ...header, merkle: decodePart("header.merkle", header.merkle, decodeMerklePath) }
+      : null,
   };
 }
 

@@ -1,5 +1,6 @@
 /** Verifies a parsed proof against a checkpoint, in the order of docs/spec/proofs.md. */
 
+import type { PayoutOutcome } from "../api/types.ts";
 import { encodeAddress } from "./address.ts";
 import { equal, fromHex, toHex } from "./bytes.ts";
 import type { Checkpoint } from "./checkpoint.ts";
@@ -10,6 +11,7 @@ import type { Pacer } from "./pacer.ts";
 import type { Link, Proof } from "./proof-file.ts";
 import { uintField } from "./protobuf.ts";
 import { check, Refusal } from "./refusal.ts";
+import { decodePayoutOutcome } from "./result-header.ts";
 import { signedMessage, verifyStrict } from "./signature.ts";
 
 const VOTE_KIND = 21;
@@ -28,6 +30,8 @@ export interface Tally {
 export interface Proven extends RowOwner {
   cut: Cut;
   figures: RowFigures | null;
+  /** The burned pay and the standings, if the proof has them. */
+  payout: PayoutOutcome | null;
   path: MerkleTrace;
   tallies: Tally[];
 }
@@ -156,10 +160,22 @@ function checkClaim({ epoch, hotkey, row: hex, merkle }: Proof["claim"], cut: Cu
   return { ...owner, figures: decodeRowFigures(row), path };
 }
 
+function checkHeader({ header }: Proof, cut: Cut): PayoutOutcome | null {
+  if (!header) return null;
+  const row = fromHex(header.row);
+  const path = header.merkle.index === 0n ? followPath(row, header.merkle) : null;
+  check(
+    path !== null && equal(path.root, cut.resultRoot),
+    "merkle",
+    `the header's Merkle path does not lead to the result root of epoch ${cut.epoch}`,
+  );
+  return decodePayoutOutcome(row);
+}
+
 /** Returns what the proof shows to somebody who trusts `checkpoint`, or throws a `Refusal`. */
 export async function verifyProof(proof: Proof, checkpoint: Checkpoint, pacer: Pacer): Promise<Proven> {
   checkStart(proof, checkpoint);
   const tallies = await checkLinks(proof, pacer);
   const cut = proof.links.at(-1)?.cut ?? proof.start;
-  return { ...checkClaim(proof.claim, cut), cut, tallies };
+  return { ...checkClaim(proof.claim, cut), payout: checkHeader(proof, cut), cut, tallies };
 }

@@ -62,6 +62,14 @@ export class Message {
     return value;
   }
 
+  /** A nested message, which may be empty. Null if it is absent. */
+  message<T>(number: number, read: (message: Message) => T): T | null {
+    const value = this.take(number);
+    if (value === undefined) return null;
+    ensure(value instanceof Uint8Array, `invalid field ${number}`);
+    return decode(value, read);
+  }
+
   repeated(number: number, limit: number, length?: number): Uint8Array[] {
     const values: Uint8Array[] = [];
     while (this.fields[this.next]?.number === BigInt(number)) values.push(this.bytes(number, length));
@@ -100,6 +108,16 @@ export function decode<T>(bytes: Uint8Array, read: (message: Message) => T): T {
   const value = read(message);
   message.end();
   return value;
+}
+
+/** The result of `read`, or null if what it reads is not canonical. */
+export function orNull<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof NotCanonical) return null;
+    throw error;
+  }
 }
 
 /** The encoding of a numeric field below number 16. It is empty for zero. */

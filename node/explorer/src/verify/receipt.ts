@@ -20,6 +20,8 @@ export interface Receipt {
   subnet: string;
   /** The task type, or the gateway's route. */
   service: string;
+  /** The commitment of the submission that `hotkey` ran, in a competition. */
+  submission?: string;
   output: string;
   requestDigest: string;
   outputDigest: string;
@@ -68,6 +70,14 @@ function nonceOf(envelope: unknown): Uint8Array {
   return u64(BigInt(text));
 }
 
+function submissionOf(answer: unknown): string | undefined {
+  const text = member(answer, "submission") ?? undefined;
+  if (text === undefined) return undefined;
+  const isCommitment = typeof text === "string" && /^[0-9a-f]{64}$/.test(text);
+  check(isCommitment, "malformed", "the answer's submission is not a commitment");
+  return text;
+}
+
 /** Checks the `receipt`, `hotkey`, `caller` and `nonce` that both kinds of response have. */
 function verifyEnvelope(envelope: unknown, expected: Expected): Omit<Receipt, "output"> {
   const [hotkey, caller, nonce] = [keyOf(envelope, "hotkey"), keyOf(envelope, "caller"), nonceOf(envelope)];
@@ -103,9 +113,10 @@ export function verifyTaskReceipt(answer: unknown, input: string, task: string):
   const output = member(answer, "output_json");
   check(typeof output === "string", "malformed", "the answer has no output_json");
   const requests = [input, compactJson(input), indentJson(input, 1)].map(utf8);
+  const submission = submissionOf(answer);
   const receipt = verifyEnvelope(answer, {
     subnet: undefined,
-    service: task,
+    service: submission ? `${task}@${submission}` : task,
     requests,
     output: utf8(output),
   });
@@ -113,7 +124,7 @@ export function verifyTaskReceipt(answer: unknown, input: string, task: string):
   const copy = member(answer, "output");
   const isFaithful = copy === undefined || equal(canonical(copy), canonical(parseJson(output, "the output")));
   check(isFaithful, "output", "the answer's output differs from the signed output_json");
-  return { ...receipt, output };
+  return { ...receipt, service: task, submission, output };
 }
 
 /** Verifies a gateway's response to a request, as `ganglion receipt verify` does, or throws a `Refusal`. */

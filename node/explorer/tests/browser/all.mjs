@@ -17,3 +17,4 @@ import "./scale.test.mjs";
 import "./states.test.mjs";
 import "./figures.test.mjs";
 import "./marking.test.mjs";
+import "./leaderboard.test.mjs";

@@ -192,8 +192,9 @@ describe("figures equal the API's", () => {
     const { parameters } = await node.get("v1/parameters");
     const shown = await page.getByRole("main").getByRole("row").allInnerTexts();
     assert.ok(parameters.length > 30);
-    assert.ok(!shown.some((words) => words.startsWith("marking.")));
-    for (const { name, text } of parameters.filter(({ name }) => !name.startsWith("marking."))) {
+    const unused = /^(marking|payout|records)\./;
+    assert.ok(!shown.some((words) => unused.test(words)));
+    for (const { name, text } of parameters.filter(({ name }) => !unused.test(name))) {
       const row = shown.find((words) => words.split(/\s+/)[0] === name);
       assert.ok(row?.replaceAll(",", "").includes(text), `${name} is ${text}, but its row is ${row}`);
     }

@@ -86,16 +86,21 @@ describe("verifying proofs", () => {
 
   const skip = !PROOFS && "GANGLION_TEST_PROOFS is not set; `.ci/run explorer` sets it";
   test("each good and tampered file gets the verdict of `ganglion verify`", { skip }, async (t) => {
-    const index = JSON.parse(readFileSync(join(PROOFS, "index.json"), "utf8"));
-    assert.ok(index.files.length > 75 && index.files.some(({ code }) => code === null));
+    await assertVerdicts(t, PROOFS, 75);
+    await assertVerdicts(t, join(PROOFS, "leader"), 10);
+  });
+
+  async function assertVerdicts(t, directory, least) {
+    const index = JSON.parse(readFileSync(join(directory, "index.json"), "utf8"));
+    assert.ok(index.files.length > least && index.files.some(({ code }) => code === null));
     const page = await openPage(t, node, `/verify?checkpoint=${index.checkpoint}`);
     const input = page.getByLabel("Proof file");
     const [found, expected] = [{}, {}];
     for (const { file, name, code } of index.files) {
-      await input.setInputFiles(join(PROOFS, file));
+      await input.setInputFiles(join(directory, file));
       found[name] = await readVerdict(page, file);
       expected[name] = code === null ? VALID : refused(code);
     }
     assert.deepEqual(found, expected);
-  });
+  }
 });

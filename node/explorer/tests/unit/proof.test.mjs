@@ -46,6 +46,40 @@ test("an assessment of an unknown layout gives no factor, and the payout is stil
   }
 });
 
+const withHeader = (extensions) => makeProof(1, 0n, {}, message({ 1: 1, 3: 100, 7: extensions }));
+
+test("a proof's header gives the burned pay and the standings", async () => {
+  // Leads are zigzag-encoded, and uid 0 without epochs or lead is an empty message.
+  const standings = message({ 1: 1, 2: 20_000, 3: 48, 4: message({ 1: 7, 2: 3, 3: 5 }), 5: Buffer.alloc(0) });
+  const { text, checkpoint } = withHeader(message({ 1: 2n ** 60n + 1n, 2: standings }));
+  assert.deepEqual((await verify(text, checkpoint)).payout, {
+    burned_pay_rao: String(2n ** 60n + 1n),
+    standings: {
+      counted: true,
+      margin_ppm: 20_000,
+      hold: 48,
+      leader: { uid: 7, epochs: 3, lead_ppm: -3 },
+      challenger: { uid: 0, epochs: 0, lead_ppm: 0 },
+    },
+  });
+  assert.equal((await verify(short.text)).payout, null);
+});
+
+test("a header of an unknown layout is not shown, and one that is not leaf 0 is refused", async () => {
+  const { text, checkpoint } = withHeader(message({ 1: 5, 3: 1 }));
+  assert.equal((await verify(text, checkpoint)).payout, null);
+  const { header, claim, ...file } = JSON.parse(text);
+  for (const [forged, code] of [
+    [{ ...header, row: `${header.row}00` }, "merkle"],
+    [{ row: claim.row, merkle: claim.merkle }, "merkle"],
+    [{ ...header, merkle: "" }, "encoding"],
+    [{ ...header, row: "0G" }, "hex"],
+    [null, "json"],
+  ]) {
+    await assert.rejects(verify(JSON.stringify({ ...file, claim, header: forged }), checkpoint), { code });
+  }
+});
+
 const utf16 = Buffer.from(`\ufeff${short.text}`, "utf16le");
 for (const [name, file] of Object.entries({
   "byte-order marks": `\ufeff\ufeff${short.text}`,

@@ -47,6 +47,17 @@ test("a task receipt covers the input's exact bytes, the task type and the outpu
   }
 });
 
+test("the receipt of a hosted answer covers its submission", () => {
+  const commitment = "ab".repeat(32);
+  const answer = { ...parties, receipt: makeReceipt(`echo@${commitment}`, "1", "2"), output_json: "2" };
+  const response = (submission) => JSON.stringify({ ...answer, submission });
+  const [receipt] = verifyExchange({ request: "1", response: response(commitment) }, "echo");
+  assert.deepEqual([receipt.service, receipt.submission], ["echo", commitment]);
+  assert.equal(codes("1", response("cd".repeat(32))), "request");
+  assert.equal(codes("1", response(undefined)), "request");
+  assert.equal(codes("1", response("ab")), "malformed");
+});
+
 test("the saved output of `ganglion task submit --sample --json` needs no request", () => {
   const input = { pixels: [0, 1], empty: [], text: "a: [b, c]" };
   const sent = JSON.stringify({ input }, null, 2).slice('{\n  "input": '.length, -"\n}".length);

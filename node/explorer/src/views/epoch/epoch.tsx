@@ -21,6 +21,8 @@ import {
   Stat,
   Stats,
 } from "../../ui/index.ts";
+import { burnedPay, paidOut } from "../leaderboard/contest.ts";
+import { StandingsCard } from "../leaderboard/standings.tsx";
 import { AnchorCard } from "./anchor.tsx";
 import { CutCard, SignersCard } from "./certificate.tsx";
 import "./epoch.css";
@@ -35,8 +37,11 @@ function Headline({ detail, signers }: { detail: EpochDetail; signers?: Signers 
   const miners = detail.rows.filter((row) => !validates(row));
   return (
     <Stats>
-      <Stat label="Paid out" hint="From emission">
-        <Amount rao={detail.emitted_rao} decimals={2} unit />
+      <Stat
+        label="Paid out"
+        hint={burnedPay(detail) > 0n ? "From emission, after the burn" : "From emission"}
+      >
+        <Amount rao={paidOut(detail)} decimals={2} unit />
       </Stat>
       <Stat label="Miners paid" hint={`Of ${plural(miners.length, "miner")}`}>
         {formatCount(miners.filter((row) => BigInt(row.paid_rao) > 0n).length)}
@@ -59,6 +64,7 @@ function Complete({ detail, payouts, signers }: Extract<EpochRecord, { kind: "co
   return (
     <>
       <Headline detail={detail} signers={signers} />
+      <StandingsCard outcome={detail} />
       <WeightsCard detail={detail} />
       <FactorsCard rows={detail.rows} />
       {payouts && <FlowCard payouts={payouts} rows={detail.rows} />}

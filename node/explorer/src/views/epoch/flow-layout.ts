@@ -4,7 +4,7 @@ export interface FlowNode {
   label: string;
   rao: bigint;
   /** Selects the colour. */
-  kind: "emission" | "miners" | "validators" | "owner";
+  kind: "emission" | "miners" | "validators" | "owner" | "burned";
   children: FlowNode[];
 }
 

@@ -1,5 +1,5 @@
 // The flow from an epoch's emission to those who were paid.
-import type { Payouts, ResultRow } from "../../api/types.ts";
+import type { Payouts, Rao, ResultRow } from "../../api/types.ts";
 import {
   Amount,
   Card,
@@ -12,6 +12,7 @@ import {
   ratio,
   sumRao,
 } from "../../ui/index.ts";
+import { burnedPay } from "../leaderboard/contest.ts";
 import { isPenalised } from "../marking/status.ts";
 import { bandPath, layOutFlow, type FlowNode, type Placed } from "./flow-layout.ts";
 import { validates } from "./matrix.ts";
@@ -20,7 +21,7 @@ import { useWidth } from "./use-width.ts";
 const NAMED = 4;
 const NODE_WIDTH = 10;
 const LABEL_WIDTH = 178;
-const SERIES = { miners: 1, validators: 2, owner: 4, emission: 5 };
+const SERIES = { miners: 1, validators: 2, owner: 4, burned: 5, emission: 5 };
 
 /** The best-paid participants by name, and the others together. */
 function group(kind: "miners" | "validators", label: string, rows: ResultRow[]): FlowNode {
@@ -45,6 +46,7 @@ function flowTree(payouts: Payouts, rows: ResultRow[]): FlowNode {
     ),
     group("validators", validators, rows.filter(validates)),
     { label: "Subnet owner", rao: BigInt(payouts.owner_rao), kind: "owner", children: [] },
+    { label: "Burned pay", rao: burnedPay(payouts), kind: "burned", children: [] },
   ];
   return {
     label: "Emission",
@@ -106,14 +108,33 @@ function Diagram({ tree }: { tree: FlowNode }) {
   );
 }
 
-const TOTALS = [
-  ["Miners", "miners_rao"],
-  ["Validators", "validators_rao"],
-  ["Delegators", "delegators_rao"],
-  ["Subnet owner", "owner_rao"],
-  ["Burned", "burned_rao"],
-  ["Slashed", "slashed_rao"],
-] as const;
+/** `burned_rao` includes the burned pay, which is shown apart because only it comes from the emission. */
+function totals(payouts: Payouts): [label: string, rao: Rao | bigint][] {
+  const pay = burnedPay(payouts);
+  const burned: ReturnType<typeof totals> =
+    pay > 0n
+      ? [
+          ["Burned pay", pay],
+          ["Burned to register", BigInt(payouts.burned_rao) - pay],
+        ]
+      : [["Burned", payouts.burned_rao]];
+  return [
+    ["Miners", payouts.miners_rao],
+    ["Validators", payouts.validators_rao],
+    ["Delegators", payouts.delegators_rao],
+    ["Subnet owner", payouts.owner_rao],
+    ...burned,
+    ["Slashed", payouts.slashed_rao],
+  ];
+}
+
+function minersRule(payouts: Payouts): string {
+  if (!payouts.standings)
+    return `Miners are paid by incentive${burnedPay(payouts) > 0n ? ", after the burn" : ""}.`;
+  return payouts.standings.leader
+    ? "The leader rule divides the miners’ part."
+    : "Without a leader, the miners’ part is burned.";
+}
 
 function NothingPaid({ budget }: { budget: bigint }) {
   return (
@@ -129,8 +150,8 @@ export function FlowCard({ payouts, rows }: { payouts: Payouts; rows: ResultRow[
   const byMerit = rows.some((row) => row.incentive + row.dividends > 0);
   const scaled = rows.some(({ marking }) => isPenalised(marking)) ? " times their factors" : "";
   const hint = byMerit
-    ? `Miners are paid by incentive. Validators are paid by dividends${scaled}, which they share with their delegators.`
-    : `No weights counted and no validator had bonds, so validators are paid by stake${scaled}.`;
+    ? `${minersRule(payouts)} Validators are paid by dividends${scaled}, which they share with their delegators.`
+    : `No weights counted and no validator had bonds, so validators are paid by stake${scaled}.${payouts.standings ? ` ${minersRule(payouts)}` : ""}`;
   return (
     <Card title="From emission to payouts" hint={hint}>
       <div class="flow-card">
@@ -140,9 +161,9 @@ export function FlowCard({ payouts, rows }: { payouts: Payouts; rows: ResultRow[
           <NothingPaid budget={BigInt(payouts.budget_rao)} />
         )}
         <Facts>
-          {TOTALS.map(([label, field]) => (
-            <Fact key={field} label={label}>
-              <Amount rao={payouts[field]} unit />
+          {totals(payouts).map(([label, rao]) => (
+            <Fact key={label} label={label}>
+              <Amount rao={rao} unit />
             </Fact>
           ))}
         </Facts>

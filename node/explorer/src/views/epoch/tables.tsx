@@ -19,6 +19,8 @@ import {
   useSort,
   type Column,
 } from "../../ui/index.ts";
+import { CHALLENGER, INCENTIVE_IS_NOT_PAY, LEADER } from "../leaderboard/contest.ts";
+import { LabelBadge } from "../leaderboard/parts.tsx";
 import { factorColumn } from "../marking/factor.tsx";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { operationName, Outcome, Signer } from "../operation/parts.tsx";
@@ -43,10 +45,22 @@ function shareColumn(
 
 const role = (row: ResultRow) => (validates(row) ? "validator" : "miner");
 
-function payoutColumns({ epoch, rows }: EpochDetail): Column<ResultRow>[] {
+function payoutColumns({ epoch, rows, standings }: EpochDetail): Column<ResultRow>[] {
+  const place = ({ uid }: ResultRow) =>
+    uid === standings?.leader?.uid ? LEADER : uid === standings?.challenger?.uid ? CHALLENGER : undefined;
   return [
     { key: "uid", label: "Uid", sortBy: ({ uid }) => uid, render: ({ uid }) => <UidLink uid={uid} bare /> },
-    { key: "role", label: "Role", sortBy: role, render: (row) => <RoleBadge role={role(row)} /> },
+    {
+      key: "role",
+      label: "Role",
+      sortBy: role,
+      render: (row) => (
+        <span class="row">
+          <RoleBadge role={role(row)} />
+          <LabelBadge label={place(row)} />
+        </span>
+      ),
+    },
     {
       key: "coldkey",
       label: "Paid to",
@@ -98,7 +112,7 @@ export function PayoutsCard({ detail }: { detail: EpochDetail }) {
       onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
     />
   );
-  const hint = "A validator’s amount includes its delegators’ part.";
+  const hint = `A validator’s amount includes its delegators’ part.${detail.standings ? ` ${INCENTIVE_IS_NOT_PAY}` : ""}`;
   return (
     <Card title="Payouts" hint={hasMarking(detail.rows) ? `${hint} ${BEFORE_FACTOR}` : hint} actions={search}>
       <Table

@@ -20,6 +20,7 @@ import {
   Table,
   type Column,
 } from "../../ui/index.ts";
+import { paidOut } from "../leaderboard/contest.ts";
 
 const PAGE = 25;
 
@@ -32,8 +33,8 @@ function State({ epoch, missed, round, slashed_rao }: EpochSummary) {
   return <Badge tone="ok">{round > 0 ? `Certified in round ${round}` : "Certified"}</Badge>;
 }
 
-function Emitted({ epoch, emitted_rao }: EpochSummary) {
-  return epoch < useNode().first_epoch ? <None /> : <Amount rao={emitted_rao} decimals={2} />;
+function Paid(row: EpochSummary) {
+  return row.epoch < useNode().first_epoch ? <None /> : <Amount rao={paidOut(row)} decimals={2} />;
 }
 
 const COLUMNS: Column<EpochSummary>[] = [
@@ -69,7 +70,7 @@ const COLUMNS: Column<EpochSummary>[] = [
     hide: "phone",
     render: ({ latency_ms }) => (latency_ms === null ? <None /> : formatDuration(latency_ms)),
   },
-  { key: "emitted", label: "Paid (units)", numeric: true, render: (row) => <Emitted {...row} /> },
+  { key: "emitted", label: "Paid (units)", numeric: true, render: (row) => <Paid {...row} /> },
 ];
 
 async function loadPage(to: number | null, signal: AbortSignal): Promise<EpochSummary[]> {

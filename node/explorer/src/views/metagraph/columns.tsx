@@ -12,6 +12,8 @@ import {
   UidLink,
   type Column,
 } from "../../ui/index.ts";
+import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { factorColumn } from "../marking/factor.tsx";
 import { formatDecimal, hasMarking, isPenalised } from "../marking/status.ts";
 
@@ -67,6 +69,7 @@ function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
         <span class="metagraph-role">
           <RoleBadge role={row.role} />
           {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
+          <PlaceBadge uid={row.uid} />
           <Flags row={row} epoch={epoch} />
           <Penalty row={row} />
         </span>
@@ -92,7 +95,7 @@ function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
   ];
 }
 
-const figureColumns = (isMarked: boolean): Column<Row>[] => [
+const figureColumns = (isMarked: boolean, hasStandings: boolean): Column<Row>[] => [
   {
     key: "rank",
     label: "Rank",
@@ -103,7 +106,13 @@ const figureColumns = (isMarked: boolean): Column<Row>[] => [
     render: (row) => row.rank ?? <None />,
     sortBy: (row) => row.rank,
   },
-  fraction("incentive", "miner", "Incentive", "Share of the miners' rewards", "phone"),
+  fraction(
+    "incentive",
+    "miner",
+    "Incentive",
+    hasStandings ? INCENTIVE_IS_NOT_PAY : "Share of the miners' rewards",
+    "phone",
+  ),
   fraction("consensus", "miner", "Consensus", "The weight that a majority of stake supports", "tablet"),
   {
     key: "stake",
@@ -145,9 +154,9 @@ const paidColumn = (decimals: number): Column<Row> => ({
 const MANY_UIDS = 256;
 
 /** The columns that can be sorted by. */
-export const sortableColumns = ({ epoch, rows }: Metagraph, ownUid: number | null) => [
+export const sortableColumns = ({ epoch, rows, standings }: Metagraph, ownUid: number | null) => [
   ...identityColumns(epoch, ownUid),
-  ...figureColumns(hasMarking(rows)),
+  ...figureColumns(hasMarking(rows), Boolean(standings)),
   paidColumn(rows.length > MANY_UIDS ? 6 : 4),
 ];
 

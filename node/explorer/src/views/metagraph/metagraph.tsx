@@ -23,6 +23,8 @@ import {
   type Column,
   type Sort,
 } from "../../ui/index.ts";
+import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { CurrentStandings } from "../leaderboard/current.tsx";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { sortableColumns, trendColumn } from "./columns.tsx";
 import "./metagraph.css";
@@ -152,9 +154,11 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
       )}
       <Pager {...paging} onPage={turnPage} />
       <p class="hint">
-        Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the
-        validators'. The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale
-        from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
+        {snapshot.standings
+          ? `${INCENTIVE_IS_NOT_PAY} Dividends are a validator's share of the validators' rewards.`
+          : "Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the validators'."}{" "}
+        The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale from zero.
+        Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
       </p>
     </Card>
   );
@@ -177,6 +181,7 @@ export function Metagraph() {
         )}
         .
       </PageHeader>
+      <CurrentStandings outcome={data} />
       <Async of={metagraph} what="the metagraph">
         {(snapshot) => <Participants snapshot={snapshot} />}
       </Async>

@@ -9,7 +9,12 @@ const NAMES = new Map([
   ["serve", "Publish addresses"],
   ["revise", "Propose a revision"],
   ["approve", "Approve a revision"],
+  ["set_record", "Set a record"],
+  ["submit", "Submit to the competition"],
 ]);
+
+/** Operations that a hotkey signs although it may have no row in their epoch. */
+const BY_HOTKEY = ["register", "set_record", "submit"];
 
 export const operationName = (name: string): string =>
   NAMES.get(name) ?? sentence(name.replaceAll("_", " ")).slice(0, -1);
@@ -37,7 +42,7 @@ interface SignerProps {
 
 /** Links a hotkey to its participant, and a coldkey to its account. */
 export function Signer({ operation: { operation, signer }, rows, full }: SignerProps) {
-  const hotkey = operation === "register" || rows.some((row) => row.hotkey === signer);
+  const hotkey = BY_HOTKEY.includes(operation) || rows.some((row) => row.hotkey === signer);
   const link = hotkey ? href(`/uid/${encodeURIComponent(signer)}`) : links.account(signer);
   return <Hash value={signer} what="address" href={link} full={full} copy={full === true} />;
 }

@@ -3,6 +3,7 @@ import { useCondition } from "../../api/condition.ts";
 import { useApi, useRecentEpochs, useStatus } from "../../api/hooks.ts";
 import type { Payouts } from "../../api/types.ts";
 import { Amount, Async, Bar, Card, Empty, EpochLink, formatPercent, ratio } from "../../ui/index.ts";
+import { burnedPay } from "../leaderboard/contest.ts";
 import { stakeOnline } from "./summary.ts";
 
 export function Quorum() {
@@ -60,10 +61,11 @@ const RECIPIENTS = [
   ["Validators", "validators_rao", "series-2"],
   ["Delegators", "delegators_rao", "series-3"],
   ["Owner", "owner_rao", "series-4"],
+  ["Burned", "burned_pay_rao", "series-5"],
 ] as const;
 
 function Split({ payouts }: { payouts: Payouts }) {
-  const parts = RECIPIENTS.filter(([, field], index) => index < 2 || Number(payouts[field]) > 0);
+  const parts = RECIPIENTS.filter(([, field], index) => index < 2 || Number(payouts[field] ?? 0) > 0);
   return (
     <>
       <p class="overview-figure" data-stat="Emission">
@@ -71,7 +73,7 @@ function Split({ payouts }: { payouts: Payouts }) {
           <Amount rao={payouts.emitted_rao} unit />
         </span>{" "}
         <span class="muted">
-          paid in <EpochLink epoch={payouts.epoch} />
+          {burnedPay(payouts) > 0n ? "emitted" : "paid"} in <EpochLink epoch={payouts.epoch} />
         </span>
       </p>
       <div class="overview-split">
@@ -79,7 +81,7 @@ function Split({ payouts }: { payouts: Payouts }) {
           <span
             key={label}
             class={color}
-            style={{ width: `${100 * ratio(payouts[field], payouts.budget_rao)}%` }}
+            style={{ width: `${100 * ratio(payouts[field] ?? 0, payouts.budget_rao)}%` }}
           />
         ))}
       </div>
@@ -88,7 +90,7 @@ function Split({ payouts }: { payouts: Payouts }) {
           <div key={label} data-fact={label}>
             <dt class={color}>{label}</dt>
             <dd>
-              <Amount rao={payouts[field]} unit />
+              <Amount rao={payouts[field] ?? 0} unit />
             </dd>
           </div>
         ))}

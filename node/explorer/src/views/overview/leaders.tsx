@@ -16,6 +16,7 @@ import {
   useTrends,
   type Column,
 } from "../../ui/index.ts";
+import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { isPenalised } from "../marking/status.ts";
 
 const SHOWN = 5;
@@ -35,10 +36,18 @@ const KINDS = [
   },
 ];
 
+/** Under the leader rule, a miner's pay does not follow its incentive. */
+const paidMiner = (row: MetagraphRow) => (row.role === "miner" ? Number(row.paid_rao) : 0);
+
 function best(rows: readonly MetagraphRow[], role: string): MetagraphRow[] {
   return rows
     .filter((row) => row.role === role)
-    .sort((a, b) => b[rewardOf(b)] - a[rewardOf(a)] || Number(b.stake_rao) - Number(a.stake_rao))
+    .sort(
+      (a, b) =>
+        paidMiner(b) - paidMiner(a) ||
+        b[rewardOf(b)] - a[rewardOf(a)] ||
+        Number(b.stake_rao) - Number(a.stake_rao),
+    )
     .slice(0, SHOWN);
 }
 
@@ -66,13 +75,17 @@ const columns = (reward: string, history: RecentHistory | undefined): Column<Met
 
 export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
+  const hintFor = (role: string, hint: string, rows: MetagraphRow[]) => {
+    if (role === "miner" && metagraph.data?.standings) return INCENTIVE_IS_NOT_PAY;
+    return rows.some(({ marking }) => isPenalised(marking)) ? `${hint}, before their factors` : hint;
+  };
   const history = useTrends(groups.flatMap(({ rows }) => rows));
   return (
     <div class="grid-2 overview-leaders">
       {groups.map(({ role, title, reward, hint, rows }) => (
         <Card
           title={title}
-          hint={rows.some(({ marking }) => isPenalised(marking)) ? `${hint}, before their factors` : hint}
+          hint={hintFor(role, hint, rows)}
           actions={<a href={href("/metagraph", { role })}>All {role}s</a>}
         >
           <Async of={metagraph} what={`the ${role}s`}>

@@ -1,7 +1,9 @@
 import { useCondition } from "../../api/condition.ts";
-import { useApi, useNode, useRecentEpochs, useStatus, useSubnet } from "../../api/hooks.ts";
+import { useApi, useBoard, useNode, useRecentEpochs, useStatus, useSubnet } from "../../api/hooks.ts";
 import type { Metagraph, MetagraphRow } from "../../api/types.ts";
 import { Badge, useTitle } from "../../ui/index.ts";
+import { hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
+import { CurrentStandings } from "../leaderboard/current.tsx";
 import { EpochDial } from "./dial.tsx";
 import { Emission, Quorum } from "./figures.tsx";
 import { Leaders } from "./leaders.tsx";
@@ -12,18 +14,24 @@ import { mechanism, purpose, verdict } from "./summary.ts";
 
 function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
   const subnet = useSubnet();
-  const { tone, title, reason } = verdict(useCondition(), useStatus(), useRecentEpochs(), rows);
+  const board = useBoard();
+  const { tone, title, reason } = verdict(useCondition(), useStatus(), useRecentEpochs(), rows, board);
   return (
     <div class="hero-text">
       <p class="verdict">
         <Badge tone={tone}>{title}</Badge> {reason}
       </p>
       <h1>{purpose(subnet, rows)}.</h1>
-      <p class="muted">{mechanism(subnet)}</p>
+      <p class="muted">{mechanism(subnet, board)}</p>
       <div class="row">
         {useNode().playground && (
           <a class="button primary" href="#/playground">
-            Try the miners
+            {isCompetition(board) ? "Try the leader" : "Try the miners"}
+          </a>
+        )}
+        {hasLeaderRule(board) && (
+          <a class="button" href="#/leaderboard">
+            See who leads
           </a>
         )}
         <a class="button" href="#/verify">
@@ -43,6 +51,7 @@ export function Overview() {
         <Summary rows={metagraph.data?.rows} />
         <EpochDial />
       </section>
+      <CurrentStandings outcome={metagraph.data} />
       <div class="grid-2">
         <Emission />
         <Quorum />

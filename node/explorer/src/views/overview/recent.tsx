@@ -14,6 +14,7 @@ import {
   Table,
   type Column,
 } from "../../ui/index.ts";
+import { paidOut } from "../leaderboard/contest.ts";
 
 const SHOWN = 6;
 
@@ -55,7 +56,7 @@ const COLUMNS: Column<EpochSummary>[] = [
     help: "From the deadline to the certificate, on this node",
     render: (row) => <Latency epoch={row} />,
   },
-  { key: "emitted", label: "Paid (units)", numeric: true, render: (row) => <Amount rao={row.emitted_rao} /> },
+  { key: "emitted", label: "Paid (units)", numeric: true, render: (row) => <Amount rao={paidOut(row)} /> },
 ];
 
 export function RecentEpochs() {

@@ -1,8 +1,9 @@
 // What the subnet does and whether it is well, in words.
 import type { Condition } from "../../api/condition.ts";
-import type { EpochSummary, MetagraphRow, Status, Subnet } from "../../api/types.ts";
+import type { EpochSummary, Leaderboard, MetagraphRow, Status, Subnet } from "../../api/types.ts";
 import { clean, formatDuration, formatPercent, plural, ratio, shorten } from "../../ui/format.ts";
 import type { Tone } from "../../ui/layout.tsx";
+import { hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 
 /** The longest task type or model name that is quoted in full, per end. */
 const NAME_ENDS = 24;
@@ -27,8 +28,15 @@ export function purpose(subnet: Subnet, rows: readonly MetagraphRow[] | undefine
   return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}, scored by ${validators}`;
 }
 
-export const mechanism = ({ epoch_ms }: Subnet): string =>
-  `Every ${formatDuration(epoch_ms)}, validators test the miners and agree on a ranking. Better answers earn a larger share of the rewards, and anyone can check each payout.`;
+export function mechanism({ epoch_ms }: Subnet, board: Leaderboard): string {
+  const test = isCompetition(board)
+    ? "run the leading submission and its challengers on the same fresh tasks"
+    : "test the miners and agree on a ranking";
+  const pay = hasLeaderRule(board)
+    ? "The leader is paid until a challenger clearly beats it"
+    : "Better answers earn a larger share of the rewards";
+  return `Every ${formatDuration(epoch_ms)}, validators ${test}. ${pay}, and anyone can check each payout.`;
+}
 
 /** The stake that took part in the last epoch. A node that fetched the epoch knows only its signers. */
 export function stakeOnline(status: Status, epochs: readonly EpochSummary[]): bigint {
@@ -63,12 +71,19 @@ export function verdict(
   status: Status,
   epochs: readonly EpochSummary[],
   rows: readonly MetagraphRow[] | undefined,
+  board: Leaderboard,
 ): Verdict {
   if (condition !== "live") return TROUBLE[condition];
   if (status.epoch === 0)
     return { tone: "accent", title: "Starting", reason: "The first epoch is under way." };
   const share = ratio(stakeOnline(status, epochs), status.stake_total_rao);
   const online = `${formatPercent(share, 0)} of the stake is online`;
+  if (hasLeaderRule(board) && !board.leader)
+    return {
+      tone: "accent",
+      title: "No leader",
+      reason: `${online}; miners are paid once one takes the lead.`,
+    };
   if (rows && !rows.some(({ role, incentive }) => role === "miner" && incentive > 0)) {
     return status.epoch <= WARM_UP_EPOCHS
       ? { tone: "accent", title: "Starting", reason: `${online}; rewards begin with the first scores.` }

@@ -14,6 +14,31 @@ const TOPICS: Record<string, Record<string, string>> = {
     alpha_high: "Highest rate under liquid alpha.",
     alpha_sigmoid_steepness: "How sharply liquid alpha moves between those rates.",
   },
+  Payout: {
+    "payout.leader": "The miners’ pay goes to one leader, instead of being split by incentive.",
+    "payout.burn": "Share of the miners’ pay that is destroyed.",
+    "payout.margin": "How far a challenger’s weight must exceed the leader’s.",
+    "payout.hold": "Counted epochs for which it must do so.",
+    "payout.margin_floor": "The margin against an old leader.",
+    "payout.margin_decay": "Time in the lead over which the margin falls to its floor. 0 is never.",
+    "payout.share_1": "The leader’s share. What the four shares leave is split by incentive.",
+    "payout.share_2": "Share of the last former leader.",
+    "payout.share_3": "Share of the second last former leader.",
+    "payout.share_4": "Share of the third last former leader.",
+  },
+  Competition: {
+    "competition.max_bytes": "Largest packed submission.",
+    "competition.trials": "Submissions on trial at once.",
+    "competition.fetch_epochs": "Time for validators to fetch a submission before its trial.",
+    "competition.work": "Proof of work for a submission to an empty queue.",
+    "competition.time_limit": "Time for a submission to load and to answer all tasks of a round.",
+    "competition.memory": "Memory of a running submission.",
+    "competition.processes": "Processes and threads of a running submission.",
+    "competition.scratch": "Temporary files of a running submission.",
+  },
+  Records: {
+    "records.per_uid": "Named values, such as a display name, that a participant may publish.",
+  },
   Weights: {
     commit_reveal_weights_enabled: "Weights stay hidden for an epoch, so that they cannot be copied.",
     reveal_grace: "Extra time to reveal committed weights.",
@@ -67,15 +92,17 @@ export interface Described extends ParameterRow {
   meaning: string;
 }
 
-const isMarking = ({ name }: ParameterRow) => name.startsWith("marking.");
+/** An optional table is off while all of its parameters in this list are 0. */
+const SWITCHES = ["marking.marks", "payout.leader", "payout.burn", "records.per_uid"];
 
-/** Leaves out the parameters of cross-marking if it is off and none of them was revised. */
+const tableOf = (name: string) => name.split(".")[0];
+
+/** Leaves out each optional table that is off, unless one of its parameters was revised. */
 function inUse(parameters: readonly ParameterRow[]): readonly ParameterRow[] {
-  const showsUse = ({ name, value, text, genesis }: ParameterRow) =>
-    text !== genesis || (name === "marking.marks" && Number(value) > 0);
-  return parameters.filter(isMarking).some(showsUse)
-    ? parameters
-    : parameters.filter((row) => !isMarking(row));
+  const unused = new Set(SWITCHES.map(tableOf));
+  for (const { name, value, text, genesis } of parameters)
+    if (text !== genesis || (SWITCHES.includes(name) && Number(value) > 0)) unused.delete(tableOf(name));
+  return parameters.filter(({ name }) => !unused.has(tableOf(name)));
 }
 
 /** The parameters by topic. Those of a later version come last, without a description. */
@@ -99,7 +126,7 @@ export function unitOf({ unit, value }: ParameterRow): string {
   if (unit.startsWith("u16 fraction")) return percent(65_535);
   if (unit === "millionths" || unit === "decimal") return percent(1_000_000);
   if (unit.startsWith("thousandths")) return `${percent(1_000)} of the epoch`;
-  if (["true or false", "duration", "mode"].includes(unit)) return "";
+  if (["true or false", "duration", "mode", "size"].includes(unit)) return "";
   const name = unit.replace(/,.*/, "");
   return Number(value) === 1 && name !== "units"
     ? name.replace(/ies$/, "y").replace(/(?<=sh)es$|s$/, "")

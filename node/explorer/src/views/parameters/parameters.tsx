@@ -1,5 +1,5 @@
 // The subnet's rules: parameters in force, the task's settings and pending revisions.
-import { useApi, useSubnet } from "../../api/hooks.ts";
+import { useApi, useBoard, useSubnet } from "../../api/hooks.ts";
 import type { InForce, ParameterRow, Revisions } from "../../api/types.ts";
 import { useChoice } from "../../app/router.ts";
 import {
@@ -19,6 +19,7 @@ import {
   Text,
   type Column,
 } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
 import { byTopic, unitOf, type Described } from "./catalogue.ts";
 import "./parameters.css";
 import { RevisionsCard } from "./revisions.tsx";
@@ -71,6 +72,7 @@ function columns(owned: boolean): Column<Described>[] {
 
 function TaskCard({ task_params, task_params_genesis }: InForce) {
   const subnet = useSubnet();
+  const board = useBoard();
   const [now, genesis] = [JSON.stringify(task_params, null, 2), JSON.stringify(task_params_genesis, null, 2)];
   return (
     <div class="grid-2">
@@ -83,7 +85,11 @@ function TaskCard({ task_params, task_params_genesis }: InForce) {
             <Text>{subnet.scorer}</Text>
           </Fact>
           <Fact label="Batch size">{plural(subnet.batch_size, "task")} per validator and epoch</Fact>
-          <Fact label="Moving average">The latest score counts {formatPercent(subnet.alpha / 1e6, 1)}</Fact>
+          <Fact label="Moving average">
+            {isCompetition(board)
+              ? "None: each round is weighed alone"
+              : `The latest score counts ${formatPercent(subnet.alpha / 1e6, 1)}`}
+          </Fact>
           <Fact label="Score power">
             Weight = score<sup>{subnet.score_power}</sup>, normalised
           </Fact>

@@ -1,4 +1,5 @@
 // Proposed changes to the parameters, and how far their approval is.
+import { useBoard } from "../../api/hooks.ts";
 import type { ChangeRow, RevisionRow, Revisions } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
@@ -19,6 +20,7 @@ import {
   Text,
   type Column,
 } from "../../ui/index.ts";
+import { hasLeaderRule } from "../leaderboard/contest.ts";
 
 const CHANGES: Column<ChangeRow>[] = [
   {
@@ -138,15 +140,16 @@ function Revision({ revision, all }: RevisionProps) {
 }
 
 export function RevisionsCard({ all }: { all: Revisions }) {
-  const hint =
-    all.owner === null ? (
-      "This subnet has no owner, so every change needs validators with more than 2/3 of the stake."
-    ) : (
-      <>
-        The owner, {account(all.owner)}, may change some parameters alone. Validators with more than 2/3 of
-        the stake may change any.
-      </>
-    );
+  const hint = hasLeaderRule(useBoard()) ? (
+    "Under the leader rule, every change needs validators with more than 2/3 of the stake."
+  ) : all.owner === null ? (
+    "This subnet has no owner, so every change needs validators with more than 2/3 of the stake."
+  ) : (
+    <>
+      The owner, {account(all.owner)}, may change some parameters alone. Validators with more than 2/3 of the
+      stake may change any.
+    </>
+  );
   return (
     <Card title="Pending revisions" hint={hint}>
       {all.revisions.length === 0 && (

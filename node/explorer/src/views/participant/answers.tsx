@@ -1,5 +1,5 @@
 // "Why did it earn this?" and "What would raise it?"
-import { useSubnet } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { Explanation, Rounds } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import { Card, classes, Empty, EpochLink, Icon, sentence, Text } from "../../ui/index.ts";
@@ -66,13 +66,14 @@ function NotPaidYet({ epoch, row }: Profile) {
       {epoch === 0
         ? "The subnet has not certified its first epoch."
         : `It registered in epoch ${epoch}, after that epoch’s payouts.`}{" "}
-      It earns once weights from a later epoch count.
+      It can earn once weights from a later epoch count.
     </Empty>
   );
 }
 
 export function Answers({ profile, rounds }: { profile: Profile; rounds?: Rounds }) {
   const subnet = useSubnet();
+  const board = useBoard();
   const { row, epoch, standing, explanation } = profile;
   if (!standing)
     return (
@@ -81,7 +82,7 @@ export function Answers({ profile, rounds }: { profile: Profile; rounds?: Rounds
       </Card>
     );
   const { reasons, advice } =
-    row.role === "validator" ? assessValidator(profile, standing) : assessMiner(standing, subnet);
+    row.role === "validator" ? assessValidator(profile, standing) : assessMiner(standing, subnet, board);
   const verify = <a href={links.verify(epoch, row.hotkey)}>Verify this payout</a>;
   return (
     <div class="grid-2">

@@ -48,7 +48,7 @@ function fraction(
   };
 }
 
-const INCENTIVE = fraction("Incentive", "% of miner rewards", "incentive");
+const INCENTIVE = fraction("Incentive", "% of all incentive", "incentive");
 const RANK: Measure = {
   label: "Rank",
   unit: "Rank among miners",

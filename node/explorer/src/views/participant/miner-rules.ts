@@ -1,5 +1,5 @@
 // Why a miner earned what it did, and what would raise it (docs/spec/yuma.md and tasks.md).
-import type { Subnet } from "../../api/types.ts";
+import type { Leaderboard, Subnet } from "../../api/types.ts";
 import { formatFraction, formatPercent, plural, sumRao } from "../../ui/format.ts";
 import {
   clippedPart,
@@ -10,8 +10,10 @@ import {
   validates,
   type Validator,
 } from "../epoch/matrix.ts";
+import { burnedPay, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
+import { entryOf, paidByLeaderRule, streakAdvice } from "./payout-rules.ts";
 
 type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal">;
 
@@ -58,18 +60,22 @@ function clipped(standing: Standing): Finding | undefined {
   };
 }
 
-function paid({ result, detail }: Standing): Finding {
+function paid(standing: Standing): Finding {
+  const { result, detail } = standing;
+  if (detail.standings) return paidByLeaderRule(standing, detail.standings);
+  const burned =
+    burnedPay(detail) > 0n ? ` The subnet burned ${units(burnedPay(detail))} of the miners’ pay.` : "";
   if (BigInt(result.paid_rao) === 0n) {
     const text =
       result.incentive === 0
         ? "Without a consensus weight, a miner has no incentive."
-        : "This epoch paid nothing out.";
+        : `This epoch paid miners nothing.${burned}`;
     return { title: "It earned nothing", text };
   }
   const pool = sumRao(detail.rows.filter((row) => !validates(row)).map((row) => row.paid_rao));
   return {
     title: `It earned ${units(result.paid_rao)}`,
-    text: `The weights that count, averaged by stake and compared with all other miners’, give it an incentive of ${formatShare(result.incentive)}. That is its share of the ${units(pool)} paid to miners.`,
+    text: `The weights that count, averaged by stake and compared with all other miners’, give it an incentive of ${formatShare(result.incentive)}. That is its share of the ${units(pool)} paid to miners.${burned}`,
   };
 }
 
@@ -140,9 +146,24 @@ function delay({ alpha, commit_reveal }: Rules): Finding {
   };
 }
 
-export function assessMiner(standing: Standing, rules: Rules): Assessment {
+/** A miner of a competition answers no tasks, and has weight only while it leads or is on trial. */
+function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): Assessment {
+  const { status, advice } = entryOf(board, standing.result.uid);
+  const isWeighed = standing.result.consensus > 0 && standing.detail.items_kept;
+  return {
+    reasons: present([status, isWeighed && agreed(standing, rules), paid(standing)]),
+    advice: [advice],
+  };
+}
+
+export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboard): Assessment {
+  if (board && isCompetition(board)) return assessEntrant(standing, rules, board);
+  const goal =
+    board && hasLeaderRule(board)
+      ? streakAdvice(standing, board, rules.score_power)
+      : nextRank(standing, rules);
   if (!standing.detail.items_kept) {
-    return { reasons: [paid(standing)], advice: present([nextRank(standing, rules), delay(rules)]) };
+    return { reasons: [paid(standing)], advice: present([goal, delay(rules)]) };
   }
   if (counted(standing).every(({ shares }) => shares.size === 0)) {
     return {
@@ -155,7 +176,9 @@ export function assessMiner(standing: Standing, rules: Rules): Assessment {
       advice: [
         {
           title: "Keep answering tasks",
-          text: "Miners are paid as soon as validators have scored them and their weights count.",
+          text: standing.detail.standings
+            ? "A streak toward the lead starts once validators have scored it and their weights count."
+            : "Miners are paid as soon as validators have scored them and their weights count.",
         },
       ],
     };
@@ -168,11 +191,6 @@ export function assessMiner(standing: Standing, rules: Rules): Assessment {
       clipped(standing),
       paid(standing),
     ]),
-    advice: present([
-      missingValidators(standing),
-      nextRank(standing, rules),
-      majority(standing, rules),
-      delay(rules),
-    ]),
+    advice: present([missingValidators(standing), goal, majority(standing, rules), delay(rules)]),
   };
 }

@@ -1,8 +1,10 @@
 // One participant, by uid or hotkey: what it earns, and why.
-import { useApi, useLoad, useNode, useStatus } from "../../api/hooks.ts";
+import { useApi, useBoard, useLoad, useNode, useStatus } from "../../api/hooks.ts";
 import type { MetagraphRow, Rounds } from "../../api/types.ts";
 import { href, parseIndex, type ViewProps } from "../../app/router.ts";
 import { Async, Badge, Card, Empty, Hash, Notice, PageHeader, RoleBadge, Text } from "../../ui/index.ts";
+import { isCompetition, nameOf } from "../leaderboard/contest.ts";
+import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { Answers } from "./answers.tsx";
 import { HistoryCard } from "./history.tsx";
 import { loadProfile, type Profile } from "./load.ts";
@@ -10,6 +12,7 @@ import { MarkingCard } from "./marking.tsx";
 import "./participant.css";
 import { replacementRisk } from "./replacement.ts";
 import { RoundsCard } from "./rounds.tsx";
+import { SubmissionCards } from "./submission.tsx";
 import { Headline, MembershipCard } from "./summary.tsx";
 import { WeightsGiven, WeightsReceived } from "./weights.tsx";
 
@@ -20,6 +23,7 @@ function Badges({ row, own }: { row: MetagraphRow; own: boolean }) {
   return (
     <>
       <RoleBadge role={row.role} />
+      <PlaceBadge uid={row.uid} />
       {own && <Badge tone="accent">This node</Badge>}
       {validator && !row.permit && <Badge tone="warn">No permit</Badge>}
       {validator && !row.active && <Badge tone="warn">Inactive</Badge>}
@@ -30,8 +34,11 @@ function Badges({ row, own }: { row: MetagraphRow; own: boolean }) {
 function Registered({ profile, own }: { profile: Profile; own: boolean }) {
   const { row, epoch, standing } = profile;
   const full = useNode().access === "full";
-  const rounds = useApi<Rounds>(own && full ? ROUNDS : null);
-  const risk = replacementRisk(profile);
+  const board = useBoard();
+  const isEntrant = isCompetition(board) && row.role === "miner";
+  const hasRounds = own && !isEntrant;
+  const rounds = useApi<Rounds>(hasRounds && full ? ROUNDS : null);
+  const risk = replacementRisk(profile, board);
   return (
     <>
       {risk?.urgent && (
@@ -41,6 +48,7 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
       )}
       <Headline {...profile} />
       <Answers profile={profile} rounds={rounds.data} />
+      {isEntrant && <SubmissionCards uid={row.uid} />}
       {row.marking && <MarkingCard marking={row.marking} />}
       <HistoryCard row={row} epoch={epoch} />
       {standing &&
@@ -49,7 +57,7 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
         ) : (
           <WeightsReceived standing={standing} />
         ))}
-      {own && <RoundsCard rounds={rounds} />}
+      {hasRounds && <RoundsCard rounds={rounds} />}
       <MembershipCard profile={profile} />
     </>
   );
@@ -74,6 +82,8 @@ export function Participant({ param }: ViewProps) {
   const row = profile.data?.row;
   const uid = row?.uid ?? asked;
   const own = row?.hotkey === hotkey;
+  const board = useBoard();
+  const name = row && nameOf(board, row.uid);
   return (
     <>
       <PageHeader
@@ -81,6 +91,13 @@ export function Participant({ param }: ViewProps) {
         eyebrow={<a href={href("/metagraph")}>All participants</a>}
         badges={row && <Badges row={row} own={own} />}
       >
+        {name && (
+          <>
+            <strong>
+              <Text>{name}</Text>
+            </strong>{" "}
+          </>
+        )}
         {row && <Hash value={row.hotkey} what="hotkey" />}
         {own && node.worker_name !== null && (
           <>

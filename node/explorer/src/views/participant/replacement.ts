@@ -1,16 +1,34 @@
 // Whether a registration could take a participant's uid (docs/spec/operations.md, "Registrations").
-import type { MetagraphRow } from "../../api/types.ts";
+import type { Leaderboard, MetagraphRow } from "../../api/types.ts";
 import { plural } from "../../ui/format.ts";
 import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
 
 const onCommittee = (row: MetagraphRow) => row.permit && BigInt(row.stake_rao) > 0n;
 
-/** The order in which candidates are replaced. */
-const compare = (a: MetagraphRow, b: MetagraphRow) =>
-  Number(BigInt(a.paid_rao) - BigInt(b.paid_rao)) || a.registered_at - b.registered_at || a.uid - b.uid;
+/** The order in which candidates are replaced. With `[payout]`, incentive stands for pay. */
+function compare(a: MetagraphRow, b: MetagraphRow, byIncentive: boolean): number {
+  const merit = byIncentive ? a.incentive - b.incentive : Number(BigInt(a.paid_rao) - BigInt(b.paid_rao));
+  return merit || a.registered_at - b.registered_at || a.uid - b.uid;
+}
 
-export function replacementRisk({ row, rows, epoch, registration }: Profile): Finding | undefined {
+/** The uids that the leader rule spares, and how far. */
+function spared(board?: Leaderboard): Map<number | null, Finding> {
+  if (!board) return new Map();
+  const never = { title: "None", text: "The leader and submissions on trial are never replaced." };
+  const last = { title: "Low", text: "Paid former leaders and then queued submissions are replaced last." };
+  const late = [...board.queue, ...board.former_leaders.filter(({ share_ppm }) => share_ppm > 0)];
+  const safe = [...(board.leader ? [board.leader] : []), ...(board.competition ? board.challengers : [])];
+  return new Map([
+    ...late.map(({ uid }) => [uid, last] as const),
+    ...safe.map(({ uid }) => [uid, never] as const),
+  ]);
+}
+
+export function replacementRisk(
+  { row, rows, epoch, registration }: Profile,
+  board?: Leaderboard,
+): Finding | undefined {
   if (!registration) return undefined;
   if (onCommittee(row)) return { title: "None", text: "Members of the committee are never replaced." };
   if (!registration.allowed) return { title: "None for now", text: "Registration is closed." };
@@ -22,10 +40,12 @@ export function replacementRisk({ row, rows, epoch, registration }: Profile): Fi
   if (registration.replaces?.uid === row.uid) {
     return {
       title: "Next to be replaced",
-      text: "The subnet is full, and this is the lowest-paid candidate: the next registration takes its uid.",
+      text: "The subnet is full, and this is the lowest-ranked candidate: the next registration takes its uid.",
       urgent: true,
     };
   }
+  const exceptions = spared(board);
+  if (exceptions.has(row.uid)) return exceptions.get(row.uid);
   const immune = (one: MetagraphRow) => one.immune_until > epoch + 1;
   if (immune(row)) {
     return {
@@ -33,9 +53,11 @@ export function replacementRisk({ row, rows, epoch, registration }: Profile): Fi
       text: `Before epoch ${row.immune_until}, it is replaced only if too few other candidates remain.`,
     };
   }
-  const before = rows.filter((one) => !onCommittee(one) && !immune(one) && compare(one, row) < 0).length;
+  const before = rows
+    .filter((one) => !onCommittee(one) && !immune(one) && !exceptions.has(one.uid))
+    .filter((one) => compare(one, row, board?.payout != null) < 0).length;
   return {
     title: before < registration.per_epoch ? "At risk" : "Low",
-    text: `The subnet is full, so each registration replaces a low-paid participant. Of those without immunity, ${before} would go before this one.`,
+    text: `The subnet is full, so each registration replaces a low-ranked participant. Of those without immunity, ${before} would go before this one.`,
   };
 }

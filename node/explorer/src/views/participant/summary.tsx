@@ -1,4 +1,5 @@
 // A participant's headline figures, keys and membership.
+import { useBoard } from "../../api/hooks.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
@@ -16,12 +17,14 @@ import {
   Stats,
 } from "../../ui/index.ts";
 import { shareDecimals } from "../epoch/matrix.ts";
+import { hasLeaderRule } from "../leaderboard/contest.ts";
 import { FactorWithStatus } from "../marking/factor.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
 
 export function Headline({ row, rows, epoch }: Profile) {
   const miners = rows.filter(({ role }) => role === "miner").length;
+  const board = useBoard();
   const share = (value: number) => <Percent value={value} decimals={shareDecimals(value)} />;
   return (
     <Stats>
@@ -47,7 +50,10 @@ export function Headline({ row, rows, epoch }: Profile) {
         </>
       ) : (
         <>
-          <Stat label="Incentive" hint="Of miner rewards">
+          <Stat
+            label="Incentive"
+            hint={hasLeaderRule(board) ? "Yuma’s value, not its pay" : "Of miner rewards"}
+          >
             {share(row.incentive)}
           </Stat>
           <Stat label="Rank" hint={`Of ${plural(miners, "miner")}`}>
@@ -64,7 +70,7 @@ export function Headline({ row, rows, epoch }: Profile) {
 
 export function MembershipCard({ profile }: { profile: Profile }) {
   const { row, epoch } = profile;
-  const risk = replacementRisk(profile);
+  const risk = replacementRisk(profile, useBoard());
   return (
     <Card title="Keys and membership">
       <Facts>

@@ -108,16 +108,17 @@ function agreement({ result, matrix }: Standing, own?: Validator): Finding | und
   };
 }
 
-function coverage({ matrix }: Standing, own?: Validator): Finding | undefined {
+function coverage({ rules }: Profile, { matrix }: Standing, own?: Validator): Finding | undefined {
   if (!own?.influence || own.shares.size === 0) return undefined;
   const missed = matrix.targets
     .filter((target) => target.incentive > 0 && shareOf(own, target) === 0)
     .sort((a, b) => b.incentive - a.incentive);
   if (missed.length === 0) return undefined;
   const incentive = missed.reduce((sum, target) => sum + target.incentive, 0);
+  const sources = rules.has("competition.trials") ? "submissions" : "answers";
   return {
     title: "Score the miners that other validators reward",
-    text: `It gave no weight to ${nameUids(missed.map(({ uid }) => uid))}, with ${formatShare(incentive)} of the incentive, so it builds no bonds there. Check that their answers reach it.`,
+    text: `It gave no weight to ${nameUids(missed.map(({ uid }) => uid))}, with ${formatShare(incentive)} of the incentive, so it builds no bonds there. Check that their ${sources} reach it.`,
   };
 }
 
@@ -148,7 +149,7 @@ export function assessValidator(profile: Profile, standing: Standing): Assessmen
       permit(profile),
       activity(profile),
       ...(marking ? factorAdvice(marking) : []),
-      coverage(standing, own),
+      coverage(profile, standing, own),
       agreement(standing, own),
       bonds(standing, own),
       growth(profile),

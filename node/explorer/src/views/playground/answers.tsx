@@ -53,7 +53,13 @@ function Answer({ answer, children }: { answer: CheckedAnswer; children: Compone
       <div class="answer-about">
         <div class="row">
           <UidLink uid={answer.uid} />
-          <Hash value={answer.hotkey} what={`hotkey of uid ${answer.uid}`} />
+          {answer.submission ? (
+            <span>
+              <span class="muted">submission</span> <Hash value={answer.submission} what="commitment" />
+            </span>
+          ) : (
+            <Hash value={answer.hotkey} what={`hotkey of uid ${answer.uid}`} />
+          )}
           <span class="muted number">{formatDuration(answer.latency_ms)}</span>
         </div>
         <ReceiptStatus {...answer.checked} />
@@ -63,15 +69,19 @@ function Answer({ answer, children }: { answer: CheckedAnswer; children: Compone
   );
 }
 
+const summarise = (answers: CheckedAnswer[]) =>
+  answers.some(({ submission }) => submission)
+    ? "This node ran the leader’s submission, and signed the answer."
+    : `${plural(answers.length, "miner")} answered, in order of incentive.`;
+
 export function Answers({ prompt, output }: AnswersProps) {
   const call = useStore(taskCall);
-  const summary =
-    call.state === "answered" && `${plural(call.answers.length, "miner")} answered, in order of incentive.`;
+  const summary = call.state === "answered" && summarise(call.answers);
   return (
     <Results revealFor={call.state === "idle" ? null : call}>
       <Card title="Answers" hint={<span role="status">{summary}</span>}>
         {call.state === "idle" && <Empty title="Nothing asked yet">{prompt}</Empty>}
-        {call.state === "waiting" && <Loading what="the miners' answers" />}
+        {call.state === "waiting" && <Loading what="the answers" />}
         {call.state === "failed" && <ErrorNotice title="No answer." error={call.error} />}
         {call.state === "answered" && (
           <div class="stack">

@@ -105,7 +105,7 @@ export function Digits() {
         </div>
       </Card>
       <Answers
-        prompt="Draw a digit or load a sample, then ask the miners what it is."
+        prompt="Draw a digit or load a sample, then ask what it is."
         output={(answer) => <Label answer={answer} />}
       />
     </div>

@@ -53,7 +53,7 @@ export function JsonTask() {
         </div>
       </Card>
       <Answers
-        prompt="Type an input or load a sample, then ask the miners."
+        prompt="Type an input or load a sample, then send it."
         output={(answer) => <OutputText answer={answer} />}
       />
     </div>

@@ -1,6 +1,7 @@
-import { useNode, useSubnet } from "../../api/hooks.ts";
+import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import { href } from "../../app/router.ts";
 import { Card, Empty, PageHeader, Text } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
 import { Chat } from "./chat.tsx";
 import { Digits } from "./digits.tsx";
 import { JsonTask } from "./json-task.tsx";
@@ -20,12 +21,24 @@ function Unpublished() {
 
 export function Playground() {
   const { task } = useSubnet();
-  const Form = task === "chat" ? Chat : task === "digits" ? Digits : JsonTask;
+  const isHosted = isCompetition(useBoard());
+  // The chat calls the gateway, which needs live miners.
+  const Form = task === "chat" && !isHosted ? Chat : task === "digits" ? Digits : JsonTask;
   return (
     <>
       <PageHeader title="Playground">
-        Try this subnet's task, <Text>{task}</Text>, on its miners. Each answer comes with a signed receipt,
-        which your browser verifies. The node and the miners see what you send; it changes no score.
+        Try this subnet's task, <Text>{task}</Text>, on{" "}
+        {isHosted ? (
+          <>
+            the leader’s submission. A node runs it only with the setting <code>host_leader</code>, and signs
+            a receipt that names it, which your browser verifies.
+          </>
+        ) : (
+          <>
+            its miners. Each answer comes with a signed receipt, which your browser verifies. The node and the
+            miners see what you send; it changes no score.
+          </>
+        )}
       </PageHeader>
       {useNode().playground ? <Form /> : <Unpublished />}
     </>

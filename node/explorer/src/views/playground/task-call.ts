@@ -10,7 +10,11 @@ export interface CallOptions {
   timeoutMs: number;
 }
 
-export type CheckedAnswer = TaskAnswer & { checked: CheckedReceipt };
+export type CheckedAnswer = TaskAnswer & {
+  /** The commitment of the leader's submission, if the node ran it itself. */
+  submission?: string;
+  checked: CheckedReceipt;
+};
 
 export type TaskCall =
   | { state: "idle" | "waiting" }

@@ -1,10 +1,11 @@
 // The controls that the drawing pad and the JSON form share.
 import { useState } from "preact/hooks";
 import { toApiError, type ApiError } from "../../api/client.ts";
-import { useSubnet } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import { useStore } from "../../api/store.ts";
 import { useChoice } from "../../app/router.ts";
 import { Field, formatDuration, Notice, sentence, Text } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
 import { fetchSample, resetTask, sendTask, taskCall } from "./task-call.ts";
 
 const MINERS = ["3", "1", "2", "5", "8", "16"] as const;
@@ -47,6 +48,7 @@ function NumberChoice<T extends string>({ label, choices, value, format, onChang
 /** `prepare` returns the input as JSON text, or null after it has told the user what is wrong. */
 export function AskControls({ prepare }: { prepare: () => string | null }) {
   const subnet = useSubnet();
+  const isHosted = isCompetition(useBoard());
   const isWaiting = useStore(taskCall).state === "waiting";
   const [miners, setMiners] = useChoice("miners", MINERS);
   const [seconds, setSeconds] = useChoice("timeout", TIMEOUT_SECONDS);
@@ -57,7 +59,9 @@ export function AskControls({ prepare }: { prepare: () => string | null }) {
   };
   return (
     <div class="play-controls">
-      <NumberChoice label="Miners" choices={MINERS} value={miners} format={String} onChange={setMiners} />
+      {!isHosted && (
+        <NumberChoice label="Miners" choices={MINERS} value={miners} format={String} onChange={setMiners} />
+      )}
       <NumberChoice
         label="Timeout"
         choices={TIMEOUT_SECONDS}
@@ -66,7 +70,7 @@ export function AskControls({ prepare }: { prepare: () => string | null }) {
         onChange={setSeconds}
       />
       <button type="button" class="button primary" onClick={isWaiting ? resetTask : ask}>
-        {isWaiting ? "Cancel" : "Ask miners"}
+        {isWaiting ? "Cancel" : isHosted ? "Ask the leader" : "Ask miners"}
       </button>
     </div>
   );

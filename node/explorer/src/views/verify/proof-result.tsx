@@ -18,6 +18,8 @@ import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
 import type { Proven } from "../../verify/proof.ts";
 import { Refusal } from "../../verify/refusal.ts";
+import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { StandingsCard } from "../leaderboard/standings.tsx";
 import { FactorWithStatus } from "../marking/factor.tsx";
 import { statusOf } from "../marking/status.ts";
 import { download } from "./files.tsx";
@@ -81,7 +83,7 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
         )}
         {figures && (
           <>
-            <Fact label="Incentive">
+            <Fact label="Incentive" hint={proven.payout?.standings && INCENTIVE_IS_NOT_PAY}>
               <Percent value={figures.incentive} />
             </Fact>
             <Fact label="Dividends" hint={figures.marking && "Yuma’s value, before the factor."}>
@@ -106,6 +108,11 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
       </Facts>
     </Card>
   );
+}
+
+function ProvenStandings({ proven: { payout, cut } }: { proven: Proven }) {
+  const isLocal = toHex(cut.subnet) === useSubnet().subnet;
+  return payout && <StandingsCard outcome={payout} hint="Read from the proof itself." linked={isLocal} />;
 }
 
 function Limits({ origin }: { origin: Origin }) {
@@ -149,6 +156,7 @@ export function ProofResult({ outcome }: { outcome: Outcome }) {
         {text}
       </Verdict>
       <ProvenRow proven={result} file={file} />
+      <ProvenStandings proven={result} />
       {steps}
       <Limits origin={origin} />
     </>

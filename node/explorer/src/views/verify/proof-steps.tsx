@@ -152,11 +152,12 @@ const CHECKS: Check[] = [
     title: "Merkle path",
     codes: ["merkle"],
     phase: 4,
-    describe: ({ proof: { claim }, proven }) => (
+    describe: ({ proof: { claim, header }, proven }) => (
       <>
         <p>
           Leaf {formatCount(claim.merkle.index)} of {formatCount(claim.merkle.count)}, hashed with{" "}
           {plural(claim.merkle.siblings.length, "sibling")}, gives the result root of the last cut.
+          {header && " So does the result’s header, which is leaf 0."}
         </p>
         {proven && <MerklePath path={proven.path} />}
       </>

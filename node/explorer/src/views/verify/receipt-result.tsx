@@ -11,7 +11,11 @@ const CHECKS = [
   ["malformed", "Format", "The response is complete and its receipt is canonically encoded."],
   ["subnet", "Subnet", "The receipt names its subnet, and the signature covers that."],
   ["miner", "Miner", "The receipt names the hotkey that the response names."],
-  ["request", "Request", "The caller, nonce, task type or route, and request hash to the signed digest."],
+  [
+    "request",
+    "Request",
+    "The caller, nonce, task type or route, any submission, and request hash to the signed digest.",
+  ],
   ["output", "Output", "The complete output hashes to the signed digest."],
   ["signature", "Signature", "The hotkey's strict ed25519 signature is valid."],
 ] as const;
@@ -58,9 +62,20 @@ function Statement({ receipt, title }: { receipt: Receipt; title: string }) {
           {output.length > SHOWN_CHARACTERS ? `${output.slice(0, SHOWN_CHARACTERS)}…` : output}
         </Code>
         <Facts>
-          <Fact label="Miner">
-            <Hash value={receipt.hotkey} what="miner's hotkey" full />
-          </Fact>
+          {receipt.submission ? (
+            <>
+              <Fact label="Host" hint="The node that says it ran the submission">
+                <Hash value={receipt.hotkey} what="host's hotkey" full />
+              </Fact>
+              <Fact label="Submission">
+                <Hash value={receipt.submission} what="commitment" full />
+              </Fact>
+            </>
+          ) : (
+            <Fact label="Miner">
+              <Hash value={receipt.hotkey} what="miner's hotkey" full />
+            </Fact>
+          )}
           <Fact label="Asked by">
             <Hash value={receipt.caller} what="caller's hotkey" full />
           </Fact>
@@ -90,7 +105,7 @@ function Limits({ isGateway }: { isGateway: boolean }) {
     <NotChecked command={isGateway ? "ganglion receipt verify" : "ganglion_sdk.verify_receipt"}>
       <li>
         <strong>Registration.</strong> Any key can sign a receipt. Search for the hotkey to see whether it is
-        a miner of this subnet.
+        a participant of this subnet.
       </li>
       <li>
         <strong>The answer.</strong> A receipt shows who answered, not which model was used or that the answer

@@ -53,6 +53,20 @@ export function startMarking() {
   return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(3));
 }
 
+/** The leader rule with a burn. `miner` is far ahead of `weak`, and leads after two scored epochs. */
+export function startLeaderRule() {
+  const tables = [
+    ...schedule(2),
+    ["[manifest.task]", { batch_size: 16, score_power: 1 }],
+    ["[manifest.hyperparameters]", { commit_reveal_weights_enabled: false }],
+    ["[payout]", { leader: true, hold: 2, burn: 0.25 }],
+    node("validator", "validator"),
+    node("miner", "miner", { worker: "digits-centroid" }),
+    node("weak", "miner", { worker: "digits-majority" }),
+  ];
+  return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(1));
+}
+
 const echoTables = [
   ...schedule(2.5),
   ["[manifest.task]", { type: "echo", scorer: "echo", batch_size: 2 }],

@@ -37,10 +37,13 @@ export function sign(kind, body) {
   return Buffer.from(ed25519.sign(join("ganglion/1 ", hash), SECRET));
 }
 
-/** A proof of `count` links after the epoch `first`, in a subnet of one validator. `fields` extend its row. */
-export function makeProof(count, first = 0n, fields = {}) {
+/**
+ * A proof of `count` links after the epoch `first`, in a subnet of one validator. `fields` extend its row.
+ * It also proves `headerRow`, if that is given.
+ */
+export function makeProof(count, first = 0n, fields = {}, headerRow = null) {
   const row = message({ 1: 7, 2: HOTKEY, 3: HOTKEY, 4: 2n ** 60n + 1n, ...fields });
-  const header = digest([0], "header");
+  const header = digest([0], headerRow ?? "header");
   const root = digest([2], bigEndian(2), digest([1], header, digest([0], row)));
   const committeeRoot = tagged("ganglion/committee", join(HOTKEY, bigEndian(5)));
   const zero = Buffer.alloc(32);
@@ -57,9 +60,13 @@ export function makeProof(count, first = 0n, fields = {}) {
   links.at(-1).certificate = message({ 1: epoch, 2: 300, 3: id, 4: vote }).toString("hex");
   const checkpoint = { epoch: first, cut: tagged("ganglion/cut", cuts[0]).toString("hex") };
   const merkle = message({ 1: 1, 2: 2, 3: header });
+  const headerPath = message({ 2: 2, 3: digest([0], row) }).toString("hex");
+  const extra = headerRow
+    ? `"header": {"row": "${headerRow.toString("hex")}", "merkle": "${headerPath}"},`
+    : "";
   const text = `{"schema": "ganglion/proof/1", "subnet": "${SUBNET.toString("hex")}",
     "checkpoint": {"epoch": ${first}, "cut_id": "${checkpoint.cut}", "cut": "${cuts[0].toString("hex")}"},
-    "links": ${JSON.stringify(links)},
+    "links": ${JSON.stringify(links)},${extra}
     "claim": {"epoch": ${epoch}, "hotkey": "${HOTKEY.toString("hex")}",
       "row": "${row.toString("hex")}", "merkle": "${merkle.toString("hex")}"}}`;
   return { text, checkpoint };

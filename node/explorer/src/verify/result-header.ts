@@ -1,0 +1,32 @@
+/** Reads what `[payout]` adds to the header of a result (docs/spec/proto/state.proto). */
+
+import type { Contender, PayoutOutcome, Standings } from "../api/types.ts";
+import { decode, orNull, type Message } from "./protobuf.ts";
+
+function readContender(contender: Message): Contender {
+  const [uid, epochs, zigzag] = [contender.uint(1, 16n), contender.uint(2), contender.uint(3, 32n)];
+  return { uid: Number(uid), epochs: Number(epochs), lead_ppm: Number((zigzag >> 1n) ^ -(zigzag & 1n)) };
+}
+
+function readStandings(standings: Message): Standings {
+  return {
+    counted: standings.uint(1, 1n) === 1n,
+    margin_ppm: Number(standings.uint(2, 32n)),
+    hold: Number(standings.uint(3, 16n)),
+    leader: standings.message(4, readContender),
+    challenger: standings.message(5, readContender),
+  };
+}
+
+/** Null for a header without these fields, or of an unknown layout, which can still be proven. */
+export function decodePayoutOutcome(bytes: Uint8Array): PayoutOutcome | null {
+  return orNull(() =>
+    decode(bytes, (header) => {
+      for (let number = 1; number <= 6; number++) header.uint(number);
+      return header.message(7, (extensions) => ({
+        burned_pay_rao: String(extensions.uint(1)),
+        standings: extensions.message(2, readStandings),
+      }));
+    }),
+  );
+}

@@ -1,0 +1,112 @@
+// The live miners or submissions that are being compared with the leader.
+import type { ChallengerRow, Leaderboard, ValidatorLead } from "../../api/types.ts";
+import { Card, Empty, formatCount, Pager, Table, UidLink, usePage, type Column } from "../../ui/index.ts";
+import { isCompetition, outlook, scaleLimit } from "./contest.ts";
+import { formatProgress, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
+import { LabelBadge, Lead, Submission, Who } from "./parts.tsx";
+
+const PAGE_SIZE = 8;
+
+const VALIDATORS: Column<ValidatorLead>[] = [
+  { key: "uid", label: "Validator", render: ({ uid }) => <UidLink uid={uid} bare /> },
+  { key: "epochs", label: "Epochs", numeric: true, render: ({ epochs }) => formatCount(epochs) },
+  { key: "lead", label: "Mean lead", numeric: true, render: ({ lead_ppm }) => <Lead ppm={lead_ppm} /> },
+];
+
+interface ChallengerProps {
+  row: ChallengerRow;
+  board: Leaderboard;
+  limit: number;
+}
+
+function Challenger({ row, board, limit }: ChallengerProps) {
+  const lead = isCompetition(board) && row.epochs === 0 ? null : row.lead_ppm;
+  const waits = row.epochs >= row.hold && row !== board.challengers[0];
+  return (
+    <li class="challenger" data-uid={row.uid}>
+      <div class="challenger-about">
+        <div class="row">
+          <Who {...row} /> <LabelBadge label={outlook(row, board)} />
+        </div>
+        {row.commitment !== null && (
+          <p class="hint">
+            <Submission {...row} />, on trial since epoch {row.starts}
+          </p>
+        )}
+      </div>
+      <div>
+        {board.leader && (
+          <>
+            <p class="challenger-figure">
+              <span class="muted">Lead</span>{" "}
+              <strong>{lead === null ? "unknown" : <Lead ppm={lead} />}</strong>
+            </p>
+            <LeadGauge lead={lead} margin={board.margin_ppm} limit={limit} validators={row.validators} />
+          </>
+        )}
+      </div>
+      <div>
+        <p class="challenger-figure">
+          <span class="muted">Counted</span> <strong>{formatProgress(row.epochs, row.hold)}</strong>
+        </p>
+        <HoldGauge epochs={row.epochs} hold={row.hold} />
+        {waits && <p class="hint">Waits for the verdict on an earlier trial.</p>}
+      </div>
+      {board.leader && row.validators.length > 0 && (
+        <details>
+          <summary>Each validator’s mean</summary>
+          <Table
+            label={`Validators’ means for uid ${row.uid}`}
+            columns={VALIDATORS}
+            rows={row.validators}
+            rowKey={({ uid }) => uid}
+          />
+        </details>
+      )}
+    </li>
+  );
+}
+
+function NoChallenger({ board }: { board: Leaderboard }) {
+  if (!isCompetition(board)) {
+    return (
+      <Empty title="No challenger">
+        No {board.leader && "other "}miner had a consensus weight in the last epoch.
+      </Empty>
+    );
+  }
+  const starts = board.queue[0]?.starts;
+  return (
+    <Empty title="No submission is on trial">
+      {starts == null
+        ? "Trials start in the order of the queue."
+        : `The next trial starts in epoch ${starts}.`}
+    </Empty>
+  );
+}
+
+export function ChallengersCard({ board }: { board: Leaderboard }) {
+  const [shown, paging] = usePage(board.challengers, PAGE_SIZE, "challengers");
+  const leads = shown.flatMap((row) => [row, ...row.validators]).map(({ lead_ppm }) => lead_ppm);
+  const limit = scaleLimit(leads, board.margin_ppm);
+  const hint = isCompetition(board)
+    ? "Trials are decided in this order. A trial’s lead is the highest mean that over half of the stake reaches."
+    : "A streak grows while a miner’s weight exceeds the leader’s by more than the margin, and otherwise returns to 0.";
+  return (
+    <Card title="Challengers" hint={hint}>
+      {shown.length === 0 ? (
+        <NoChallenger board={board} />
+      ) : (
+        <>
+          <ol class="challengers">
+            {shown.map((row) => (
+              <Challenger key={row.uid} row={row} board={board} limit={limit} />
+            ))}
+          </ol>
+          {board.leader && <LeadLegend margin={board.margin_ppm} withValidators={isCompetition(board)} />}
+        </>
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}

@@ -1,0 +1,87 @@
+// Figures and terms of the leader rule (docs/spec/competitions.md).
+import type { ChallengerRow, Leaderboard, LeaderRow, PayoutOutcome, Rao } from "../../api/types.ts";
+import { formatDuration, plural } from "../../ui/format.ts";
+import type { Tone } from "../../ui/layout.tsx";
+
+export const hasLeaderRule = ({ mode }: Leaderboard): boolean => mode !== "proportional";
+export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submissions";
+
+export const INCENTIVE_IS_NOT_PAY = "Incentive is Yuma’s value; the leader rule decides who is paid.";
+
+/** Millionths as an exact percentage: "2%", "0.25%". */
+export const formatPpm = (ppm: number): string => `${ppm / 10_000}%`;
+
+/** A lead in millionths as a signed percentage: "+3.14%". */
+export function formatLead(ppm: number): string {
+  return ppm === 0 ? "0%" : `${ppm < 0 ? "−" : "+"}${(Math.abs(ppm) / 10_000).toFixed(2)}%`;
+}
+
+/** "12 epochs, about 24 min". */
+export const formatEpochs = (epochs: number, epochMs: number): string =>
+  `${plural(epochs, "epoch")}, about ${formatDuration(epochs * epochMs)}`;
+
+export const burnedPay = (outcome: PayoutOutcome): bigint => BigInt(outcome.burned_pay_rao ?? 0);
+
+/** The part of an epoch's emission that reached an account. */
+export const paidOut = (epoch: PayoutOutcome & { emitted_rao: Rao }): bigint =>
+  BigInt(epoch.emitted_rao) - burnedPay(epoch);
+
+export interface Label {
+  text: string;
+  tone: Tone;
+}
+
+export const LEADER: Label = { text: "leader", tone: "ok" };
+export const CHALLENGER: Label = { text: "challenger", tone: "accent" };
+
+/** A participant's current part in the contest, if it has one. */
+export function placeOf(board: Leaderboard, uid: number): Label | undefined {
+  const isOwn = (row: { uid: number | null }) => row.uid === uid;
+  if (board.leader?.uid === uid) return LEADER;
+  if (board.challengers.some(isOwn))
+    return isCompetition(board) ? { ...CHALLENGER, text: "on trial" } : CHALLENGER;
+  if (board.queue.some(isOwn)) return { text: "queued", tone: "neutral" };
+  const isPaidFormer = board.former_leaders.some((row) => isOwn(row) && row.share_ppm > 0);
+  return isPaidFormer ? { text: "former leader", tone: "neutral" } : undefined;
+}
+
+/** The display name of a participant that is on the leaderboard. */
+export function nameOf(board: Leaderboard, uid: number): string | null {
+  const rows = [board.leader, ...board.challengers, ...board.queue, ...board.decided];
+  return rows.find((row) => row?.uid === uid)?.name ?? null;
+}
+
+/** Where a challenger stands if nothing changes. */
+export function outlook(row: Pick<ChallengerRow, "epochs" | "lead_ppm">, board: Leaderboard): Label {
+  if (row.epochs === 0 && isCompetition(board)) return { text: "no result yet", tone: "neutral" };
+  // A live miner with a streak is ahead, although its lead is 0 without a leader.
+  const isAhead = isCompetition(board) ? row.lead_ppm > board.margin_ppm : row.epochs > 0;
+  if (isAhead) return { text: board.leader ? "above the margin" : "qualifying", tone: "ok" };
+  if (!board.leader) return { text: isCompetition(board) ? "scores 0" : "no result yet", tone: "warn" };
+  if (row.lead_ppm < 0) return { text: "behind the leader", tone: "bad" };
+  if (row.lead_ppm > board.margin_ppm) return { text: "no result yet", tone: "neutral" };
+  return { text: "within the margin", tone: "warn" };
+}
+
+const LIMITS = [50_000, 100_000, 250_000, 500_000];
+
+/** The end of a symmetric scale that holds every lead and twice the margin, in millionths. */
+export function scaleLimit(leads: readonly number[], margin: number): number {
+  const needed = Math.max(2 * margin, ...leads.map(Math.abs));
+  return LIMITS.find((limit) => limit >= needed) ?? 1_000_000;
+}
+
+export interface Period {
+  /** Null while nobody led. */
+  leader: LeaderRow | null;
+  epochs: number;
+}
+
+/** The leads and the gaps between them, oldest first and up to the last epoch. */
+export function periods({ leader, former_leaders, epoch }: Leaderboard): Period[] {
+  const leads = [...former_leaders.toReversed(), ...(leader ? [leader] : [])];
+  return leads.flatMap((row, at) => {
+    const gap = (leads[at + 1]?.since ?? epoch + 1) - (row.since + row.epochs);
+    return [{ leader: row, epochs: row.epochs }, ...(gap > 0 ? [{ leader: null, epochs: gap }] : [])];
+  });
+}

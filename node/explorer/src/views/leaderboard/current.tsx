@@ -1,0 +1,12 @@
+import { useBoard } from "../../api/hooks.ts";
+import type { PayoutOutcome } from "../../api/types.ts";
+import { nameOf } from "./contest.ts";
+import { StandingsCard } from "./standings.tsx";
+
+/** The standings of the last epoch, with today's display names. */
+export function CurrentStandings({ outcome }: { outcome: PayoutOutcome | undefined }) {
+  const board = useBoard();
+  if (!outcome?.standings) return null;
+  const link = <a href="#/leaderboard">Leaderboard</a>;
+  return <StandingsCard outcome={outcome} nameOf={(uid) => nameOf(board, uid)} actions={link} />;
+}

@@ -1,0 +1,115 @@
+// The leader and the former leaders, as a timeline and a table.
+import type { Leaderboard, LeaderRow } from "../../api/types.ts";
+import {
+  Card,
+  classes,
+  clean,
+  EpochLink,
+  formatCount,
+  None,
+  Pager,
+  plural,
+  Table,
+  Text,
+  usePage,
+  type Column,
+} from "../../ui/index.ts";
+import { formatPpm, isCompetition, periods, type Period } from "./contest.ts";
+import { Lead, Submission, Who } from "./parts.tsx";
+
+const PAGE_SIZE = 10;
+/** Former leaders alternate between these colours; the leader has its own. */
+const FORMER_SERIES = ["series-3", "series-2", "series-4"];
+
+function caption({ leader }: Period): string {
+  if (!leader) return "No leader";
+  return leader.uid === null ? "Left" : `uid ${leader.uid}${leader.name === null ? "" : ` · ${leader.name}`}`;
+}
+
+function Timeline({ board }: { board: Leaderboard }) {
+  const all = periods(board);
+  const first = all[0]?.leader?.since;
+  const series = ({ leader }: Period, at: number) =>
+    !leader ? "series-5" : leader === board.leader ? "series-1" : FORMER_SERIES[at % FORMER_SERIES.length];
+  return (
+    <div class="timeline" role="img" aria-label={`Leaders from epoch ${first} to ${board.epoch}`}>
+      <div class="timeline-track">
+        {all.map((period, at) => (
+          <div
+            class={classes("timeline-period", series(period, at))}
+            style={{ flexGrow: period.epochs }}
+            title={`${clean(caption(period))}: ${plural(period.epochs, "epoch")}`}
+          >
+            <span>
+              <Text>{caption(period)}</Text>
+            </span>
+          </div>
+        ))}
+      </div>
+      <div class="lead-axis">
+        <span>epoch {first}</span>
+        <span>epoch {board.epoch}</span>
+      </div>
+    </div>
+  );
+}
+
+const SUBMISSION: Column<LeaderRow> = {
+  key: "submission",
+  label: "Submission",
+  hide: "tablet",
+  render: (row) => <Submission {...row} />,
+};
+
+const FIGURES: Column<LeaderRow>[] = [
+  {
+    key: "since",
+    label: "From",
+    numeric: true,
+    hide: "phone",
+    render: (row) => <EpochLink epoch={row.since} />,
+  },
+  {
+    key: "until",
+    label: "Ended in",
+    numeric: true,
+    hide: "phone",
+    render: ({ until }) => (until === null ? <None /> : <EpochLink epoch={until} />),
+  },
+  { key: "epochs", label: "Epochs", numeric: true, render: ({ epochs }) => formatCount(epochs) },
+  {
+    key: "lead",
+    label: "Won by",
+    numeric: true,
+    render: ({ lead_ppm }) =>
+      lead_ppm === 0 ? <span class="muted">unopposed</span> : <Lead ppm={lead_ppm} />,
+  },
+  {
+    key: "share",
+    label: "Share now",
+    help: "Of the miners’ pay, after the burn",
+    numeric: true,
+    hide: "phone",
+    render: ({ share_ppm }) => (share_ppm === 0 ? <None /> : formatPpm(share_ppm)),
+  },
+];
+
+export function HistoryCard({ board }: { board: Leaderboard }) {
+  const rows = [...(board.leader ? [board.leader] : []), ...board.former_leaders];
+  const [shown, paging] = usePage(rows, PAGE_SIZE, "leaders");
+  if (rows.length === 0) return null;
+  const miner: Column<LeaderRow> = { key: "miner", label: "Miner", render: (row) => <Who {...row} /> };
+  return (
+    <Card title="History of leaders" hint="The ledger keeps the last 32 former leaders.">
+      <Timeline board={board} />
+      <Table
+        label="Leaders"
+        columns={[miner, ...(isCompetition(board) ? [SUBMISSION] : []), ...FIGURES]}
+        rows={shown}
+        rowKey={(_, index) => index}
+        highlight={(row) => row === board.leader}
+      />
+      <Pager {...paging} />
+    </Card>
+  );
+}

@@ -1,0 +1,87 @@
+// The leader, or why there is none.
+import { useNode, useSubnet } from "../../api/hooks.ts";
+import type { Leaderboard, LeaderRow } from "../../api/types.ts";
+import { Amount, EpochLink, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
+import { formatEpochs, formatPpm, isCompetition } from "./contest.ts";
+import { Command, Lead, Submission } from "./parts.tsx";
+
+const DOWNLOAD = "ganglion submission download --output leader";
+
+function Burned({ board }: { board: Leaderboard }) {
+  return (
+    <Stat label="Burned pay" hint={`In epoch ${board.epoch}`}>
+      <Amount rao={board.burned_pay_rao} decimals={2} unit />
+    </Stat>
+  );
+}
+
+function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
+  const { epoch_ms } = useSubnet();
+  const burns = (board.payout?.burn_ppm ?? 0) > 0;
+  return (
+    <dl class="leader-figures">
+      <Stat label="Leads since" hint={formatEpochs(leader.epochs, epoch_ms)}>
+        <EpochLink epoch={leader.since} />
+      </Stat>
+      <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : "Over the last leader"}>
+        {leader.lead_ppm === 0 ? "Unopposed" : <Lead ppm={leader.lead_ppm} />}
+      </Stat>
+      <Stat label="Share" hint={`Of the miners’ pay${burns ? ", after the burn" : ""}`}>
+        {formatPpm(leader.share_ppm)}
+      </Stat>
+      <Stat label="Margin to beat" hint={`Over ${plural(board.payout?.hold ?? 0, "counted epoch")}`}>
+        {formatPpm(board.margin_ppm)}
+      </Stat>
+      {BigInt(board.burned_pay_rao) > 0n && <Burned board={board} />}
+    </dl>
+  );
+}
+
+function Vacant({ board }: { board: Leaderboard }) {
+  const hold = plural(board.payout?.hold ?? 0, "counted epoch");
+  return (
+    <section class="leader inverse">
+      <div class="leader-about">
+        <p class="eyebrow">Leader</p>
+        <h2>{board.former_leaders.length > 0 ? "The lead is vacant" : "No leader yet"}</h2>
+        <p class="muted">
+          {isCompetition(board)
+            ? `The first submission that scores above 0 in a trial of ${hold} takes the lead.`
+            : `The first miner that has weight for ${hold} in a row takes the lead.`}{" "}
+          Until then, the miners’ pay is burned.
+        </p>
+      </div>
+      <dl class="leader-figures">
+        <Burned board={board} />
+      </dl>
+    </section>
+  );
+}
+
+export function LeaderCard({ board }: { board: Leaderboard }) {
+  const { playground } = useNode();
+  const { leader } = board;
+  if (!leader) return <Vacant board={board} />;
+  return (
+    <section class="leader inverse">
+      <div class="leader-about">
+        <p class="eyebrow">Leader</p>
+        <h2>{leader.name === null ? `Uid ${leader.uid}` : <Text>{leader.name}</Text>}</h2>
+        <p class="row">
+          {leader.uid !== null && <UidLink uid={leader.uid} />}
+          <Hash value={leader.hotkey} what="hotkey" />
+        </p>
+      </div>
+      <Figures board={board} leader={leader} />
+      {leader.commitment !== null && (
+        <div class="leader-submission">
+          <span>
+            <span class="muted">Submission</span> <Submission {...leader} />
+          </span>
+          <Command text={DOWNLOAD} />
+          {playground && <a href="#/playground">Try it in the playground</a>}
+        </div>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,79 @@
+// Who leads, who challenges, and what waits in the queue.
+import { useBoard } from "../../api/hooks.ts";
+import type { Leaderboard as Board } from "../../api/types.ts";
+import { href } from "../../app/router.ts";
+import { Amount, Card, Empty, EpochLink, Notice, PageHeader, Stat, Stats, Text } from "../../ui/index.ts";
+import { ChallengersCard } from "./challengers.tsx";
+import { formatPpm, hasLeaderRule, isCompetition } from "./contest.ts";
+import { HistoryCard } from "./history.tsx";
+import { LeaderCard } from "./leader.tsx";
+import { NOT_COUNTED } from "./standings.tsx";
+import { QueueCard, VerdictsCard } from "./submissions.tsx";
+
+function Proportional({ board: { payout, burned_pay_rao, epoch } }: { board: Board }) {
+  return (
+    <>
+      {payout && (
+        <Stats>
+          <Stat label="Burn" hint="Of the miners’ pay">
+            {formatPpm(payout.burn_ppm)}
+          </Stat>
+          <Stat label="Burned pay" hint={`In epoch ${epoch}`}>
+            <Amount rao={burned_pay_rao} unit />
+          </Stat>
+        </Stats>
+      )}
+      <Card>
+        <Empty title="This subnet has no leader rule">
+          Its miners are paid by incentive. The <a href={href("/metagraph", { role: "miner" })}>metagraph</a>{" "}
+          ranks them.
+        </Empty>
+      </Card>
+    </>
+  );
+}
+
+function Contest({ board }: { board: Board }) {
+  return (
+    <>
+      <LeaderCard board={board} />
+      {board.counted === false && (
+        <Notice tone="warn" title={`Epoch ${board.epoch} did not count.`}>
+          {NOT_COUNTED}
+        </Notice>
+      )}
+      <ChallengersCard board={board} />
+      {isCompetition(board) && (
+        <div class="grid-2">
+          <QueueCard board={board} />
+          <VerdictsCard board={board} />
+        </div>
+      )}
+      <HistoryCard board={board} />
+    </>
+  );
+}
+
+export function Leaderboard() {
+  const board = useBoard();
+  return (
+    <>
+      <PageHeader title="Leaderboard">
+        How the miners’ pay is divided, after <EpochLink epoch={board.epoch} />.
+        {hasLeaderRule(board) && " Miners choose their own names; only a hotkey identifies one."}
+      </PageHeader>
+      {hasLeaderRule(board) ? <Contest board={board} /> : <Proportional board={board} />}
+      {board.payout && (
+        <Card title="The rule" actions={<a href="#/parameters">All parameters</a>}>
+          <ul class="leaderboard-rule">
+            {board.rule.map((text) => (
+              <li>
+                <Text>{text}</Text>
+              </li>
+            ))}
+          </ul>
+        </Card>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,63 @@
+// Small pieces that the leaderboard shares with other views.
+import { useBoard } from "../../api/hooks.ts";
+import { Badge, CopyButton, formatBytes, Hash, None, Text, UidLink } from "../../ui/index.ts";
+import { formatLead, placeOf, type Label } from "./contest.ts";
+import "./leaderboard.css";
+
+export interface Entrant {
+  uid: number | null;
+  hotkey: string;
+  name: string | null;
+}
+
+/** Anyone can choose any name, so the uid is always beside it. */
+export function Who({ uid, hotkey, name }: Entrant) {
+  return (
+    <span class="entrant">
+      {uid === null ? <Badge>left</Badge> : <UidLink uid={uid} bare />}
+      {name === null ? (
+        <Hash value={hotkey} copy={false} />
+      ) : (
+        <span class="entrant-name">
+          <Text>{name}</Text>
+        </span>
+      )}
+    </span>
+  );
+}
+
+export function LabelBadge({ label }: { label: Label | undefined }) {
+  return label ? <Badge tone={label.tone}>{label.text}</Badge> : null;
+}
+
+/** Marks the leader, challengers and queued miners. */
+export function PlaceBadge({ uid }: { uid: number }) {
+  return <LabelBadge label={placeOf(useBoard(), uid)} />;
+}
+
+export function Lead({ ppm }: { ppm: number }) {
+  return (
+    <data class="number" value={ppm}>
+      {formatLead(ppm)}
+    </data>
+  );
+}
+
+export function Submission({ commitment, size }: { commitment: string | null; size?: number | null }) {
+  if (commitment === null) return <None />;
+  return (
+    <>
+      <Hash value={commitment} what="commitment" />
+      {size != null && <span class="muted number"> {formatBytes(size)}</span>}
+    </>
+  );
+}
+
+export function Command({ text }: { text: string }) {
+  return (
+    <span class="command">
+      <code>{text}</code>
+      <CopyButton text={text} what="command" />
+    </span>
+  );
+}

@@ -1,0 +1,87 @@
+// The standings in the header of an epoch's result.
+import type { ComponentChildren } from "preact";
+import type { Contender, PayoutOutcome, Standings } from "../../api/types.ts";
+import { Amount, Card, plural, Stat, Text, UidLink } from "../../ui/index.ts";
+import { burnedPay, formatLead, formatPpm } from "./contest.ts";
+import { formatProgress, HoldGauge } from "./gauges.tsx";
+import "./leaderboard.css";
+
+export const NOT_COUNTED =
+  "Validators with half of the stake or more brought no new evaluation, so no challenge advanced.";
+
+interface Naming {
+  /** False for the uids of another subnet. */
+  linked?: boolean;
+  nameOf?: (uid: number) => string | null;
+}
+
+function Name({ uid, linked = true, nameOf }: Naming & Contender) {
+  const name = nameOf?.(uid);
+  return (
+    <span class="entrant">
+      {linked ? <UidLink uid={uid} /> : `uid ${uid}`}{" "}
+      {name && (
+        <span class="entrant-name">
+          <Text>{name}</Text>
+        </span>
+      )}
+    </span>
+  );
+}
+
+function leaderHint(leader: Contender | null): string {
+  if (!leader) return "The miners’ pay is burned";
+  const won = leader.lead_ppm === 0 ? "" : `; won by ${formatLead(leader.lead_ppm)}`;
+  return `For ${plural(leader.epochs, "epoch")}${won}`;
+}
+
+function challengerHint({ leader, challenger, margin_ppm }: Standings): string | null {
+  if (!leader) return null;
+  const margin = formatPpm(margin_ppm);
+  return challenger
+    ? `Lead ${formatLead(challenger.lead_ppm)}; needs over ${margin}`
+    : `Needs over ${margin}`;
+}
+
+function Contenders({ standings, ...naming }: Naming & { standings: Standings }) {
+  const { leader, challenger, hold } = standings;
+  return (
+    <>
+      <Stat label="Leader" hint={leaderHint(leader)}>
+        {leader ? <Name {...leader} {...naming} /> : "None"}
+      </Stat>
+      <Stat label="Challenger" hint={challengerHint(standings)}>
+        {challenger ? <Name {...challenger} {...naming} /> : "None"}
+      </Stat>
+      {challenger && (
+        <Stat label="Counted" hint={<HoldGauge epochs={challenger.epochs} hold={hold} />}>
+          {formatProgress(challenger.epochs, hold)}
+        </Stat>
+      )}
+    </>
+  );
+}
+
+interface StandingsCardProps extends Naming {
+  outcome: PayoutOutcome;
+  hint?: string;
+  actions?: ComponentChildren;
+}
+
+/** Renders nothing for an epoch in which `[payout]` had no effect. */
+export function StandingsCard({ outcome, hint, actions, ...naming }: StandingsCardProps) {
+  const { standings } = outcome;
+  const burned = burnedPay(outcome);
+  if (!standings && burned === 0n) return null;
+  return (
+    <Card title={standings ? "Standings" : "Burn"} hint={hint} actions={actions}>
+      <dl class="standings">
+        {standings && <Contenders standings={standings} {...naming} />}
+        <Stat label="Burned pay" hint="Of the miners’ part">
+          <Amount rao={burned} unit />
+        </Stat>
+      </dl>
+      {standings?.counted === false && <p class="hint">This epoch did not count. {NOT_COUNTED}</p>}
+    </Card>
+  );
+}

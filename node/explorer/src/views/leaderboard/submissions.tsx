@@ -1,0 +1,125 @@
+// Submissions before and after their trials.
+import { useStatus, useSubnet } from "../../api/hooks.ts";
+import type { Leaderboard, QueueRow, VerdictRow } from "../../api/types.ts";
+import {
+  Badge,
+  Card,
+  Empty,
+  EpochLink,
+  formatBytes,
+  formatCount,
+  formatDuration,
+  None,
+  Pager,
+  plural,
+  Table,
+  Text,
+  usePage,
+  type Column,
+  type Tone,
+} from "../../ui/index.ts";
+import { Command, Lead, Who } from "./parts.tsx";
+
+const PAGE_SIZE = 10;
+
+const queueColumns = (epochMs: number): Column<QueueRow>[] => [
+  { key: "place", label: "Place", render: ({ place }) => formatCount(place) },
+  { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
+  { key: "size", label: "Size", numeric: true, hide: "phone", render: ({ size }) => formatBytes(size) },
+  {
+    key: "starts",
+    label: "Earliest epoch",
+    help: "Set once the submission nears the head of the queue",
+    numeric: true,
+    hide: "phone",
+    render: ({ starts }) => starts ?? <None />,
+  },
+  {
+    key: "wait",
+    label: "Longest wait",
+    numeric: true,
+    render: ({ longest_wait }) => (
+      <span title={plural(longest_wait, "epoch")}>{formatDuration(longest_wait * epochMs)}</span>
+    ),
+  },
+];
+
+export function QueueCard({ board }: { board: Leaderboard }) {
+  const { epoch_ms } = useSubnet();
+  const ownUid = useStatus().uid;
+  const [shown, paging] = usePage(board.queue, PAGE_SIZE, "queue");
+  return (
+    <Card
+      title="Queue"
+      hint="Trials hold the first places. Waits assume that every epoch counts and the leader stays."
+    >
+      {shown.length === 0 ? (
+        <Empty title="The queue is empty">
+          A registered miner enters with <Command text="ganglion submit PATH" />
+        </Empty>
+      ) : (
+        <Table
+          label="Queue"
+          columns={queueColumns(epoch_ms)}
+          rows={shown}
+          rowKey={({ uid }) => uid}
+          highlight={({ uid }) => uid === ownUid}
+        />
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}
+
+const TONES = new Map<string, Tone>([
+  ["leading", "ok"],
+  ["on_trial", "accent"],
+  ["lost", "bad"],
+]);
+
+export function StatusBadge({ status }: { status: string }) {
+  return (
+    <Badge tone={TONES.get(status)}>
+      <Text>{status.replaceAll("_", " ")}</Text>
+    </Badge>
+  );
+}
+
+/** The ledger gives a submission that won without a rival the highest lead, which says nothing. */
+function wasUnopposed({ commitment }: VerdictRow, { leader, former_leaders }: Leaderboard): boolean {
+  return [leader, ...former_leaders].some((one) => one?.commitment === commitment && one.lead_ppm === 0);
+}
+
+const verdictColumns = (board: Leaderboard): Column<VerdictRow>[] => [
+  { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
+  { key: "status", label: "Verdict", render: ({ status }) => <StatusBadge status={status} /> },
+  {
+    key: "lead",
+    label: "Lead",
+    help: "Over the leader of that time",
+    numeric: true,
+    render: (row) =>
+      row.status !== "lost" && wasUnopposed(row, board) ? <None /> : <Lead ppm={row.lead_ppm} />,
+  },
+  {
+    key: "decided",
+    label: "Decided in",
+    numeric: true,
+    hide: "phone",
+    render: ({ decided_at }) => <EpochLink epoch={decided_at} />,
+  },
+];
+
+export function VerdictsCard({ board }: { board: Leaderboard }) {
+  const [shown, paging] = usePage(board.decided, PAGE_SIZE, "verdicts");
+  return (
+    <Card title="Verdicts" hint="Each miner’s latest submission, newest first.">
+      {shown.length === 0 ? (
+        <Empty title="No verdict yet">A submission appears here when its trial ends.</Empty>
+      ) : (
+        <Table label="Verdicts" columns={verdictColumns(board)} rows={shown} rowKey={({ uid }) => uid} />
+      )}
+      <Pager {...paging} />
+    </Card>
+  );
+}

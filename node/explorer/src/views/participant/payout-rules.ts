@@ -1,0 +1,141 @@
+// A miner's pay and prospects under `[payout]` (docs/spec/competitions.md).
+import type { Leaderboard, Standings } from "../../api/types.ts";
+import { formatPercent, plural } from "../../ui/format.ts";
+import { formatShare } from "../epoch/matrix.ts";
+import { formatLead, formatPpm } from "../leaderboard/contest.ts";
+import { units, type Finding } from "./finding.ts";
+import type { Standing } from "./load.ts";
+
+/** Uses only the epoch's result, because the rule may have been revised since. */
+export function paidByLeaderRule({ result }: Standing, { leader }: Standings): Finding {
+  const isPaid = BigInt(result.paid_rao) > 0n;
+  const title = isPaid ? `It earned ${units(result.paid_rao)}` : "It earned nothing";
+  if (!leader) return { title, text: "There was no leader, so the miners’ part of the emission was burned." };
+  if (leader.uid !== result.uid) {
+    const unpaid =
+      result.incentive > 0 ? `, so its incentive of ${formatShare(result.incentive)} is not paid` : "";
+    const text = isPaid
+      ? `The leader is uid ${leader.uid}. This miner is paid as a former leader, or by incentive from what the leaders’ shares leave.`
+      : `The miners’ pay goes to the leader, uid ${leader.uid}${unpaid}.`;
+    return { title, text };
+  }
+  if (result.consensus === 0)
+    return {
+      title,
+      text: "It leads, but its share was burned because its consensus weight is 0.",
+      urgent: true,
+    };
+  const pay = isPaid
+    ? "The leader’s share does not depend on its incentive."
+    : "Nothing was left after the burn, or nothing was emitted.";
+  return { title, text: `It has led for ${plural(leader.epochs, "epoch")}. ${pay}` };
+}
+
+const holdOf = (board: Leaderboard) => plural(board.payout?.hold ?? 0, "counted epoch");
+
+function defend(board: Leaderboard, advice: string): Finding {
+  const rival = board.challengers.find(({ epochs }) => epochs > 0);
+  const threat = rival
+    ? ` Uid ${rival.uid} has a lead of ${formatLead(rival.lead_ppm)} after ${plural(rival.epochs, "epoch")}.`
+    : "";
+  return {
+    title: "Keep the lead",
+    text: `A challenger needs over ${formatPpm(board.margin_ppm)} more weight for ${holdOf(board)}.${threat} ${advice}`,
+    urgent: rival !== undefined && rival.lead_ppm > board.margin_ppm,
+  };
+}
+
+/** What a live miner must do to take or keep the lead. */
+export function streakAdvice({ result, detail }: Standing, board: Leaderboard, scorePower: number): Finding {
+  if (board.leader?.uid === result.uid) return defend(board, "An outage of that length loses the lead too.");
+  const streak = board.challengers.find(({ uid, epochs }) => uid === result.uid && epochs > 0);
+  const [margin, hold] = [formatPpm(board.margin_ppm), holdOf(board)];
+  if (streak) {
+    const reset = board.leader ? `with a lead of ${margin} or less` : "without weight";
+    return {
+      title: `Stay ahead for ${plural(Math.max(1, streak.hold - streak.epochs), "more epoch")}`,
+      text: `Its streak is ${streak.epochs} of ${hold}. One epoch ${reset} returns it to 0.`,
+    };
+  }
+  if (!board.leader)
+    return { title: "Become the first leader", text: `That takes a consensus weight for ${hold} in a row.` };
+  const theirs = detail.rows.find(({ uid }) => uid === board.leader?.uid)?.consensus ?? 0;
+  const gain = ((theirs * (1 + board.margin_ppm / 1e6)) / result.consensus) ** (1 / scorePower) - 1;
+  const isKnown = Number.isFinite(gain) && gain > 0;
+  return {
+    title: isKnown ? `Score about ${formatPercent(Math.max(0.001, gain), 1)} higher` : "Beat the leader",
+    text: `Its consensus weight must exceed the leader’s ${formatShare(theirs)} by more than ${margin}, for ${hold} in a row.`,
+  };
+}
+
+export interface Entry {
+  status: Finding;
+  advice: Finding;
+}
+
+const RESUBMIT = "“ganglion submit PATH” puts it at the back of the queue.";
+
+function pendingEntry(board: Leaderboard, uid: number): Entry | undefined {
+  const queued = board.queue.find((row) => row.uid === uid);
+  if (queued) {
+    return {
+      status: {
+        title: `Its submission is in place ${queued.place} of the queue`,
+        text: "Validators run only the leader and the submissions on trial.",
+      },
+      advice: {
+        title: "Make sure that validators have the submission",
+        text: `Keep the miner’s node running until they hold all of it; one that lacks it scores it 0. The trial starts within ${plural(queued.longest_wait, "epoch")} if every epoch counts and the leader stays.`,
+      },
+    };
+  }
+  const trial = board.challengers.find((row) => row.uid === uid);
+  if (!trial) return undefined;
+  const lead = board.leader && trial.epochs > 0 ? `, with a lead of ${formatLead(trial.lead_ppm)}` : "";
+  const goal = board.leader ? `its mean lead exceeds ${formatPpm(board.margin_ppm)}` : "it scores above 0";
+  return {
+    status: {
+      title: "Its submission is on trial",
+      text: `It has ${trial.epochs} of ${holdOf(board)}${lead}.`,
+    },
+    advice: {
+      title: "Wait for the verdict",
+      text: `It wins if ${goal}. A submission on trial cannot be replaced.`,
+    },
+  };
+}
+
+/** The state of a miner's submission, and its next step. */
+export function entryOf(board: Leaderboard, uid: number): Entry {
+  const pending = pendingEntry(board, uid);
+  if (pending) return pending;
+  const verdict = board.decided.find((row) => row.uid === uid);
+  if (!verdict) {
+    return {
+      status: { title: "It has no submission", text: "Miners of a competition answer no tasks." },
+      advice: {
+        title: "Enter the competition",
+        text: "Run “ganglion submit PATH” with a file or a directory.",
+      },
+    };
+  }
+  const won = `It won its trial in epoch ${verdict.decided_at}`;
+  if (verdict.status === "leading") {
+    return {
+      status: { title: "Its submission leads", text: `${won}.` },
+      advice: defend(
+        board,
+        "A leading submission cannot be replaced: enter a better one with a second hotkey.",
+      ),
+    };
+  }
+  const status =
+    verdict.status === "lost"
+      ? {
+          title: `Its submission lost in epoch ${verdict.decided_at}`,
+          text: `Its lead was ${formatLead(verdict.lead_ppm)} after ${plural(verdict.epochs, "counted epoch")}.`,
+        }
+      : { title: "Its submission was replaced", text: `${won}, and no longer leads.` };
+  const goal = board.leader ? `beat the leader by more than ${formatPpm(board.margin_ppm)}` : "score above 0";
+  return { status, advice: { title: "Submit a better one", text: `It must ${goal}. ${RESUBMIT}` } };
+}

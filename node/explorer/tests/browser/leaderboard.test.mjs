@@ -1,0 +1,92 @@
+// One small subnet of live miners. The states of a competition replace its answer of `/v1/competition`.
+
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+
+import { board, challenger, lead, queued, verdict } from "../unit/support/boards.mjs";
+import { audit } from "./support/audit.mjs";
+import { assertInert, MARKUP } from "./support/markup.mjs";
+import { card, figure, go, openPage, readTable, readVerdict, visit } from "./support/pages.mjs";
+import { startLeaderRule } from "./support/subnets.mjs";
+
+const text = (scope, label) => figure(scope, label).textContent();
+const rao = async (scope, label) => BigInt(await figure(scope, label).locator("data").getAttribute("value"));
+
+describe("the leader rule", () => {
+  let net, node, epoch, leader, rival;
+
+  before(async () => {
+    net = await startLeaderRule();
+    node = net.nodes.bootnode;
+    const state = await node.until(
+      "a challenged leader",
+      "v1/competition",
+      (one) => one.leader && one.challengers[0],
+    );
+    ({ epoch, leader } = state);
+    [rival] = state.challengers;
+  });
+  after(() => net?.stop());
+
+  test("the leaderboard, the metagraph and a miner's page name the leader", async (t) => {
+    const page = await openPage(t, node, "/");
+    await page.getByRole("navigation").getByRole("link", { name: "Leaderboard" }).click();
+    await page.getByRole("heading", { name: `Uid ${leader.uid}` }).waitFor();
+    assert.equal(await text(page, "Leads since"), `epoch ${leader.since}`);
+    await page.locator(`.challenger[data-uid="${rival.uid}"]`).getByText("0 of 2 epochs").waitFor();
+
+    await go(page, "/metagraph");
+    const rows = await readTable(page, "Participants");
+    assert.match(rows.find(({ uid }) => Number(uid) === leader.uid).role, /leader/);
+    await go(page, `/uid/${rival.uid}`);
+    await page.getByText(`goes to the leader, uid ${leader.uid}, so its incentive`).waitFor();
+  });
+
+  test("an epoch's payments and burned pay add up to its emission, and its proof has the standings", async (t) => {
+    const { emitted_rao, burned_pay_rao } = await node.get(`v1/epochs/${epoch}`);
+    const page = await openPage(t, node, `/epoch/${epoch}`);
+    let sum = 0n;
+    for (const label of ["Miners", "Validators", "Delegators", "Subnet owner", "Burned pay"])
+      sum += await rao(card(page, "From emission to payouts"), label);
+    assert.equal(sum, BigInt(emitted_rao));
+    const standings = await card(page, "Standings").locator("dl").textContent();
+
+    await go(page, `/verify?epoch=${epoch}&hotkey=${rival.hotkey}`);
+    assert.deepEqual(await readVerdict(page), { verdict: "consistent", code: null });
+    assert.equal(await card(page, "Standings").locator("dl").textContent(), standings);
+    assert.equal(await rao(page, "Burned pay"), BigInt(burned_pay_rao));
+  });
+
+  test("a competition is accessible in both themes and widths, and names are text", async (t) => {
+    const named = { name: MARKUP.name };
+    const validators = [{ uid: 0, epochs: 3, lead_ppm: -12_500 }];
+    const json = board("submissions", {
+      counted: false,
+      leader: lead(1, 11, 10, { ...named, until: null, lead_ppm: 40_000 }),
+      challengers: [challenger(2, 3, -12_500, { ...named, validators })],
+      queue: [queued(3, 2, named)],
+      decided: [verdict(4, "lost", -250_000, named)],
+      former_leaders: [lead(null, 4, 5)],
+    });
+    const { context, open } = await visit(t, node);
+    await context.route(/\/v1\/competition$/, (route) => route.fulfill({ json }));
+    const page = await open("/leaderboard");
+    await page.getByText("Epoch 20 did not count.").waitFor();
+    await page.getByText("Each validator’s mean").click();
+    assert.deepEqual(await readTable(page, "Validators’ means for uid 2"), [
+      { uid: "0", epochs: "3", lead: "−1.25%" },
+    ]);
+    assert.equal((await readTable(page, "Queue"))[0].miner, `3${MARKUP.name}`);
+    assert.equal((await readTable(page, "Verdicts"))[0].status, "lost");
+    assert.deepEqual(
+      (await readTable(page, "Leaders")).map((row) => row.lead),
+      ["+4.00%", "unopposed"],
+    );
+    await assertInert(page);
+    await audit(page);
+    await page.setViewportSize({ width: 390, height: 900 });
+    await page.emulateMedia({ colorScheme: "dark" });
+    await page.locator('html[data-theme="dark"]').waitFor();
+    await audit(page);
+  });
+});

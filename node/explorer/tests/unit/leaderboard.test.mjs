@@ -1,0 +1,165 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { board, challenger, lead, queued, verdict } from "./support/boards.mjs";
+import { load } from "./support/load.mjs";
+
+const {
+  assessMiner,
+  buildMatrix,
+  byTopic,
+  formatLead,
+  formatPpm,
+  outlook,
+  paidOut,
+  periods,
+  placeOf,
+  replacementRisk,
+  scaleLimit,
+} = await load(
+  "views/epoch/matrix.ts",
+  "views/leaderboard/contest.ts",
+  "views/parameters/catalogue.ts",
+  "views/participant/miner-rules.ts",
+  "views/participant/replacement.ts",
+);
+
+const leader = lead(1, 11, 10, { until: null, share_ppm: 800_000 });
+
+test("leads are signed, margins are exact, and burned pay is not paid out", () => {
+  assert.deepEqual([31_449, -250_000, 0].map(formatLead), ["+3.14%", "−25.00%", "0%"]);
+  assert.deepEqual([20_000, 12_345, 1_000_000].map(formatPpm), ["2%", "1.2345%", "100%"]);
+  assert.equal(paidOut({ emitted_rao: "9007199254740995", burned_pay_rao: 2 }), 9_007_199_254_740_993n);
+  assert.equal(paidOut({ emitted_rao: 5 }), 5n);
+});
+
+test("the scale holds every lead and the margin", () => {
+  assert.equal(scaleLimit([10_000], 20_000), 50_000);
+  assert.equal(scaleLimit([10_000, -250_000], 20_000), 250_000);
+  assert.equal(scaleLimit([], 500_000), 1_000_000);
+});
+
+test("a lead must exceed the margin, and a trial without a counted epoch has no result", () => {
+  const text = (state, epochs, lead_ppm) => outlook({ epochs, lead_ppm }, state).text;
+  const trials = board("submissions", { leader });
+  assert.equal(text(trials, 0, 0), "no result yet");
+  assert.equal(text(trials, 1, 20_001), "above the margin");
+  assert.equal(text(trials, 1, 20_000), "within the margin");
+  assert.equal(text(trials, 1, -1), "behind the leader");
+  assert.equal(text(board("submissions"), 1, -250_000), "scores 0");
+  assert.equal(text(board("live"), 1, 0), "qualifying");
+  assert.equal(text(board("live", { leader }), 0, 5_000), "within the margin");
+});
+
+test("the timeline shows the epochs in which nobody led", () => {
+  const former_leaders = [lead(2, 6, 3), lead(null, 4, 2)];
+  const shown = (fields) =>
+    periods(board("live", fields))
+      .map((period) => `${period.leader?.since ?? "gap"}:${period.epochs}`)
+      .join();
+  assert.equal(shown({ leader, former_leaders }), "4:2,6:3,gap:2,11:10");
+  assert.equal(shown({ former_leaders }), "4:2,6:3,gap:12");
+  assert.equal(shown({}), "");
+});
+
+const COMPETITION = board("submissions", {
+  leader,
+  challengers: [challenger(2, 3, 50_000)],
+  queue: [queued(3, 2)],
+  decided: [verdict(1, "leading", 40_000), verdict(4, "lost", -250_000), verdict(5, "replaced", 250_000)],
+  former_leaders: [lead(5, 4, 7, { share_ppm: 200_000 })],
+});
+const UIDS = [1, 2, 3, 4, 5, 6];
+
+test("each miner has its place in a competition", () => {
+  assert.deepEqual(
+    UIDS.map((uid) => placeOf(COMPETITION, uid)?.text),
+    ["leader", "on trial", "queued", undefined, "former leader", undefined],
+  );
+});
+
+const SUBNET = { kappa: 32_767, score_power: 2, alpha: 100_000, commit_reveal: true };
+const LED = { leader: { uid: 1, epochs: 10, lead_ppm: 0 } };
+
+/** One validator gives uid 1 four times the weight of uid 2. */
+function assess(uid, state, header = { standings: LED }, fields = {}) {
+  const row = (uid, more) => ({ uid, consensus: 0, incentive: 0, dividends: 0, paid_rao: 0, ...more });
+  const rows = [
+    row(0, { stake_weight: 65_535, validator_permit: true, active: true }),
+    row(1, { consensus: 52_428, incentive: 52_428, paid_rao: 8e9 }),
+    row(2, { consensus: 13_107, incentive: 13_107 }),
+    ...UIDS.slice(2).map((other) => row(other)),
+  ];
+  Object.assign(rows[uid], fields);
+  const weights = [
+    {
+      uid: 0,
+      weights: [
+        [1, 4],
+        [2, 1],
+      ],
+    },
+  ];
+  const detail = { items_kept: true, rows, weights, ...header };
+  return assessMiner({ result: rows[uid], detail, matrix: buildMatrix(detail) }, SUBNET, state);
+}
+
+test("a live miner is told why its incentive is not paid, and how to take the lead", () => {
+  const live = (challengers) => board("live", { leader, challengers });
+  const behind = assess(2, live([challenger(2, 0, -750_000)]));
+  assert.match(behind.reasons.at(-1).text, /leader, uid 1, so its incentive of 20\.00% is not paid/);
+  // 4 × 1.02 times the weight takes its square root in score.
+  assert.equal(behind.advice[0].title, "Score about 102.0% higher");
+  assert.equal(assess(2, live([challenger(2, 3, 50_000)])).advice[0].title, "Stay ahead for 1 more epoch");
+  assert.equal(assess(1, live([challenger(2, 3, 50_000)])).advice[0].urgent, true);
+  assert.equal(assess(3, live([])).advice[1].title, "Beat the leader");
+});
+
+test("a miner is told when its pay was burned", () => {
+  const reason = (...args) => assess(...args).reasons.at(-1).text;
+  const unpaid = { consensus: 0, paid_rao: 0 };
+  assert.match(reason(2, board("live"), { standings: { leader: null } }), /no leader.*burned/);
+  assert.match(reason(1, board("live", { leader }), undefined, unpaid), /burned because its consensus/);
+  assert.match(reason(1, board("proportional"), { burned_pay_rao: 2e9 }), /burned 2\.0000 units/);
+});
+
+test("a miner of a competition gets the state of its submission, and no advice about tasks", () => {
+  const found = UIDS.map((uid) => assess(uid, COMPETITION));
+  assert.deepEqual(
+    found.map(({ reasons, advice }) => [reasons[0].title, ...advice.map(({ title }) => title)]),
+    [
+      ["Its submission leads", "Keep the lead"],
+      ["Its submission is on trial", "Wait for the verdict"],
+      ["Its submission is in place 2 of the queue", "Make sure that validators have the submission"],
+      ["Its submission lost in epoch 9", "Submit a better one"],
+      ["Its submission was replaced", "Submit a better one"],
+      ["It has no submission", "Enter the competition"],
+    ],
+  );
+});
+
+test("replacement spares the contest's uids, and ranks the others by incentive", () => {
+  const member = (uid) => ({
+    uid,
+    paid_rao: 0,
+    incentive: uid === 4 ? 9 : 0,
+    immune_until: 0,
+    registered_at: 0,
+  });
+  const rows = UIDS.map(member);
+  const registration = { allowed: true, free: 0, per_epoch: 1, replaces: null };
+  assert.deepEqual(
+    rows.map((row) => replacementRisk({ row, rows, epoch: 20, registration }, COMPETITION).title),
+    ["None", "None", "Low", "Low", "Low", "At risk"],
+  );
+});
+
+test("optional tables are listed only where they are used", () => {
+  const topics = (values) => {
+    const all = { "payout.leader": 0, "payout.burn": 0, "payout.hold": 48, "records.per_uid": 0, ...values };
+    return byTopic(Object.entries(all).map(([name, value]) => ({ name, value }))).map(([topic]) => topic);
+  };
+  assert.deepEqual(topics({}), []);
+  assert.deepEqual(topics({ "payout.burn": 1 }), ["Payout"]);
+  assert.deepEqual(topics({ "records.per_uid": 2, "competition.trials": 3 }), ["Competition", "Records"]);
+});

@@ -1,0 +1,41 @@
+// Answers of `GET /v1/competition`, for states that take a real subnet too long to reach.
+
+export const COMMITMENT = "ab".repeat(32);
+
+const entrant = (uid, fields) => ({
+  uid,
+  hotkey: `key ${uid}`,
+  name: null,
+  commitment: COMMITMENT,
+  size: 4_096,
+  ...fields,
+});
+
+export const lead = (uid, since, epochs, fields) =>
+  entrant(uid, { since, epochs, until: since + epochs, lead_ppm: 0, share_ppm: 0, ...fields });
+
+export const challenger = (uid, epochs, lead_ppm, fields) =>
+  entrant(uid, { epochs, lead_ppm, hold: 4, starts: 18, validators: [], ...fields });
+
+export const queued = (uid, place, fields) =>
+  entrant(uid, { place, submitted_at: 19, starts: null, longest_wait: 16, ...fields });
+
+export const verdict = (uid, status, lead_ppm, fields) =>
+  entrant(uid, { status, lead_ppm, submitted_at: 2, decided_at: 9, epochs: 4, ...fields });
+
+export const board = (mode, fields) => ({
+  epoch: 20,
+  mode,
+  rule: ["The leader gets 100 % of the miners' pay."],
+  payout: { burn_ppm: 0, leader: true, margin_ppm: 20_000, hold: 4 },
+  competition: mode === "submissions" ? { trials: 3 } : null,
+  margin_ppm: fields?.leader ? 20_000 : 0,
+  counted: true,
+  burned_pay_rao: 0,
+  leader: null,
+  challengers: [],
+  queue: [],
+  decided: [],
+  former_leaders: [],
+  ...fields,
+});
