@@ -78,19 +78,19 @@ const FIGURES: Column<LeaderRow>[] = [
   },
   { key: "epochs", label: "Epochs", numeric: true, render: ({ epochs }) => formatCount(epochs) },
   {
-    key: "lead",
-    label: "Won by",
-    numeric: true,
-    render: ({ lead_ppm }) =>
-      lead_ppm === 0 ? <span class="muted">unopposed</span> : <Lead ppm={lead_ppm} />,
-  },
-  {
     key: "share",
     label: "Share now",
     help: "Of the miners’ pay, after the burn",
     numeric: true,
     hide: "phone",
     render: ({ share_ppm }) => (share_ppm === 0 ? <None /> : formatPpm(share_ppm)),
+  },
+  {
+    key: "lead",
+    label: "Won by",
+    numeric: true,
+    render: ({ lead_ppm }) =>
+      lead_ppm === 0 ? <span class="muted">unopposed</span> : <Lead ppm={lead_ppm} />,
   },
 ];
 

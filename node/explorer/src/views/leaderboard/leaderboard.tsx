@@ -44,7 +44,7 @@ function Contest({ board }: { board: Board }) {
       )}
       <ChallengersCard board={board} />
       {isCompetition(board) && (
-        <div class="grid-2">
+        <div class="grid-2 leaderboard-submissions">
           <QueueCard board={board} />
           <VerdictsCard board={board} />
         </div>
@@ -59,8 +59,8 @@ export function Leaderboard() {
   return (
     <>
       <PageHeader title="Leaderboard">
-        How the miners’ pay is divided, after <EpochLink epoch={board.epoch} />.
-        {hasLeaderRule(board) && " Miners choose their own names; only a hotkey identifies one."}
+        The standings after <EpochLink epoch={board.epoch} />.
+        {hasLeaderRule(board) && " Miners choose their own names."}
       </PageHeader>
       {hasLeaderRule(board) ? <Contest board={board} /> : <Proportional board={board} />}
       {board.payout && (

@@ -56,7 +56,13 @@ export function Submission({ commitment, size }: { commitment: string | null; si
 export function Command({ text }: { text: string }) {
   return (
     <span class="command">
-      <code>{text}</code>
+      <code>
+        {text.split(" ").map((word) => (
+          <>
+            <span class="nowrap">{word}</span>{" "}
+          </>
+        ))}
+      </code>
       <CopyButton text={text} what="command" />
     </span>
   );

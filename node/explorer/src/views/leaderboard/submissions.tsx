@@ -94,19 +94,19 @@ const verdictColumns = (board: Leaderboard): Column<VerdictRow>[] => [
   { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
   { key: "status", label: "Verdict", render: ({ status }) => <StatusBadge status={status} /> },
   {
+    key: "decided",
+    label: "Decided in",
+    numeric: true,
+    hide: "phone",
+    render: ({ decided_at }) => <EpochLink epoch={decided_at} />,
+  },
+  {
     key: "lead",
     label: "Lead",
     help: "Over the leader of that time",
     numeric: true,
     render: (row) =>
       row.status !== "lost" && wasUnopposed(row, board) ? <None /> : <Lead ppm={row.lead_ppm} />,
-  },
-  {
-    key: "decided",
-    label: "Decided in",
-    numeric: true,
-    hide: "phone",
-    render: ({ decided_at }) => <EpochLink epoch={decided_at} />,
   },
 ];
 
