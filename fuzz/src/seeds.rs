@@ -33,6 +33,7 @@ const FROZEN: &[(&str, &str)] = &[
     ("task_params", "task_params"),
     ("sheet", "sheet"),
     ("bundle_index", "bundle_index"),
+    ("submission_index", "submission_index"),
     ("proof/merkle_path", "merkle_proof"),
     ("result/path", "merkle_proof"),
     ("proof/committee", "committee_members"),

@@ -44,7 +44,7 @@ pub const OUTBOUND_WORK_MAX: usize = OUTBOUND_MAX / 2;
 /// The same to one peer: half the streams, the other half is for its requests.
 pub const OUTBOUND_PEER_MAX: usize = 32;
 
-/// The kind of request that fetches a part of a bundle.
+/// The kind of request that fetches a part of a bundle or of a submission.
 pub(crate) const BUNDLE: &str = "bundle";
 
 /// Codes of `Refused` that this crate gives. The node's own begin at 16.
@@ -96,7 +96,7 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Snapshots(_) => "snapshots",
         request::Request::Chunk(_) => "chunk",
         request::Request::Cuts(_) => "cuts",
-        request::Request::Bundle(_) => BUNDLE,
+        request::Request::Bundle(_) | request::Request::Submission(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })
 }
@@ -121,7 +121,7 @@ fn answers(response: &response::Response) -> Option<&'static str> {
         response::Response::Snapshots(_) => "snapshots",
         response::Response::Chunk(_) => "chunk",
         response::Response::Cuts(_) => "cuts",
-        response::Response::Bundle(_) => BUNDLE,
+        response::Response::Bundle(_) | response::Response::Submission(_) => BUNDLE,
         response::Response::Sample(_) => "sample",
         response::Response::Refused(_) => return None,
     })

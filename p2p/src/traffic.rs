@@ -324,6 +324,13 @@ impl Service {
                 let request = proto::Request { request: inner };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
+            // Anyone may fetch a submission. A report is small, and must not wait behind parts.
+            Some(Request::Submission(asked))
+                if !matches!(asked.wanted, Some(proto::submission_request::Wanted::Report(_))) =>
+            {
+                let request = proto::Request { request: Some(Request::Submission(asked)) };
+                self.queue_upload(Upload { asker, request, permits }, now);
+            }
             inner => self.pass_on(asker, kind, proto::Request { request: inner }, permits, now),
         }
     }
@@ -341,7 +348,11 @@ impl Service {
     /// Passes queued bundle requests to the node while there are free slots.
     fn start_uploads(&mut self, now: Instant) {
         while self.outbox.has_capacity() {
-            let next = self.uploads.start_next(|peer| self.inbound.has_capacity(peer), now);
+            let is_open = self.uploads.has_public_slot(|peer| self.peers.is_partner(peer));
+            let ready = |peer: &PeerId| {
+                self.inbound.has_capacity(peer) && (is_open || self.peers.is_partner(peer))
+            };
+            let next = self.uploads.start_next(ready, now);
             let Some(Queued { peer, since, upload, .. }) = next else { return };
             let token = self.inbound.insert(upload.asker, BUNDLE, upload.permits, since);
             self.ask_node(token, &peer, upload.request);

@@ -21,6 +21,8 @@ pub const UPLOADS_PEER_MAX: usize = 2;
 /// The same for all slow partners together. If the own uplink is the cause, every partner becomes slow, and these 4 MiB still
 /// arrive within the request timeout at 4 Mbit/s.
 pub const UPLOADS_SLOW_MAX: usize = 8;
+/// The same for all peers that are not partners, which may fetch submissions. Even if they are slow, they leave slots to slow partners.
+const UPLOADS_PUBLIC_MAX: usize = 6;
 /// Requests that wait for a slot.
 pub const UPLOAD_QUEUE_MAX: usize = 1024;
 /// How long one waits before it is refused as busy. The rest of the request timeout is for sending.
@@ -68,6 +70,11 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
     /// Whether a part is being read for `peer` or sent to it.
     pub(crate) fn is_serving(&self, peer: &PeerId) -> bool {
         self.slots_of(peer) > 0
+    }
+
+    /// Whether a peer that is not a partner may have a slot.
+    pub(crate) fn has_public_slot(&self, is_partner: impl Fn(&PeerId) -> bool) -> bool {
+        self.slots.values().filter(|(peer, _)| !is_partner(peer)).count() < UPLOADS_PUBLIC_MAX
     }
 
     pub(crate) fn has_slot(&self, id: Id) -> bool {
@@ -152,6 +159,19 @@ mod tests {
         assert_eq!(start_all(&mut uploads, now), [2, 35]);
         assert!(uploads.expire(now + UPLOAD_QUEUE_TIME / 2).is_empty());
         assert_eq!(uploads.expire(now + UPLOAD_QUEUE_TIME), [3, 36, 37, 38, 39]);
+    }
+
+    #[test]
+    fn peers_that_are_not_partners_share_a_few_slots() {
+        let (now, mut uploads, partner) = (Instant::now(), Numbered::new(), PeerId::random());
+        push(&mut uploads, 99, partner, now);
+        for id in 0..UPLOADS_PUBLIC_MAX {
+            start_all(&mut uploads, now);
+            assert!(uploads.has_public_slot(|peer| *peer == partner));
+            push(&mut uploads, id, PeerId::random(), now);
+        }
+        start_all(&mut uploads, now);
+        assert!(!uploads.has_public_slot(|peer| *peer == partner));
     }
 
     #[test]

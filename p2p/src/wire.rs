@@ -97,6 +97,7 @@ impl Counts for RequestShape {
                 message(23, 1, &LEAF),
                 message(24, 1, &LEAF),
                 message(25, 1, &LEAF),
+                message(26, 1, &LEAF),
                 message(9, 1, &DIFFERENCES),
                 message(10, 1, &TRADE),
                 message(11, 1, &LEAF),
@@ -146,6 +147,7 @@ impl Counts for ResponseShape {
             fields: &[message(1, 1, &CUT), message(2, 1, &SIGNATURES), message(3, 1, &COMMITTEE)],
         };
         const CUTS: Shape = Shape { fields: &[message(1, limits::RESPONSE_CUTS, &CERTIFIED)] };
+        const SUBMISSION: Shape = Shape { fields: &[message(4, 1, &LEAF)] };
         const RESPONSE: Shape = Shape {
             fields: &[
                 message(1, 1, &LEAF),
@@ -163,6 +165,7 @@ impl Counts for ResponseShape {
                 message(23, 1, &WITNESS),
                 message(24, 1, &LEAF),
                 message(25, 1, &LEAF),
+                message(26, 1, &SUBMISSION),
                 message(10, 1, &DIFFERENCES),
                 message(11, 1, &TRADE),
                 message(12, 1, &SNAPSHOTS),

@@ -50,6 +50,7 @@ pub mod sign;
 pub mod snapshot;
 pub mod splitmix;
 pub mod ss58;
+pub mod submission;
 pub mod task;
 pub mod task_params;
 pub mod weights;

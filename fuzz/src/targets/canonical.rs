@@ -7,6 +7,7 @@ use ganglion_consensus::ledger::{ResultHeader, ResultRow};
 use ganglion_consensus::proof::{Checkpoint, committee_of, members_of, verify};
 use ganglion_types::bundle::BundleIndex;
 use ganglion_types::snapshot::{ChunkInfo, chunk_digest};
+use ganglion_types::submission::SubmissionIndex;
 use ganglion_types::{
     AgreementMessage, Body, Canonical, Certificate, CommitteeMembers, Cut, CutId, Digest, Epoch,
     EpochBundle, EpochLink, EpochProof, Evidence, ExternalRegistry, Fork, Item, Kind, ListBody,
@@ -44,6 +45,15 @@ pub(super) fn task_params(bytes: &[u8]) {
     if let Some(params) = round_trip::<TaskParams>(bytes) {
         assert_eq!(params.violation(), None);
     }
+}
+
+/// A decoded index has one encoding, and its parts cover the submission.
+pub(super) fn submission_index(bytes: &[u8]) {
+    let Ok(index) = SubmissionIndex::from_bytes(bytes) else { return };
+    assert_eq!(index.to_bytes(), bytes, "two encodings of one value");
+    let parts = (0..=index.parts()).filter_map(|number| index.part(number));
+    assert_eq!(parts.map(|part| part.end - part.start).sum::<u64>(), index.size());
+    assert!(!index.verifies(0, &[]) && !index.verifies(index.parts(), &[]), "no part is empty");
 }
 
 /// A decoded index has one encoding, and its entries and parts stay inside the body.

@@ -54,6 +54,7 @@ pub const TARGETS: &[Target] = &[
     target!("manifest", "the store", canonical::manifest, DECODER),
     target!("task_params", "manifests, operations, state rows", canonical::task_params, DECODER),
     target!("bundle_index", "transfers of bundles", canonical::bundle_index, DECODER),
+    target!("submission_index", "transfers of submissions", canonical::submission_index, DECODER),
     target!("merkle_proof", "proof files", canonical::merkle_proof, DECODER),
     target!("external_registry", "a chain's registry", canonical::external_registry, DECODER),
     target!("committee_members", "requests, store", canonical::committee_members, DECODER),

@@ -28,6 +28,7 @@ mod competitions;
 mod marking;
 mod proofs;
 mod rpc;
+mod submissions;
 mod workloads;
 
 fn key(byte: u8) -> SigningKey {
@@ -320,6 +321,7 @@ fn lines() -> Vec<Line> {
     lines.extend(proofs::lines());
     lines.extend(rpc::lines());
     lines.extend(workloads::lines());
+    lines.extend(submissions::lines());
     let mut extended = following;
     extended.hyperparameters.liquid_alpha_consensus_mode =
         Some(ganglion_types::ConsensusMode::Auto);

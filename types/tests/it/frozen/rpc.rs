@@ -3,12 +3,13 @@
 use std::fmt::Debug;
 
 use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::{submission_request::Wanted, submission_response::Content};
 use ganglion_types::{Canonical, EpochBundle};
 use prost::Message;
 
 use super::{
     EPOCH, bodies, certificate, coldkey, cut, digest, hash, hotkey, list_body, messages, proofs,
-    signed,
+    signed, submissions,
 };
 use crate::vectors::Line;
 
@@ -74,6 +75,7 @@ fn requests() -> Vec<(&'static str, Request)> {
         ("witness", Request::Witness(proto::WitnessRequest { from: 9 })),
         ("bundle", Request::Bundle(proto::BundleRequest { digest: bytes(8), offset: 524_288 })),
         ("sample", Request::Sample(proto::SampleRequest { number: 5 })),
+        ("submission", Request::Submission(submissions::request(Wanted::Part(3)))),
     ]
 }
 
@@ -134,10 +136,11 @@ fn responses() -> Vec<(&'static str, Response)> {
             Response::Bundle(proto::BundlePart { index: bytes(7), bytes: b"part".to_vec() }),
         ),
         ("sample", Response::Sample(proto::Sample { input: b"[1,2,3]".to_vec(), count: 64 })),
+        ("submission", Response::Submission(submissions::response(Content::Part(bytes(9))))),
     ]
 }
 
-fn line<T: Message + Default + PartialEq + Debug>(name: String, message: &T) -> Line {
+pub(super) fn line<T: Message + Default + PartialEq + Debug>(name: String, message: &T) -> Line {
     let bytes = message.encode_to_vec();
     assert_eq!(T::decode(&*bytes).as_ref(), Ok(message), "{name} does not come back");
     let digest = hash(&bytes);
