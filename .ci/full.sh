@@ -163,6 +163,7 @@ step_traffic() { workloads traffic; }
 step_causes() { workloads causes; }
 step_flood() { workloads flood; }
 step_params() { workloads params; }
+step_transfer() { workloads transfer; }
 
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
 # named by $2 is set.

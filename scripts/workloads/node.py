@@ -75,7 +75,7 @@ class Node:
         pairs = (line.rsplit(" ", 1) for line in lines if line and not line.startswith("#"))
         return {series: float(value) for series, value in pairs}
 
-    def cli(self, *arguments: str, binary: Path | None = None) -> str:
+    def cli(self, *arguments: str, binary: Path | None = None, limit: float = 90) -> str:
         """Runs a `ganglion` command against this node; it must succeed."""
         result = subprocess.run(
             [binary or self.binary, *arguments, "--node", self.name],
@@ -83,7 +83,7 @@ class Node:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=90,
+            timeout=limit,
             check=False,
         )
         failed = f"`ganglion {' '.join(arguments)}` on {self.name} exited with {result.returncode}"

@@ -19,7 +19,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from workloads import causes, flood, mixed, params, sizes, traffic
+from workloads import causes, flood, mixed, params, sizes, traffic, transfer
 from workloads.scenario import Context, Json, Scenario, ScenarioError
 
 SCENARIOS = [
@@ -29,6 +29,7 @@ SCENARIOS = [
     *flood.SCENARIOS,
     *mixed.SCENARIOS,
     *params.SCENARIOS,
+    *transfer.SCENARIOS,
 ]
 
 

@@ -78,6 +78,18 @@ class Testnet:
                 process.kill()
                 process.wait()
 
+    def control(self, *arguments: str) -> None:
+        """Runs a `ganglion testnet` command, such as `stop NAME`; it must succeed."""
+        result = subprocess.run(
+            [self.binary, "testnet", *arguments, "--dir", self.home],
+            env=environment(self.home),
+            capture_output=True,
+            text=True,
+            timeout=90,
+            check=False,
+        )
+        require(result.returncode == 0, f"`testnet {' '.join(arguments)}` failed: {result.stderr}")
+
     def role(self, role: str) -> list[Node]:
         return [node for node in self.nodes.values() if node.role == role]
 

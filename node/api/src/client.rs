@@ -203,6 +203,39 @@ impl Client {
         }
     }
 
+    /// The bytes at a path, at most `limit` of them.
+    ///
+    /// # Errors
+    /// See [`ApiError`].
+    pub fn get_bytes(&self, path: &str, limit: u64) -> Result<Vec<u8>, ApiError> {
+        let request = self.agent.get(format!("{}{path}", self.base));
+        match request.config().timeout_global(Some(TIMEOUT)).build().call() {
+            Ok(mut answer) if answer.status().is_success() => {
+                // The reader fails on reaching its limit, even if the body ends there.
+                let body = answer.body_mut().with_config().limit(limit.saturating_add(1));
+                body.read_to_vec().map_err(|error| self.unreachable(error))
+            }
+            other => self.read(other).and(Err(self.foreign(format!("{path} returned no bytes")))),
+        }
+    }
+
+    /// Sends bytes to a path, and reads the answer as JSON.
+    ///
+    /// # Errors
+    /// See [`ApiError`].
+    pub fn post_bytes<T: DeserializeOwned>(&self, path: &str, body: &[u8]) -> Result<T, ApiError> {
+        let request = self.post_request(path).content_type("application/octet-stream");
+        self.typed(self.read(request.config().timeout_global(Some(TIMEOUT)).build().send(body))?)
+    }
+
+    fn post_request(&self, path: &str) -> ureq::RequestBuilder<ureq::typestate::WithBody> {
+        let request = self.agent.post(format!("{}{path}", self.base));
+        match &self.token {
+            Some(token) => request.header("authorization", token.header()),
+            None => request,
+        }
+    }
+
     /// Sends JSON to a path and waits at most `timeout`, by default 15 s.
     ///
     /// # Errors
@@ -227,12 +260,9 @@ impl Client {
         body: &impl Serialize,
         timeout: Option<Duration>,
     ) -> Result<Value, ApiError> {
-        let mut request = self.agent.post(format!("{}{path}", self.base));
+        let mut request = self.post_request(path);
         for (name, value) in headers {
             request = request.header(*name, *value);
-        }
-        if let Some(token) = &self.token {
-            request = request.header("authorization", token.header());
         }
         let timeout = Some(timeout.unwrap_or(TIMEOUT));
         self.read(request.config().timeout_global(timeout).build().send_json(body))
@@ -295,14 +325,7 @@ impl Client {
         &self,
         answer: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<(u16, String), ApiError> {
-        let unreachable = |error: ureq::Error| ApiError::Unreachable {
-            base: self.base.clone(),
-            reason: match error {
-                ureq::Error::Io(error) => error.to_string(),
-                ureq::Error::Timeout(_) => "no answer in time".into(),
-                other => other.to_string(),
-            },
-        };
+        let unreachable = |error| self.unreachable(error);
         let mut answer = answer.map_err(unreachable)?;
         let status = answer.status().as_u16();
         let body = answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_string();
@@ -317,6 +340,15 @@ impl Client {
         let value: Value = serde_json::from_str(&body)
             .map_err(|_| self.foreign(format!("status {status} with a body that is not JSON")))?;
         Ok((status, value))
+    }
+
+    fn unreachable(&self, error: ureq::Error) -> ApiError {
+        let reason = match error {
+            ureq::Error::Io(error) => error.to_string(),
+            ureq::Error::Timeout(_) => "no answer in time".into(),
+            other => other.to_string(),
+        };
+        ApiError::Unreachable { base: self.base.clone(), reason }
     }
 
     fn foreign(&self, reason: String) -> ApiError {

@@ -25,6 +25,7 @@ pub mod rounds;
 #[cfg(feature = "consensus")]
 mod row_report;
 mod stages;
+pub mod submissions;
 mod task_params;
 mod token;
 pub mod types;

@@ -32,10 +32,13 @@ const PUBLIC: &[&str] = &[
     "/v1/parameters",
     "/v1/participants/{participant}/history",
     "/v1/peers",
+    "/v1/records",
     "/v1/registration",
     "/v1/registry",
     "/v1/revisions",
     "/v1/status",
+    "/v1/submissions",
+    "/v1/submissions/{participant}",
     "/v1/subnet",
 ];
 /// The routes that `explorer_playground` adds.

@@ -97,6 +97,7 @@ const fn code_of(status: StatusCode) -> Code {
         StatusCode::UNPROCESSABLE_ENTITY => Code::REFUSED,
         StatusCode::SERVICE_UNAVAILABLE => Code::UNAVAILABLE,
         StatusCode::GATEWAY_TIMEOUT => Code::TIMEOUT,
+        StatusCode::INSUFFICIENT_STORAGE => Code::SUBMISSION_STORAGE,
         _ => Code::INTERNAL,
     }
 }

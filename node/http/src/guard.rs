@@ -138,7 +138,9 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
 /// The request once its body is here. A place is for those who can be answered: one that is sent slowly
 /// waits at its own connection only. What says that it is over the limit is refused by whoever reads it.
 async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
-    if announced(request.headers()).is_some_and(|bytes| bytes > limit) {
+    // An upload is larger than other bodies, so it is read only after its token was checked.
+    let is_upload = request.uri().path().starts_with("/v1/uploads");
+    if is_upload || announced(request.headers()).is_some_and(|bytes| bytes > limit) {
         return Ok(request);
     }
     let (parts, body) = request.into_parts();
@@ -153,7 +155,7 @@ fn announced(headers: &HeaderMap) -> Option<usize> {
     headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 
-fn too_large(limit: usize) -> ApiError {
+pub(super) fn too_large(limit: usize) -> ApiError {
     let message = format!("the body is over the limit of {limit} bytes");
     ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message)
 }

@@ -22,6 +22,7 @@ mod payments;
 mod rendering;
 mod server;
 mod slots;
+mod submission_store;
 mod submissions;
 mod token;
 mod v1;
@@ -48,6 +49,7 @@ pub use health::stranded_text;
 pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
 pub use server::{Server, router, serve, serve_with};
+pub use submission_store::{SubmissionStore, UploadError};
 
 use self::rendering::Rendering;
 
@@ -123,6 +125,8 @@ impl std::fmt::Debug for Context {
 pub(crate) struct App {
     context: Context,
     submissions: submissions::Submissions,
+    /// Present in a competition.
+    submission_store: Option<Arc<dyn SubmissionStore>>,
     replayed: v1::outcomes::Replayed,
     /// Executing epochs again takes a core and the memory of a state: one at a time.
     auditing: Arc<tokio::sync::Semaphore>,
@@ -132,10 +136,11 @@ pub(crate) struct App {
 }
 
 impl App {
-    fn new(context: Context) -> Arc<Self> {
+    fn new(context: Context, submission_store: Option<Arc<dyn SubmissionStore>>) -> Arc<Self> {
         Arc::new(Self {
             context,
             submissions: submissions::Submissions::default(),
+            submission_store,
             replayed: v1::outcomes::Replayed::default(),
             auditing: Arc::new(tokio::sync::Semaphore::new(1)),
             scraping: Rendering::new(SCRAPE_PAUSE),

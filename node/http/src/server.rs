@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 
 use crate::access::Hosts;
 use crate::guard::{self, Guard};
-use crate::{App, Context, listen, routes, v1};
+use crate::{App, Context, SubmissionStore, listen, routes, v1};
 
 /// Connections at a time, besides those of calls to miners and of event streams.
 const CONNECTIONS_MAX: usize = 256;
@@ -31,6 +31,7 @@ pub struct Server {
     gateway_listener: Option<TcpListener>,
     explorer: Explorer,
     explorer_listener: Option<TcpListener>,
+    submissions: Option<Arc<dyn SubmissionStore>>,
 }
 
 impl Server {
@@ -44,6 +45,7 @@ impl Server {
             gateway_listener: None,
             explorer: Explorer::default(),
             explorer_listener: None,
+            submissions: None,
         }
     }
 
@@ -58,6 +60,12 @@ impl Server {
     #[must_use]
     pub fn with_gateway(self, gateway: Gateway, listener: Option<TcpListener>) -> Self {
         Self { gateway: Some(gateway), gateway_listener: listener, ..self }
+    }
+
+    /// Enables uploading and downloading a competition's submissions.
+    #[must_use]
+    pub fn with_submissions(self, store: Arc<dyn SubmissionStore>) -> Self {
+        Self { submissions: Some(store), ..self }
     }
 
     /// Publishes the explorer. `listener` serves only the explorer and its routes, with limits of
@@ -81,7 +89,7 @@ impl Server {
     ) -> io::Result<()> {
         let hosts = Hosts::new(&self.context.hosts, &self.explorer);
         let gateway_hosts = Hosts::new(&self.context.hosts, &Explorer::default());
-        let app = App::new(self.context);
+        let app = App::new(self.context, self.submissions);
         let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
         sites.extend(self.explorer_listener.map(|listener| {
             let hosts = Hosts::public(&self.explorer);
@@ -130,7 +138,7 @@ pub async fn serve_with(
 /// The server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
     let hosts = Hosts::new(&context.hosts, &Explorer::default());
-    guarded(&App::new(context), Router::new(), hosts, None)
+    guarded(&App::new(context, None), Router::new(), hosts, None)
 }
 
 fn guarded(app: &Arc<App>, extra: Router, hosts: Hosts, gateway: Option<Gateway>) -> Router {

@@ -16,5 +16,6 @@ mod receipts;
 pub mod sandbox;
 mod signatures;
 pub mod snapshots;
+mod submissions;
 mod task_server;
 pub mod workers;

@@ -16,6 +16,7 @@ use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
+use crate::submissions::Submissions;
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
 pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
@@ -74,6 +75,7 @@ pub struct Workers {
     model_server: Option<Arc<ModelServer>>,
     admission: Admission,
     service: Arc<Service>,
+    submissions: Option<Submissions>,
 }
 
 impl Workers {
@@ -144,6 +146,15 @@ impl Workers {
 
     pub(crate) const fn model_server(&self) -> Option<&Arc<ModelServer>> {
         self.model_server.as_ref()
+    }
+
+    pub(crate) fn with_submissions(self, submissions: Option<Submissions>) -> Self {
+        Self { submissions, ..self }
+    }
+
+    /// The node's submissions, in a competition.
+    pub(crate) const fn submissions(&self) -> Option<&Submissions> {
+        self.submissions.as_ref()
     }
 
     /// The users' calls that a miner is serving.

@@ -3,6 +3,7 @@
 //! Each family of commands has a folder, and each command a file.
 
 mod common;
+mod compete;
 mod develop;
 pub mod exit;
 mod gateway;
@@ -90,6 +91,14 @@ enum Command {
     Testnet(develop::testnet::TestnetCommand),
     /// Register a hotkey, paying with proof of work or from a balance
     Register(Box<wallet::register::RegisterArgs>),
+    /// Enter a model or a program into a competition
+    Submit(Box<compete::submit::SubmitArgs>),
+    /// Show a submission's status, or download it
+    #[command(subcommand)]
+    Submission(compete::SubmissionCommand),
+    /// Publish, delete and list participants' records
+    #[command(subcommand)]
+    Record(wallet::record::RecordCommand),
     /// Deregister a hotkey and release its uid
     Deregister(wallet::membership::DeregisterArgs),
     /// Change a hotkey's role, or renew a validator's task-seed chain
@@ -234,6 +243,9 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Subnet(command) => subnet::run(&cli.global, command),
         Command::Init(args) => operate::init::run(&cli.global, args),
         Command::Register(args) => wallet::register::run(&cli.global, &args),
+        Command::Submit(args) => compete::submit::run(&cli.global, &args),
+        Command::Submission(command) => compete::run(&cli.global, &command),
+        Command::Record(command) => wallet::record::run(&cli.global, &command),
         Command::Deregister(args) => wallet::membership::deregister(&cli.global, &args),
         Command::Serve(args) => wallet::membership::serve(&cli.global, &args),
         Command::Rotate(args) => wallet::rotate::run(&cli.global, &args),

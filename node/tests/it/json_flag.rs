@@ -74,6 +74,12 @@ const LEDGER: &str = "
     deregister --hotkey h20
     task submit --sample 0
     task submit --input [1]
+    record list
+    ! record set name value --hotkey h0
+    ! record delete name --hotkey h0
+    ! submit transfer.json
+    ! submission status
+    ! submission download --output leader
     ! registry status";
 
 /// After [`LEDGER`], with the id of its transfer.

@@ -333,6 +333,7 @@ const LAYERS: &[Layer] = &[
             "hex",
             "metrics",
             "metrics-exporter-prometheus",
+            "serde",
             "serde_json",
             "tempfile",
             "thiserror",

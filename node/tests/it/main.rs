@@ -48,6 +48,7 @@ mod saved_files;
 mod served;
 mod signals;
 mod snapshots;
+mod submitting;
 mod syncing;
 mod taking_part;
 mod task_params;

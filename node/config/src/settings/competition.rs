@@ -45,6 +45,16 @@ pub(super) const HOST_LEADER: Setting = setting!(
     "Whether this node runs the leading submission in the sandbox, to answer POST /v1/tasks and the \
      playground."
 );
+pub(super) const SUBMISSION_QUOTA: Setting = setting!(
+    "submission_quota",
+    "GANGLION_SUBMISSION_QUOTA",
+    false,
+    "size",
+    "auto, or a size such as 200GiB",
+    "\"auto\"",
+    "Disk space for other miners' submissions. Each counts twice, packed and unpacked; the leader and \
+     the trials come first. auto is 64GiB, or what the leader and the scheduled trials can need."
+);
 
 /// Flags of the competition settings. `None` and empty lists were not given.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -63,6 +73,9 @@ pub struct CompetitionArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     pub host_leader: Option<String>,
+    /// Disk space for other miners' submissions, such as 200GiB [default: auto]
+    #[arg(long, value_name = "SIZE", help_heading = "Settings")]
+    pub submission_quota: Option<String>,
 }
 
 impl CompetitionArgs {
@@ -74,6 +87,7 @@ impl CompetitionArgs {
             "runner_paths" => self.runner_paths.clone(),
             "sandbox_command" => one(&self.sandbox_command),
             "host_leader" => one(&self.host_leader),
+            "submission_quota" => one(&self.submission_quota),
             _ => Vec::new(),
         }
     }
@@ -88,6 +102,8 @@ pub struct CompetitionSettings {
     pub runner_paths: Vec<PathBuf>,
     pub sandbox_command: Vec<String>,
     pub host_leader: bool,
+    /// Bytes; `None` is `auto`.
+    pub submission_quota: Option<u64>,
 }
 
 impl Resolver<'_> {
@@ -98,6 +114,14 @@ impl Resolver<'_> {
             runner_paths: self.paths(&RUNNER_PATHS, 32),
             sandbox_command: self.command(&SANDBOX_COMMAND),
             host_leader: self.one(&HOST_LEADER, boolean).unwrap_or_default(),
+            submission_quota: self.one(&SUBMISSION_QUOTA, quota).flatten(),
         }
+    }
+}
+
+fn quota(text: &str) -> Result<Option<u64>, String> {
+    match text {
+        "auto" => Ok(None),
+        size => ganglion_base::units::parse_size(size).map(Some).map_err(|error| error.to_string()),
     }
 }

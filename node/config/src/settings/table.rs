@@ -395,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 55] = [
+pub const SETTINGS: [Setting; 56] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -418,6 +418,7 @@ pub const SETTINGS: [Setting; 55] = [
     competition::RUNNER_PATHS,
     competition::SANDBOX_COMMAND,
     competition::HOST_LEADER,
+    competition::SUBMISSION_QUOTA,
     serving::CALL_TIME_LIMIT,
     serving::GATEWAY,
     serving::GATEWAY_QUEUE_TIME,

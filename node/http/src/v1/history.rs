@@ -75,7 +75,7 @@ pub(crate) async fn participant(
     .await
 }
 
-fn find<'a>(state: &'a Ledger, id: &str) -> Result<(Uid, &'a Participant), ApiError> {
+pub(super) fn find<'a>(state: &'a Ledger, id: &str) -> Result<(Uid, &'a Participant), ApiError> {
     let uid = match (id.parse(), id.parse::<Hotkey>()) {
         (_, Ok(hotkey)) => state.uid_of(&hotkey),
         (Ok(uid), _) => Some(Uid::new(uid)),

@@ -18,6 +18,7 @@ pub(super) mod parameters;
 pub(super) mod payouts;
 pub(super) mod peers;
 pub(super) mod proof;
+pub(super) mod records;
 pub(super) mod registration;
 pub(super) mod registry;
 pub(super) mod revisions;
@@ -26,7 +27,9 @@ pub(super) mod scores;
 pub(super) mod signers;
 pub(super) mod stages;
 pub(crate) mod status;
+pub(super) mod submissions;
 pub(super) mod tasks;
+pub(super) mod uploads;
 
 use std::sync::Arc;
 
@@ -44,6 +47,9 @@ fn changing() -> Routes {
         .routes(routes!(anchors::retry))
         .routes(routes!(forks::accuse))
         .routes(routes!(ops::submit))
+        .routes(routes!(submissions::fetch))
+        .routes(routes!(uploads::begin))
+        .routes(routes!(uploads::part))
 }
 
 fn reading() -> Routes {
@@ -81,6 +87,12 @@ fn reading() -> Routes {
         .routes(routes!(parameters::get))
         .routes(routes!(revisions::get))
         .routes(routes!(rounds::get))
+        .routes(routes!(records::get))
+        .routes(routes!(submissions::terms))
+        .routes(routes!(submissions::get))
+        .routes(routes!(submissions::reports))
+        .routes(routes!(submissions::index))
+        .routes(routes!(submissions::part))
         .routes(routes!(tasks::call))
         .routes(routes!(tasks::sample))
         .routes(routes!(openapi::get))

@@ -4,10 +4,11 @@ use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_types::{Hotkey, Role};
 
-/// Reserves connections for the committee and, in round format 2, for the participants that this node exchanges bundles with.
+/// Reserves connections for the committee and for the participants that this node exchanges bundles or submissions with.
 pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
-    if state.manifest().task.uses_bundles() {
+    let is_competition = state.hyperparameters().extensions.competition.is_some();
+    if is_competition || state.manifest().task.uses_bundles() {
         network.set_partners(transfer_partners(state, &network.local_hotkey()));
     }
 }

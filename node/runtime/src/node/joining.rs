@@ -74,7 +74,7 @@ impl Joining<'_> {
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);
         let (stop, stopped) = oneshot::channel::<()>();
-        let serving = listeners.serve(context, (http::Router::new(), None), async {
+        let serving = listeners.serve(context, (http::Router::new(), None, None), async {
             let _ = stopped.await;
         })?;
         let joiner = join::Joiner {

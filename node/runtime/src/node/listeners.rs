@@ -11,6 +11,7 @@ use ganglion_http as http;
 
 use super::{LOG, NodeError};
 use crate::calls::unusable;
+use crate::submissions::Submissions;
 
 /// The sockets stay open while one server ends and the next begins, so no client is refused.
 pub(super) struct Listeners {
@@ -64,7 +65,7 @@ impl Listeners {
     pub(super) fn serve(
         &self,
         mut context: http::Context,
-        (routes, gateway): (http::Router, Option<Gateway>),
+        (routes, gateway, submissions): (http::Router, Option<Gateway>, Option<Submissions>),
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
         let share = |socket: &TcpListener| {
@@ -78,6 +79,9 @@ impl Listeners {
             .with_explorer(self.publishing.clone(), explorer);
         if let Some(gateway) = gateway {
             server = server.with_gateway(gateway, self.gateway.as_ref().map(share).transpose()?);
+        }
+        if let Some(submissions) = submissions {
+            server = server.with_submissions(std::sync::Arc::new(submissions));
         }
         Ok(tokio::spawn(server.serve(share(&self.api)?, shutdown)))
     }

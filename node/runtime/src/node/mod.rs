@@ -241,7 +241,8 @@ async fn assemble(
     };
     let Some((state, connected)) = begun else { return Ok(None) };
     let view = View::new(me, state.clone());
-    let workers = parts::workers(&config, &manifest, &view)?;
+    let submissions = parts::submissions(&config, &view, &network);
+    let workers = parts::workers(&config, &manifest, &view)?.with_submissions(submissions);
     let (driver, mail) = Driver::channel();
     let (jobs_in, jobs) = mpsc::channel(jobs::JOBS_MAX);
     let library = SharedReader::new(store.reader().clone());
@@ -335,10 +336,10 @@ impl Assembly {
         let gateway = self.calls.gateway.clone();
         let beside = self.beside.start().into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let serving =
-            self.listeners.serve(self.context, (routes, Some(gateway.clone())), async {
-                let _ = stopped.await;
-            })?;
+        let parts = (routes, Some(gateway.clone()), workers.submissions().cloned());
+        let serving = self.listeners.serve(self.context, parts, async {
+            let _ = stopped.await;
+        })?;
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.records, server);
         let jobs =

@@ -32,6 +32,7 @@ use crate::calls::model_server::ModelServer;
 use crate::calls::{Calls, unusable};
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
+use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, server_options};
 
 /// Log target, which operators name in `log_level`.
@@ -42,6 +43,7 @@ pub(super) struct Beside {
     anchoring: Option<anchors::Task>,
     exchange: Option<Exchange>,
     observer: Option<RegistryWatcher>,
+    submissions: Option<Submissions>,
 }
 
 impl Beside {
@@ -49,7 +51,8 @@ impl Beside {
         let anchoring = self.anchoring.map(|task| tokio::spawn(task.run()));
         let exchange = self.exchange.map(|task| tokio::spawn(task.run()));
         let observer = self.observer.map(|task| tokio::spawn(task.run()));
-        [anchoring, exchange, observer].into_iter().flatten().collect()
+        let submissions = self.submissions.map(|task| tokio::spawn(task.follow_ledger()));
+        [anchoring, exchange, observer, submissions].into_iter().flatten().collect()
     }
 }
 
@@ -69,7 +72,7 @@ pub(super) fn beside(
     context.anchors = anchors;
     let observer = start_registry_watcher(config, manifest, hotkey, context);
     context.registry = observer.as_ref().map(RegistryWatcher::seen);
-    Beside { anchoring, exchange, observer }
+    Beside { anchoring, exchange, observer, submissions: server.workers.submissions().cloned() }
 }
 
 /// Everything the participant acts on.
@@ -182,6 +185,21 @@ pub(super) fn workers(
     let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
     workers.running().inspect(|worker| view.set_worker(worker));
     Ok(workers)
+}
+
+/// The store of submissions, in a competition.
+pub(super) fn submissions(
+    config: &Config,
+    view: &View,
+    network: &p2p::Handle,
+) -> Option<Submissions> {
+    view.state().hyperparameters().extensions.competition?;
+    let settings = config.competition();
+    let options = submissions::Options {
+        quota: settings.submission_quota,
+        host_leader: settings.host_leader,
+    };
+    Some(Submissions::open(&config.data_dir, options, view.clone(), network.clone()))
 }
 
 pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {

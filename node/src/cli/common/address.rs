@@ -16,6 +16,14 @@ pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {
     public(global, KeyKind::Hotkey, text).map(Hotkey::new)
 }
 
+/// A uid or a hotkey, as the API's routes take it.
+pub(crate) fn participant(global: &Global, text: &str) -> Result<String, Failure> {
+    match text::trim(text).parse::<u16>() {
+        Ok(uid) => Ok(uid.to_string()),
+        Err(_) => hotkey(global, text).map(|hotkey| hotkey.to_string()),
+    }
+}
+
 /// The coldkey that `text` means.
 pub(crate) fn coldkey(global: &Global, text: &str) -> Result<Coldkey, Failure> {
     public(global, KeyKind::Coldkey, text).map(Coldkey::new)

@@ -9,7 +9,20 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Try it", &["testnet", "new", "task", "chat"]),
     (
         "Mine and validate",
-        &["worker", "subnet", "init", "run", "register", "rounds", "serve", "rotate", "deregister"],
+        &[
+            "worker",
+            "subnet",
+            "init",
+            "run",
+            "register",
+            "submit",
+            "submission",
+            "record",
+            "rounds",
+            "serve",
+            "rotate",
+            "deregister",
+        ],
     ),
     (
         "Wallet",

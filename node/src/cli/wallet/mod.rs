@@ -14,6 +14,7 @@ pub(crate) mod membership;
 pub(crate) mod nonces;
 pub(crate) mod operation;
 pub(crate) mod receiver;
+pub(crate) mod record;
 pub(crate) mod register;
 pub(crate) mod retry;
 pub(crate) mod role;

@@ -163,6 +163,55 @@ fn work(global: &Global, args: &RegisterArgs, registration: Registration) -> Res
     tracker.close(&fate, &rendered(global, &text, &record))
 }
 
+/// The registration of a miner on behalf of another command, checked and not yet worked for.
+pub(crate) struct NewMiner(Draft);
+
+impl NewMiner {
+    pub(crate) fn check(
+        global: &Global,
+        sender: &Sender<'_>,
+        hotkey: Hotkey,
+        coldkey_name: &str,
+        confirm: ConfirmArgs,
+    ) -> Result<Self, Failure> {
+        let registration: Registration = sender.client.get("/v1/registration")?;
+        require_capacity(&registration)?;
+        let coldkey = coldkey(global, coldkey_name)?;
+        let receiver = Receiver::check(global, (&sender.client, sender.args), "coldkey", coldkey)?;
+        let draft = Draft { hotkey, coldkey, role: Role::Miner, seed_tail: None };
+        require_admissible(&sender.client, &registration, &draft, false)?;
+        output::note(&format!(
+            "{hotkey} is not registered; registering it as a miner first. Its rewards go to the coldkey {}.",
+            line(coldkey_name)
+        ));
+        if !receiver.is_local {
+            receiver.confirm(global, sender.args, confirm)?;
+        }
+        Ok(Self(draft))
+    }
+
+    /// Does the work and waits for the cut.
+    pub(crate) fn register(
+        self,
+        sender: &Sender<'_>,
+        pair: KeyPair,
+        threads: usize,
+    ) -> Result<(), Failure> {
+        let (draft, client) = (self.0, &sender.client);
+        let journal = sender.journal(draft.hotkey.as_bytes());
+        let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
+        let applied = applicant.apply(client.get("/v1/registration")?);
+        let registered = applied.and_then(|(tracker, fate)| tracker.close(&fate, ""));
+        // The registration of an interrupted earlier run may have come first.
+        match registered {
+            Err(_) if uid_of(client, &draft.hotkey.to_string()).is_ok_and(|uid| uid.is_some()) => {
+                Ok(())
+            }
+            registered => registered,
+        }
+    }
+}
+
 /// Everything but the work, asked before any of it is done.
 fn require_admissible(
     client: &Client,
@@ -327,7 +376,7 @@ fn bound_to(registration: &Registration) -> Result<(SubnetId, CutId), Failure> {
     })
 }
 
-fn progress_text(progress: Progress, difficulty: u64) -> String {
+pub(crate) fn progress_text(progress: Progress, difficulty: u64) -> String {
     let rate = progress.rate();
     // Shown with three digits.
     #[allow(clippy::cast_precision_loss, reason = "an estimate")]

@@ -1,7 +1,7 @@
 //! Makes a repeated command safe: it follows the operation of an earlier run that ended without
 //! knowing the outcome, and signs a new one only if that had no effect.
 
-use ganglion_types::Operation;
+use ganglion_types::{ExtensionOp, Operation};
 
 use super::decision::{Fate, Tracker};
 use super::journal::Journal;
@@ -66,6 +66,11 @@ fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
         (
             Operation::ReviseTaskParams { params: one, .. },
             Operation::ReviseTaskParams { params: other, .. },
+        ) => one == other,
+        // The draft has no proof of work yet.
+        (
+            Operation::Extension(ExtensionOp::Submit { commitment: one, .. }),
+            Operation::Extension(ExtensionOp::Submit { commitment: other, .. }),
         ) => one == other,
         _ => earlier == draft,
     }

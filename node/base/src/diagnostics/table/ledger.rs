@@ -31,6 +31,22 @@ area! { OPERATIONS "Operations"
          changed.";
     NONCES_TAKEN "nonces-taken" "The account has the maximum number of pending operations."
         "Try again after the next epoch, or replace a pending operation by giving its nonce with --nonce.";
+    NO_SUBMISSION "no-submission" "The miner has no submission, or the competition has no leader yet."
+        "Enter one with `ganglion submit PATH`, or name another miner; `ganglion metagraph` lists them.";
+    SUBMISSION_ARCHIVE "submission-archive" "The submission contains something that validators refuse."
+        "Use only regular files and directories with plain names; docs/spec/sandbox.md has the rules.";
+    SUBMISSION_FILES "submission-files" "The files of a submission cannot be read or written."
+        "Check the path, its permissions and the free disk space, then repeat the command.";
+    SUBMISSION_NODE "submission-node" "The hotkey is not that of the selected node, from which validators fetch."
+        "Run a node with that hotkey and select it with --node, or omit --hotkey.";
+    SUBMISSION_STORAGE "submission-storage" "The node cannot store the submission."
+        "Free space on the disk of the node's data directory, then repeat the command.";
+    SUBMISSION_UNFETCHED "submission-unfetched" "The submission left the queue before enough validators held it."
+        "Read their reasons with `ganglion submission status`.";
+    SUBMISSION_UNAVAILABLE "submission-unavailable" "No reachable node sends the submission."
+        "Try again later. Once a submission has lost or was replaced, only its miner's node keeps it.";
+    SUBMISSION_MISMATCH "submission-mismatch" "Downloaded bytes do not match the ledger's record; nothing was saved."
+        "Repeat the command, since the miner may have submitted again, or select another node with --api.";
     WORK_OVERTAKEN "work-overtaken" "The proof of work became stale before it was accepted."
         "Use more cores with --threads, or try again when fewer others are registering.";
 }

@@ -158,6 +158,22 @@ pub(super) const WORKER: Section = Section {
             "Bytes of task and answer bundles that this node served and fetched",
         )
         .by(&[words("direction", &["sent", "received"])]),
+        counter(
+            "ganglion_submission_bytes_total",
+            Unit::Bytes,
+            "Bytes of submissions that this node served to peers and fetched from them",
+        )
+        .by(&[words("direction", &["sent", "received"])]),
+        gauge(
+            "ganglion_submission_disk_bytes",
+            Unit::Bytes,
+            "Size of the submissions in the data directory, packed and unpacked",
+        ),
+        gauge(
+            "ganglion_submissions_missing",
+            Unit::Of("submissions"),
+            "Submissions that this node should hold and does not hold completely",
+        ),
     ],
 };
 

@@ -1,0 +1,243 @@
+//! Types of the routes for submissions, uploads and records.
+//!
+//! Fields that end in `_ppm` are millionths. Reports and record values are untrusted text.
+
+#[cfg(feature = "consensus")]
+use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+#[cfg(feature = "consensus")]
+use ganglion_types::Uid;
+use ganglion_types::{Digest, Hotkey, Rao};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::types::Amount;
+
+/// `GET /v1/submissions`: what a new submission must meet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SubmissionTerms {
+    /// The last certified epoch.
+    pub epoch: u64,
+    /// The largest packed submission.
+    pub max_bytes: u64,
+    /// Expected hashes of the proof of work in the next cut.
+    pub difficulty: u64,
+    /// Submissions that are queued or on trial.
+    pub queued: u64,
+}
+
+/// `GET /v1/submissions/{participant}`: a miner's latest submission, as the ledger has it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SubmissionDetail {
+    /// The last certified epoch.
+    pub epoch: u64,
+    /// The miner's uid.
+    pub uid: u16,
+    /// Its hotkey.
+    pub hotkey: String,
+    /// The hotkey that the commitment is bound to. It differs after a rotation.
+    pub author: String,
+    /// Names the content.
+    pub commitment: String,
+    /// Bytes of the packed submission.
+    pub size: u64,
+    /// The epoch of its record.
+    pub submitted_at: u64,
+    /// `queued`, `on_trial`, `leading`, `replaced` or `lost`.
+    pub status: String,
+    /// Its place in the queue, from 1, which includes the trials; null once it is decided.
+    pub place: Option<u64>,
+    /// The first epoch of its trial; while it is queued, the earliest one, once that is scheduled.
+    pub starts: Option<u64>,
+    /// While it is queued, the most epochs until its trial if every epoch counts and the leader stays.
+    pub longest_wait_epochs: Option<u64>,
+    /// Counted epochs of its trial.
+    pub epochs: u16,
+    /// Counted epochs that decide a trial.
+    pub hold: u16,
+    /// Its lead over the leader so far, or at the verdict.
+    pub lead_ppm: i32,
+    /// The lead that a challenger must exceed now; 0 without a leader.
+    pub margin_ppm: u32,
+    /// The epoch in which it won or lost.
+    pub decided_at: Option<u64>,
+}
+
+/// How much of a submission the asked node holds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Holding {
+    /// Names the content.
+    pub commitment: String,
+    /// Bytes of the packed submission.
+    pub size: u64,
+    /// Verified bytes, from the start.
+    pub held_bytes: u64,
+    /// Why fetching or unpacking fails.
+    pub problem: Option<String>,
+}
+
+impl Holding {
+    /// From its values.
+    #[must_use]
+    pub fn new(commitment: &Digest, size: u64, held_bytes: u64, problem: Option<String>) -> Self {
+        Self { commitment: commitment.to_hex(), size, held_bytes, problem }
+    }
+}
+
+/// `GET /v1/submissions/{participant}/reports`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SubmissionReports {
+    /// The submission.
+    pub submission: SubmissionDetail,
+    /// What the asked node holds of it.
+    pub local: Holding,
+    /// The stake of the committee.
+    pub total_stake_rao: Amount,
+    /// The stake of the members that say that they hold all of it.
+    pub holding_stake_rao: Amount,
+    /// Each member of the committee, by uid.
+    pub validators: Vec<ValidatorReport>,
+}
+
+impl SubmissionReports {
+    /// Adds up the stake.
+    #[must_use]
+    pub fn new(submission: SubmissionDetail, local: Holding, all: Vec<ValidatorReport>) -> Self {
+        let stake = |held: u64| {
+            Amount(all.iter().filter(|one| one.held_bytes >= held).map(|one| one.stake_rao.0).sum())
+        };
+        let (total_stake_rao, holding_stake_rao) = (stake(0), stake(submission.size));
+        Self { submission, local, total_stake_rao, holding_stake_rao, validators: all }
+    }
+}
+
+/// What one validator says of a submission. It is not signed, and may be false.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ValidatorReport {
+    /// The validator's uid.
+    pub uid: u16,
+    /// Its hotkey.
+    pub hotkey: String,
+    /// Its stake.
+    pub stake_rao: Amount,
+    /// Why it sent no report. The fields below are then empty.
+    pub error: Option<String>,
+    /// Verified bytes that it holds. It deletes a submission that has lost or was replaced.
+    pub held_bytes: u64,
+    /// Why fetching or unpacking fails.
+    pub transfer_problem: Option<String>,
+    /// Rounds in which it evaluated the submission, and whose weights are revealed.
+    pub rounds: u32,
+    /// The epoch of the last of them.
+    pub last_epoch: Option<u64>,
+    /// The submission's mean score in those rounds.
+    pub score_ppm: Option<i64>,
+    /// The leader's mean score in those that had one.
+    pub leader_score_ppm: Option<i64>,
+    /// The last problem in an evaluation.
+    pub problem: Option<String>,
+    /// Its epoch.
+    pub problem_epoch: Option<u64>,
+}
+
+impl ValidatorReport {
+    /// An empty report of this validator.
+    #[must_use]
+    pub fn new(uid: u16, hotkey: &Hotkey, stake: Rao) -> Self {
+        Self {
+            uid,
+            hotkey: hotkey.to_string(),
+            stake_rao: Amount(stake.get()),
+            error: None,
+            held_bytes: 0,
+            transfer_problem: None,
+            rounds: 0,
+            last_epoch: None,
+            score_ppm: None,
+            leader_score_ppm: None,
+            problem: None,
+            problem_epoch: None,
+        }
+    }
+}
+
+/// `GET /v1/records`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Records {
+    /// The last certified epoch.
+    pub epoch: u64,
+    /// Records that one participant may have; 0 if the subnet has none.
+    pub per_uid: u16,
+    /// By uid, then by name.
+    pub records: Vec<RecordRow>,
+    /// The value of `from` for the next page; null on the last.
+    pub next: Option<u16>,
+}
+
+/// A value that a participant has published.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RecordRow {
+    /// The participant's uid.
+    pub uid: u16,
+    /// Its hotkey.
+    pub hotkey: String,
+    /// The name of the record.
+    pub name: String,
+    /// The value; null if it is not UTF-8.
+    pub value: Option<String>,
+    /// The value in hexadecimal.
+    pub value_hex: String,
+    /// The epoch in which it was set.
+    pub epoch: u64,
+}
+
+#[cfg(feature = "consensus")]
+impl SubmissionTerms {
+    /// `None` outside a competition.
+    #[must_use]
+    pub fn of(state: &State) -> Option<Self> {
+        Some(Self {
+            epoch: state.epoch().get(),
+            max_bytes: state.hyperparameters().extensions.competition?.max_bytes,
+            difficulty: state.submission_difficulty()?,
+            queued: state.queue().len() as u64,
+        })
+    }
+}
+
+#[cfg(feature = "consensus")]
+impl SubmissionDetail {
+    /// Describes `row`, the submission of `uid`.
+    #[must_use]
+    pub fn of(state: &State, uid: Uid, row: &Submission) -> Self {
+        let rules = state.hyperparameters().extensions;
+        let hold = rules.payout.map_or(0, |payout| payout.hold);
+        let ahead = state.queue().iter().position(|other| *other == uid).map(|at| at as u64);
+        let waiting = ahead.filter(|_| row.status == SubmissionStatus::Queued);
+        let wait = rules.competition.zip(waiting);
+        Self {
+            epoch: state.epoch().get(),
+            uid: uid.get(),
+            hotkey: state.participant(uid).map_or(row.author, |miner| miner.hotkey).to_string(),
+            author: row.author.to_string(),
+            commitment: row.commitment.to_hex(),
+            size: row.size,
+            submitted_at: row.submitted_at.get(),
+            status: row.status.name().into(),
+            place: ahead.map(|ahead| ahead + 1),
+            starts: row.starts.map(|epoch| epoch.get()),
+            longest_wait_epochs: wait.map(|(rules, ahead)| rules.longest_wait(hold, ahead, 0)),
+            epochs: row.epochs,
+            hold,
+            lead_ppm: row.lead,
+            margin_ppm: state.margin(),
+            decided_at: row.decided_at.map(|epoch| epoch.get()),
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! What the routes for a competition's submissions need from the node.
+
+use futures::future::BoxFuture;
+use ganglion_api::submissions::{Holding, ValidatorReport};
+use ganglion_consensus::ledger::Submission;
+use ganglion_types::Digest;
+use ganglion_types::submission::SubmissionIndex;
+
+/// Why an upload was refused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum UploadError {
+    /// No upload with this commitment has begun.
+    Unknown,
+    /// The part does not match the index, or is not the next one.
+    Part(String),
+    /// The node cannot store it.
+    Disk(String),
+}
+
+/// Holds the bytes of submissions. Each `row` is one of the certified state.
+pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
+    /// Begins or resumes the upload of a submission by this node's hotkey.
+    fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>>;
+
+    /// Stores the next part of an upload.
+    fn upload_part(
+        &self,
+        commitment: Digest,
+        number: u32,
+        bytes: Vec<u8>,
+    ) -> BoxFuture<'_, Result<Holding, UploadError>>;
+
+    /// How much this node holds.
+    fn holding(&self, row: &Submission) -> Holding;
+
+    /// Makes this node fetch a submission and keep it for a while.
+    fn demand(&self, row: &Submission);
+
+    /// The encoded index, if this node holds it.
+    fn index(&self, row: &Submission) -> Option<Vec<u8>>;
+
+    /// A verified part, if this node holds it.
+    fn part<'a>(&'a self, row: &'a Submission, number: u32) -> BoxFuture<'a, Option<Vec<u8>>>;
+
+    /// Asks each member of the committee for its report.
+    fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>>;
+}

@@ -1,0 +1,140 @@
+//! `/v1/submissions`: a competition's submissions, their bytes, and validators' reports on them.
+
+use axum::Json;
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use axum::http::header;
+use axum::response::IntoResponse;
+use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
+use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible, State as Ledger, Submission};
+
+use super::history::find;
+use crate::{ApiError, App, Shared, SubmissionStore};
+
+pub(super) const BINARY: &str = "application/octet-stream";
+
+type Participant = Result<Path<String>, PathRejection>;
+
+fn no_competition() -> ApiError {
+    ApiError::against(&Inadmissible::Extension(ExtensionRefusal::NoCompetition))
+}
+
+pub(super) fn terms_of(state: &Ledger) -> Result<SubmissionTerms, ApiError> {
+    SubmissionTerms::of(state).ok_or_else(no_competition)
+}
+
+pub(super) fn store(app: &App) -> Result<&dyn SubmissionStore, ApiError> {
+    terms_of(&app.context.view.state())?;
+    app.submission_store
+        .as_deref()
+        .ok_or_else(|| ApiError::busy("the node is still joining the subnet"))
+}
+
+fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiError> {
+    let state = app.context.view.state();
+    terms_of(&state)?;
+    let uid = match id {
+        "leader" => {
+            state.leader_uid().ok_or_else(|| ApiError::not_found("there is no leader yet"))?
+        }
+        _ => find(&state, id)?.0,
+    };
+    let row = state.submissions().get(&uid);
+    let row = row.ok_or_else(|| ApiError::not_found(format!("uid {uid} has no submission")))?;
+    Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
+}
+
+fn binary(bytes: Option<Vec<u8>>) -> Result<impl IntoResponse, ApiError> {
+    let absent = || ApiError::not_found("this node does not hold that part of the submission");
+    Ok(([(header::CONTENT_TYPE, BINARY)], bytes.ok_or_else(absent)?))
+}
+
+/// The size limit and the proof of work that a new submission must meet.
+#[utoipa::path(
+    get, path = "/submissions", operation_id = "submission_terms", tag = "competition",
+    responses((status = 200, description = "The terms for the next cut.", body = SubmissionTerms))
+)]
+pub(crate) async fn terms(State(app): Shared) -> Result<Json<SubmissionTerms>, ApiError> {
+    terms_of(&app.context.view.state()).map(Json)
+}
+
+/// A miner's latest submission, with its place in the queue or its verdict.
+#[utoipa::path(
+    get, path = "/submissions/{participant}", operation_id = "submission", tag = "competition",
+    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    responses((status = 200, description = "The submission.", body = SubmissionDetail))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    id: Participant,
+) -> Result<Json<SubmissionDetail>, ApiError> {
+    Ok(Json(row_of(&app, &id?.0)?.0))
+}
+
+/// Asks each validator how much of a submission it holds, and how it scored.
+#[utoipa::path(
+    get, path = "/submissions/{participant}/reports", operation_id = "submission_reports",
+    tag = "competition",
+    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    responses((status = 200, description = "The reports.", body = SubmissionReports))
+)]
+pub(crate) async fn reports(
+    State(app): Shared,
+    id: Participant,
+) -> Result<Json<SubmissionReports>, ApiError> {
+    let ((detail, row), store) = (row_of(&app, &id?.0)?, store(&app)?);
+    let validators = store.reports(&row).await;
+    Ok(Json(SubmissionReports::new(detail, store.holding(&row), validators)))
+}
+
+/// Makes this node fetch a submission and keep it for ten minutes. Repeat it to see the progress.
+#[utoipa::path(
+    post, path = "/submissions/{participant}/fetch", operation_id = "fetch_submission",
+    tag = "competition", security(("token" = [])),
+    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    responses((status = 200, description = "How much the node holds.", body = Holding))
+)]
+pub(crate) async fn fetch(State(app): Shared, id: Participant) -> Result<Json<Holding>, ApiError> {
+    let ((_, row), store) = (row_of(&app, &id?.0)?, store(&app)?);
+    store.demand(&row);
+    Ok(Json(store.holding(&row)))
+}
+
+/// The index of a submission that this node holds: its size and the hashes of its parts.
+#[utoipa::path(
+    get, path = "/submissions/{participant}/index", operation_id = "submission_index",
+    tag = "competition",
+    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    responses((
+        status = 200, description = "See docs/spec/submissions.md.",
+        body = String, content_type = "application/octet-stream"
+    ))
+)]
+pub(crate) async fn index(
+    State(app): Shared,
+    id: Participant,
+) -> Result<impl IntoResponse, ApiError> {
+    binary(store(&app)?.index(&row_of(&app, &id?.0)?.1))
+}
+
+/// One part of a submission that this node holds. In order, the parts form a tar archive.
+#[utoipa::path(
+    get, path = "/submissions/{participant}/parts/{part}", operation_id = "submission_part",
+    tag = "competition",
+    params(
+        ("participant" = String, Path, description = "A uid, a hotkey or `leader`."),
+        ("part" = u32, Path, description = "The part's number, from 0.")
+    ),
+    responses((
+        status = 200, description = "At most 512 KiB.",
+        body = String, content_type = "application/octet-stream"
+    ))
+)]
+pub(crate) async fn part(
+    State(app): Shared,
+    path: Result<Path<(String, u32)>, PathRejection>,
+) -> Result<impl IntoResponse, ApiError> {
+    let Path((id, number)) = path?;
+    let (_, row) = row_of(&app, &id)?;
+    binary(store(&app)?.part(&row, number).await)
+}

@@ -1,0 +1,91 @@
+//! Gives the HTTP server access to submissions: uploads, downloads and reports.
+
+use futures::future::BoxFuture;
+use ganglion_api::submissions::{Holding, ValidatorReport};
+use ganglion_consensus::ledger::Submission;
+use ganglion_http::{SubmissionStore, UploadError};
+use ganglion_types::Digest;
+use ganglion_types::submission::{SubmissionIndex, commitment};
+use tokio::time::Instant;
+
+use super::entry::{AppendError, Entry, require_space};
+use super::{Submissions, blocking, lock, reports};
+
+fn holding(entry: &Entry) -> Holding {
+    Holding::new(&entry.commitment, entry.index.size(), entry.held(), None)
+}
+
+impl Submissions {
+    /// The recorded submission of this node. After a rotation its author is the former hotkey.
+    fn own_row(&self) -> Option<Submission> {
+        let state = self.0.view.state();
+        state.submissions().get(&state.uid_of(&self.0.me)?).cloned()
+    }
+}
+
+impl SubmissionStore for Submissions {
+    fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
+        let this = self.clone();
+        Box::pin(blocking(move || {
+            let is_current =
+                |row: &Submission| row.status.is_pending() || row.status.is_evaluated();
+            let recorded = this.own_row().filter(is_current);
+            let recorded =
+                recorded.filter(|row| index.matches(&row.author, &row.commitment, row.size));
+            let name = recorded
+                .map_or_else(|| commitment(&this.0.me, &index.digest()), |row| row.commitment);
+            let disk = |error| UploadError::Disk(AppendError::Disk(error).to_string());
+            let entry = this.0.store.insert(name, index).map_err(disk)?;
+            if !entry.is_complete() {
+                require_space(this.0.store.dir(), entry.index.size() - entry.held())
+                    .map_err(disk)?;
+            }
+            Ok(holding(&entry))
+        }))
+    }
+
+    fn upload_part(
+        &self,
+        commitment: Digest,
+        number: u32,
+        bytes: Vec<u8>,
+    ) -> BoxFuture<'_, Result<Holding, UploadError>> {
+        let this = self.clone();
+        Box::pin(blocking(move || {
+            let entry = this.0.store.get(&commitment).ok_or(UploadError::Unknown)?;
+            entry.verify();
+            entry.append(number, &bytes).map_err(|error| match error {
+                AppendError::Disk(_) => UploadError::Disk(error.to_string()),
+                error => UploadError::Part(error.to_string()),
+            })?;
+            Ok(holding(&entry))
+        }))
+    }
+
+    fn holding(&self, row: &Submission) -> Holding {
+        let problem = self.0.reports.transfer_problem(row);
+        Holding::new(&row.commitment, row.size, self.0.store.held(row), problem)
+    }
+
+    fn demand(&self, row: &Submission) {
+        if lock(&self.0.demands).insert(reports::key(row), Instant::now()).is_none() {
+            self.0.wake.notify_one();
+        }
+    }
+
+    fn index(&self, row: &Submission) -> Option<Vec<u8>> {
+        Self::index(self, row)
+    }
+
+    fn part<'a>(&'a self, row: &'a Submission, number: u32) -> BoxFuture<'a, Option<Vec<u8>>> {
+        // A download that is under way keeps what was fetched for it.
+        if let Some(asked) = lock(&self.0.demands).get_mut(&reports::key(row)) {
+            *asked = Instant::now();
+        }
+        Box::pin(Self::part(self, row, number))
+    }
+
+    fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>> {
+        Box::pin(self.validator_reports(row))
+    }
+}

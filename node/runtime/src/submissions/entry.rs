@@ -1,0 +1,280 @@
+//! One submission on disk: its index, and as much of its archive as has arrived, from the start.
+//!
+//! Every part is verified when it is written and whenever it is read. Methods that touch the disk
+//! block.
+
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use ganglion_base::files::{self, Access};
+use ganglion_base::units::{now_ms, show_bytes};
+use ganglion_consensus::ledger::Submission;
+use ganglion_sandbox::archive;
+use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex, commitment};
+use ganglion_types::{Digest, Hotkey};
+
+use super::{LOG, Unavailable, lock};
+
+const INDEX: &str = "index";
+const ARCHIVE: &str = "archive.tar";
+/// Free disk space that is left to the ledger's store.
+pub(super) const RESERVE_BYTES: u64 = 1 << 30;
+/// Parts between two syncs. One sync of a whole archive would hold up those of the agreement log.
+const SYNC_PARTS: u32 = 16;
+
+/// Why a part was not stored.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum AppendError {
+    #[error("part {0} does not match the index")]
+    Mismatch(u32),
+    #[error("part {0} is not the next one")]
+    OutOfOrder(u32),
+    #[error("cannot store the submission: {0}")]
+    Disk(#[from] io::Error),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    /// Found at startup and not verified yet.
+    Found,
+    Verified,
+    Removed,
+}
+
+#[derive(Debug)]
+pub(super) struct Entry {
+    dir: PathBuf,
+    pub(super) commitment: Digest,
+    pub(super) index: SubmissionIndex,
+    content: Digest,
+    /// Verified bytes. Changed only while `stage` is locked.
+    held: AtomicU64,
+    /// When its index was last stored, in unix milliseconds.
+    stored_at_ms: AtomicU64,
+    stage: Mutex<Stage>,
+    /// The unpacked files, or what is wrong with the archive.
+    unpacked: Mutex<Option<Result<Arc<Unpacked>, String>>>,
+}
+
+/// The files of a submission. They are deleted when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Unpacked(PathBuf);
+
+impl Unpacked {
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+}
+
+impl Drop for Unpacked {
+    fn drop(&mut self) {
+        let dir = std::mem::take(&mut self.0);
+        // What is left over is deleted at the next start.
+        let remove = move || drop(fs::remove_dir_all(dir));
+        match tokio::runtime::Handle::try_current() {
+            Ok(runtime) => drop(runtime.spawn_blocking(remove)),
+            Err(_) => remove(),
+        }
+    }
+}
+
+impl Entry {
+    pub(super) fn new(dir: PathBuf, commitment: Digest, index: SubmissionIndex) -> Self {
+        Self {
+            dir,
+            commitment,
+            content: index.digest(),
+            index,
+            held: AtomicU64::new(0),
+            stored_at_ms: AtomicU64::new(0),
+            stage: Mutex::new(Stage::Found),
+            unpacked: Mutex::new(None),
+        }
+    }
+
+    /// What an earlier run left in `dir`, which is named by the commitment.
+    pub(super) fn load(dir: &Path) -> Option<Self> {
+        let commitment = Digest::from_hex(dir.file_name()?.to_str()?)?;
+        let bytes = files::read_bytes(&dir.join(INDEX), INDEX_BYTES_MAX as u64).ok()?;
+        let entry = Self::new(dir.into(), commitment, SubmissionIndex::from_bytes(&bytes).ok()?);
+        let modified = fs::metadata(dir.join(INDEX)).and_then(|file| file.modified()).ok()?;
+        let at = modified.duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+        entry.stored_at_ms.store(at.as_millis() as u64, Ordering::Relaxed);
+        Some(entry)
+    }
+
+    pub(super) fn store_index(&self) -> io::Result<()> {
+        fs::create_dir_all(&self.dir)?;
+        files::write_atomic(&self.dir.join(INDEX), &self.index.to_bytes(), Access::Shared, true)
+            .map_err(io::Error::other)?;
+        self.stored_at_ms.store(now_ms(), Ordering::Relaxed);
+        Ok(())
+    }
+
+    pub(super) fn stored_at_ms(&self) -> u64 {
+        self.stored_at_ms.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn is_by(&self, author: &Hotkey) -> bool {
+        commitment(author, &self.content) == self.commitment
+    }
+
+    /// Whether these are the bytes of `row`. A rival's row with the same commitment has none.
+    pub(super) fn matches(&self, row: &Submission) -> bool {
+        self.commitment == row.commitment
+            && self.index.size() == row.size
+            && self.is_by(&row.author)
+    }
+
+    /// Verified bytes; 0 until [`Self::verify`] has run.
+    pub(super) fn held(&self) -> u64 {
+        self.held.load(Ordering::Acquire)
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.held() == self.index.size()
+    }
+
+    pub(super) fn bytes_on_disk(&self) -> u64 {
+        fs::metadata(self.dir.join(ARCHIVE)).map_or(0, |file| file.len())
+    }
+
+    /// Finds out how much of the file is intact. Only the first call reads it.
+    pub(super) fn verify(&self) {
+        let mut stage = lock(&self.stage);
+        if *stage == Stage::Found {
+            let intact =
+                (0..self.index.parts()).map_while(|number| self.read_verified(number).ok());
+            self.held.store(intact.map(|part| part.len() as u64).sum(), Ordering::Release);
+            *stage = Stage::Verified;
+        }
+    }
+
+    fn read_verified(&self, number: u32) -> io::Result<Vec<u8>> {
+        let part = self.index.part(number).ok_or(io::ErrorKind::InvalidInput)?;
+        let mut bytes = vec![0; (part.end - part.start) as usize];
+        File::open(self.dir.join(ARCHIVE))?.read_exact_at(&mut bytes, part.start)?;
+        let damaged = || io::Error::new(io::ErrorKind::InvalidData, "a stored part is damaged");
+        self.index.verifies(number, &bytes).then_some(bytes).ok_or_else(damaged)
+    }
+
+    /// A part, if it is held. A damaged one no longer counts as held, and neither do those after it.
+    pub(super) fn read(&self, number: u32) -> io::Result<Option<Vec<u8>>> {
+        use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
+        let Some(part) = self.index.part(number).filter(|part| part.end <= self.held()) else {
+            return Ok(None);
+        };
+        self.read_verified(number).map(Some).inspect_err(|error| {
+            let stage = lock(&self.stage);
+            if *stage != Stage::Removed
+                && matches!(error.kind(), InvalidData | NotFound | UnexpectedEof)
+            {
+                tracing::warn!(target: LOG, commitment = %self.commitment, %error, "a stored submission is damaged");
+                let intact = if error.kind() == NotFound { 0 } else { part.start };
+                self.held.fetch_min(intact, Ordering::Release);
+            }
+        })
+    }
+
+    /// Stores the next part. One that is held already changes nothing.
+    pub(super) fn append(&self, number: u32, bytes: &[u8]) -> Result<(), AppendError> {
+        let part = self.index.part(number).filter(|_| self.index.verifies(number, bytes));
+        let part = part.ok_or(AppendError::Mismatch(number))?;
+        let stage = lock(&self.stage);
+        if *stage != Stage::Verified || part.start > self.held() {
+            return Err(AppendError::OutOfOrder(number));
+        }
+        if part.start < self.held() {
+            return Ok(());
+        }
+        if !self.dir.join(INDEX).exists() {
+            self.store_index()?;
+        }
+        require_space(&self.dir, bytes.len() as u64)?;
+        let path = self.dir.join(ARCHIVE);
+        let file = File::options().write(true).create(true).truncate(false).open(path)?;
+        file.write_all_at(bytes, part.start)?;
+        // The author goes offline once this node says that it holds everything.
+        let is_last = part.end == self.index.size();
+        if is_last || (number + 1).is_multiple_of(SYNC_PARTS) {
+            file.sync_data()?;
+        }
+        if is_last {
+            File::open(&self.dir)?.sync_all()?;
+        }
+        self.held.store(part.end, Ordering::Release);
+        Ok(())
+    }
+
+    /// The unpacked files of a complete archive. Unless they exist, they are put into `dir`.
+    pub(super) fn unpack(&self, dir: PathBuf) -> Result<Arc<Unpacked>, Unavailable> {
+        let mut known = lock(&self.unpacked);
+        known.take_if(|known| known.as_ref().is_ok_and(|files| !files.path().is_dir()));
+        if let Some(known) = &*known {
+            return known.clone().map_err(Unavailable::Invalid);
+        }
+        let size = self.index.size();
+        require_space(&self.dir, size).map_err(|error| {
+            Unavailable::Machine(format!("cannot unpack the submission: {error}"))
+        })?;
+        let parts = Parts { entry: self, next: 0, current: io::Cursor::default() };
+        let unpacked = match archive::unpack(parts, &dir, size) {
+            Ok(()) => Ok(Arc::new(Unpacked(dir))),
+            Err(error) if error.is_machine_fault() => {
+                return Err(Unavailable::Machine(error.to_string()));
+            }
+            Err(error) => Err(error.to_string()),
+        };
+        known.insert(unpacked).clone().map_err(Unavailable::Invalid)
+    }
+
+    /// Whether unpacking has come to a result. Does not block.
+    pub(super) fn is_unpacked(&self) -> bool {
+        self.unpacked.try_lock().is_ok_and(|known| known.is_some())
+    }
+
+    /// Lets the unpacked files go once nobody uses them. Does not block.
+    pub(super) fn release_unpacked(&self) {
+        if let Ok(mut known) = self.unpacked.try_lock() {
+            *known = None;
+        }
+    }
+
+    pub(super) fn remove(&self) -> io::Result<()> {
+        let mut stage = lock(&self.stage);
+        *stage = Stage::Removed;
+        self.held.store(0, Ordering::Release);
+        fs::remove_dir_all(&self.dir)
+    }
+}
+
+pub(super) fn require_space(dir: &Path, bytes: u64) -> io::Result<()> {
+    if fs4::available_space(dir)? >= bytes.saturating_add(RESERVE_BYTES) {
+        return Ok(());
+    }
+    let reserve = show_bytes(RESERVE_BYTES);
+    let message = format!("less than {reserve} of the data directory's disk would stay free");
+    Err(io::Error::new(io::ErrorKind::StorageFull, message))
+}
+
+/// Reads the archive through [`Entry::read`], so that a damaged disk is never blamed on the author.
+struct Parts<'a> {
+    entry: &'a Entry,
+    next: u32,
+    current: io::Cursor<Vec<u8>>,
+}
+
+impl Read for Parts<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let is_drained = self.current.position() == self.current.get_ref().len() as u64;
+        if is_drained && self.next < self.entry.index.parts() {
+            let part = self.entry.read(self.next)?.ok_or(io::ErrorKind::NotFound)?;
+            (self.current, self.next) = (io::Cursor::new(part), self.next + 1);
+        }
+        self.current.read(buffer)
+    }
+}

@@ -1,0 +1,276 @@
+//! Fetches one submission from its miner or from validators, whichever is faster.
+//!
+//! A *run* asks one peer for a few consecutive parts. Most runs go to the fastest peer so far; the
+//! others try the miner and the validators in turn. Each submission has its own task, so a peer
+//! that withholds, stalls or lies holds up only the runs that ask it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, future, stream};
+use ganglion_consensus::ledger::Submission;
+use ganglion_p2p::RequestError;
+use ganglion_types::Hotkey;
+use ganglion_types::proto::{submission_request::Wanted, submission_response::Content};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::entry::{AppendError, Entry};
+use super::{Submissions, blocking};
+
+/// Parts in one run, and the time after which it asks for no more.
+const RUN_PARTS: usize = 16;
+const RUN_TIME: Duration = Duration::from_secs(2);
+/// One of so many runs tries another peer than the fastest.
+const EXPLORE_EVERY: u32 = 4;
+/// Parts in flight to a proven peer; a peer accepts no more.
+const WINDOW: usize = 4;
+const REQUEST_TIME: Duration = Duration::from_secs(10);
+/// Runs at once for submissions that are far from their trial. A run gives up its turn after
+/// [`RUN_TIME`] and goes on beside the others.
+const TURNS: usize = 4;
+/// Of these, runs that follow a timeout. If this node's own link is the cause, fewer requests get
+/// through where many do not; if a peer is, it holds up only its like.
+const SLOW_TURNS: usize = 2;
+/// Pause after a run without progress. It doubles up to the maximum.
+const PAUSE_MIN: Duration = Duration::from_millis(25);
+const URGENT_PAUSE_MAX: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// The turns that all fetches share.
+#[derive(Debug)]
+pub(super) struct Turns {
+    all: Semaphore,
+    slow: Semaphore,
+}
+
+impl Turns {
+    pub(super) const fn new() -> Self {
+        Self { all: Semaphore::const_new(TURNS), slow: Semaphore::const_new(SLOW_TURNS) }
+    }
+}
+
+/// Why a run ended early.
+#[derive(Debug, thiserror::Error)]
+enum Miss {
+    #[error("it does not have the bytes that the ledger records")]
+    NotHeld,
+    #[error("it sent bytes that do not match the ledger's record")]
+    Mismatch,
+    #[error(transparent)]
+    Request(#[from] RequestError),
+    #[error("{0}")]
+    Disk(String),
+}
+
+/// Chooses the peer of each run.
+#[derive(Debug)]
+struct Sources {
+    miner: Hotkey,
+    /// The fastest peer that has more than this node, and its time per part.
+    best: Option<(Hotkey, Duration)>,
+    runs: u32,
+    tries: usize,
+    /// Random, so that validators do not all ask the same one first.
+    offset: usize,
+}
+
+/// Whom a run asks, and how.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Choice {
+    peer: Hotkey,
+    window: usize,
+    limit: Duration,
+}
+
+impl Sources {
+    fn choose(&mut self, validators: &[Hotkey]) -> Choice {
+        self.runs += 1;
+        let exploit = !self.runs.is_multiple_of(EXPLORE_EVERY);
+        let best = self.best.map(|(peer, _)| peer);
+        let other = (self.best.is_none() || !exploit)
+            .then(|| (0..2).map(|_| self.next_try(validators)).find(|peer| Some(*peer) != best))
+            .flatten();
+        match (self.best, other) {
+            (Some((peer, cost)), None) => {
+                let window = if cost < RUN_TIME / 2 { WINDOW } else { 1 };
+                Choice { peer, window, limit: REQUEST_TIME }
+            }
+            // A peer that is much slower than the best is not worth the wait.
+            (Some((_, cost)), Some(peer)) => {
+                Choice { peer, window: 2, limit: (cost * 4).clamp(RUN_TIME / 2, REQUEST_TIME) }
+            }
+            (None, peer) => {
+                Choice { peer: peer.unwrap_or(self.miner), window: 2, limit: REQUEST_TIME }
+            }
+        }
+    }
+
+    /// The miner and the next validator, alternately.
+    fn next_try(&mut self, validators: &[Hotkey]) -> Hotkey {
+        self.tries += 1;
+        if self.tries % 2 == 1 || validators.is_empty() {
+            return self.miner;
+        }
+        validators[(self.offset + self.tries / 2) % validators.len()]
+    }
+
+    /// `cost` is the time per part of a run that ended well.
+    fn note(&mut self, peer: Hotkey, cost: Option<Duration>) {
+        self.best = match (self.best, cost) {
+            (Some((best, _)), cost) if best == peer => cost.map(|cost| (peer, cost)),
+            (Some((_, least)), Some(cost)) if cost < least => Some((peer, cost)),
+            (None, Some(cost)) => Some((peer, cost)),
+            (best, _) => best,
+        };
+    }
+}
+
+impl Submissions {
+    /// Returns once this node holds all of `row`. An urgent fetch never waits for a turn.
+    pub(super) async fn fetch(&self, row: &Submission, miner: Hotkey, is_urgent: bool) {
+        let offset = fastrand::usize(..1 << 16);
+        let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset };
+        let pause_max = if is_urgent { URGENT_PAUSE_MAX } else { PAUSE_MAX };
+        let (mut pause, mut is_slow) = (PAUSE_MIN, false);
+        while self.0.store.held(row) < row.size {
+            let choice = sources.choose(&self.other_validators());
+            let before = self.0.store.held(row);
+            let ended = match is_urgent {
+                true => self.run(row, choice).await,
+                false => self.run_in_turn(row, choice, is_slow).await,
+            };
+            sources.note(choice.peer, ended.as_ref().ok().copied());
+            if self.0.store.held(row) > before {
+                (pause, is_slow) = (PAUSE_MIN, false);
+                self.0.reports.set_transfer_problem(row, None);
+                self.set_machine_problem(row, None);
+            } else if let (Err(miss), None) = (ended, sources.best) {
+                is_slow = matches!(miss, Miss::Request(RequestError::TimedOut));
+                self.note_miss(row, &miss, choice.peer == miner);
+                sleep(pause).await;
+                pause = (pause * 2).min(pause_max);
+            }
+        }
+    }
+
+    fn other_validators(&self) -> Vec<Hotkey> {
+        let committee = self.0.view.state().committee().into_iter().map(|member| member.hotkey);
+        committee.filter(|hotkey| *hotkey != self.0.me).collect()
+    }
+
+    fn note_miss(&self, row: &Submission, miss: &Miss, is_miner: bool) {
+        match miss {
+            Miss::Disk(problem) => self.set_machine_problem(row, Some(problem)),
+            // This node's own limit says nothing about the miner.
+            Miss::Request(RequestError::Busy) => {}
+            _ if is_miner => {
+                self.set_machine_problem(row, None);
+                let problem = format!("cannot fetch it from the miner's node: {miss}");
+                self.0.reports.set_transfer_problem(row, Some(&problem));
+            }
+            _ => {}
+        }
+    }
+
+    async fn run_in_turn(
+        &self,
+        row: &Submission,
+        choice: Choice,
+        is_slow: bool,
+    ) -> Result<Duration, Miss> {
+        let _slow = if is_slow { self.0.turns.slow.acquire().await.ok() } else { None };
+        let turn = self.0.turns.all.acquire().await;
+        let mut run = std::pin::pin!(self.run(row, choice));
+        let in_turn = timeout(RUN_TIME, &mut run).await;
+        drop(turn);
+        match in_turn {
+            Ok(ended) => ended,
+            Err(_) => run.await,
+        }
+    }
+
+    /// Returns the time per part.
+    async fn run(&self, row: &Submission, choice: Choice) -> Result<Duration, Miss> {
+        let entry = match self.0.store.of(row) {
+            Some(entry) => entry,
+            None => self.fetch_index(row, choice).await?,
+        };
+        let began = Instant::now();
+        let first = (entry.held() / PART_BYTES) as u32;
+        let mut parts =
+            stream::iter((first..entry.index.parts()).take(RUN_PARTS))
+                .take_while(|number| future::ready(*number == first || began.elapsed() < RUN_TIME))
+                .map(|number| async move {
+                    (number, self.ask_for(row, choice, Wanted::Part(number)).await)
+                })
+                .buffered(choice.window)
+                .boxed();
+        let mut count = 0;
+        while let Some((number, content)) = parts.next().await {
+            let Content::Part(bytes) = content? else { return Err(Miss::Mismatch) };
+            let (entry, length) = (Arc::clone(&entry), bytes.len() as u64);
+            blocking(move || entry.append(number, &bytes)).await.map_err(|error| match error {
+                AppendError::Mismatch(_) => Miss::Mismatch,
+                error => Miss::Disk(error.to_string()),
+            })?;
+            metrics::counter!("ganglion_submission_bytes_total", "direction" => "received")
+                .increment(length);
+            count += 1;
+        }
+        Ok(began.elapsed() / u32::max(count, 1))
+    }
+
+    async fn fetch_index(&self, row: &Submission, choice: Choice) -> Result<Arc<Entry>, Miss> {
+        let Content::Index(bytes) = self.ask_for(row, choice, Wanted::Index(true)).await? else {
+            return Err(Miss::Mismatch);
+        };
+        let (this, row) = (self.clone(), row.clone());
+        blocking(move || {
+            let index = SubmissionIndex::from_bytes(&bytes).ok();
+            let index = index.filter(|index| index.matches(&row.author, &row.commitment, row.size));
+            let stored = this.0.store.insert(row.commitment, index.ok_or(Miss::Mismatch)?);
+            stored.map_err(|error| Miss::Disk(AppendError::from(error).to_string()))
+        })
+        .await
+    }
+
+    async fn ask_for(
+        &self,
+        row: &Submission,
+        choice: Choice,
+        wanted: Wanted,
+    ) -> Result<Content, Miss> {
+        self.ask(choice.peer, row, wanted, choice.limit).await?.content.ok_or(Miss::NotHeld)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn most_runs_go_to_the_fastest_peer_and_the_others_are_tried_briefly() {
+        let [miner, fast, silent] = [1, 2, 3].map(|number| Hotkey::new([number; 32]));
+        let cost = |peer| match peer {
+            peer if peer == miner => Some(Duration::from_millis(900)),
+            peer if peer == fast => Some(Duration::from_millis(10)),
+            _ => None,
+        };
+        let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset: 0 };
+        let choices: Vec<Choice> = (0..60)
+            .map(|_| {
+                let choice = sources.choose(&[fast, silent]);
+                sources.note(choice.peer, cost(choice.peer));
+                choice
+            })
+            .collect();
+        assert_eq!(choices[0].peer, miner);
+        let others: Vec<_> = choices[20..].iter().filter(|choice| choice.peer != fast).collect();
+        assert_eq!(others.len(), 10);
+        assert!(others.iter().all(|choice| choice.limit == RUN_TIME / 2));
+        sources.note(fast, None);
+        assert_eq!(sources.best, None);
+    }
+}

@@ -1,0 +1,194 @@
+//! Stores, fetches and serves the submissions of a competition (`docs/spec/submissions.md`).
+//!
+//! All of it bypasses the driver and follows the certified state. [`plan`] decides what the node
+//! should hold, [`fetch`] gets it into the [`store`], and [`peers`] and [`api`] hand it out.
+
+mod api;
+mod entry;
+mod fetch;
+mod peers;
+mod plan;
+mod reports;
+mod store;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+pub(crate) use entry::Unpacked;
+use ganglion_base::units::show_bytes;
+use ganglion_consensus::ledger::Submission;
+use ganglion_p2p::Handle as Network;
+use ganglion_services::view::View;
+use ganglion_types::{Digest, Epoch, Hotkey};
+use tokio::sync::{Notify, Semaphore};
+use tokio::time::Instant;
+
+use self::reports::{Reports, Round};
+use self::store::Store;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::submissions";
+/// How the text of [`Unavailable::Missing`] begins.
+const NOT_ARRIVED: &str = "the submission has not arrived";
+
+/// Why the files of a submission are not available.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Unavailable {
+    /// Its bytes have not arrived.
+    #[error("{0}")]
+    Missing(String),
+    /// Its archive is at fault.
+    #[error("{0}")]
+    Invalid(String),
+    /// This machine is at fault.
+    #[error("{0}")]
+    Machine(String),
+}
+
+/// The settings that matter here.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Options {
+    /// `submission_quota`; `None` is `auto`.
+    pub(crate) quota: Option<u64>,
+    pub(crate) host_leader: bool,
+}
+
+/// A node's submissions. Clones share everything.
+#[derive(Clone, Debug)]
+pub(crate) struct Submissions(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    me: Hotkey,
+    view: View,
+    network: Network,
+    quota: Option<u64>,
+    host_leader: bool,
+    store: Store,
+    reports: Reports,
+    /// When a download last asked for a row, by [`reports::key`].
+    demands: Mutex<BTreeMap<String, Instant>>,
+    /// Why this machine cannot hold a row, by the same key.
+    machine_problems: Mutex<BTreeMap<String, String>>,
+    /// Asks for a new plan.
+    wake: Notify,
+    turns: fetch::Turns,
+    /// After a restart, submissions far from their trial are verified one at a time.
+    verifying: Semaphore,
+    /// Requests for validators' reports that are in flight.
+    asking: Semaphore,
+}
+
+impl Submissions {
+    /// Opens the store in `data_dir`. Nothing is fetched until [`Self::follow_ledger`] runs.
+    pub(crate) fn open(data_dir: &Path, options: Options, view: View, network: Network) -> Self {
+        let store = Store::open(data_dir.join("submissions"));
+        Self(Arc::new(Shared {
+            me: network.local_hotkey(),
+            view,
+            network,
+            quota: options.quota,
+            host_leader: options.host_leader,
+            reports: Reports::open(store.dir().join("reports.json")),
+            store,
+            demands: Mutex::default(),
+            machine_problems: Mutex::default(),
+            wake: Notify::new(),
+            turns: fetch::Turns::new(),
+            verifying: Semaphore::new(1),
+            asking: Semaphore::new(peers::REPORT_REQUESTS),
+        }))
+    }
+
+    /// The files of a submission. They are normally unpacked before its trial begins. Cancel safe.
+    pub(crate) async fn unpacked(
+        &self,
+        submission: &Submission,
+    ) -> Result<Arc<Unpacked>, Unavailable> {
+        let (this, row) = (self.clone(), submission.clone());
+        blocking(move || {
+            let entry = this.0.store.of(&row).inspect(|entry| entry.verify());
+            let Some(entry) = entry.filter(|entry| entry.is_complete()) else {
+                return Err(this.why_missing(&row));
+            };
+            let unpacked = this.0.store.unpack(&entry);
+            let problem = unpacked.as_ref().err().map(ToString::to_string);
+            // A damaged part is fetched again, and until then the author is not to blame.
+            let is_machine = matches!(unpacked, Err(Unavailable::Machine(_)));
+            this.set_machine_problem(&row, problem.as_deref().filter(|_| is_machine));
+            this.0.reports.set_transfer_problem(&row, problem.as_deref());
+            unpacked
+        })
+        .await
+    }
+
+    fn why_missing(&self, row: &Submission) -> Unavailable {
+        if let Some(problem) = self.machine_problem(row) {
+            return Unavailable::Machine(problem);
+        }
+        let (held, size) = (show_bytes(self.0.store.held(row)), show_bytes(row.size));
+        let problem = self.0.reports.transfer_problem(row);
+        let reason = problem.map_or_else(String::new, |problem| format!(": {problem}"));
+        Unavailable::Missing(format!("{NOT_ARRIVED} ({held} of {size}){reason}"))
+    }
+
+    /// Adds an evaluation to the report on a submission. Scores are millionths. The report shows it
+    /// once the weights of `epoch` are revealed.
+    pub(crate) fn note_round(
+        &self,
+        commitment: Digest,
+        epoch: Epoch,
+        score: i64,
+        leader_score: Option<i64>,
+        problem: Option<String>,
+    ) {
+        let (state, epoch) = (self.0.view.state(), epoch.get());
+        // A rival can repeat a commitment, but its bytes never arrive.
+        let is_missing = problem.as_ref().is_some_and(|problem| problem.contains(NOT_ARRIVED));
+        let rows = state.submissions().values().filter(|row| row.commitment == commitment);
+        let row = rows.min_by_key(|row| {
+            let is_unlike = self.0.store.of(row).is_some() == is_missing;
+            (!row.status.is_evaluated(), is_unlike, self.0.reports.has_round(row, epoch))
+        });
+        if let Some(row) = row {
+            self.0.reports.add_round(row, Round { epoch, score, leader_score, problem });
+            self.0.wake.notify_one();
+        }
+    }
+
+    fn machine_problem(&self, row: &Submission) -> Option<String> {
+        lock(&self.0.machine_problems).get(&reports::key(row)).cloned()
+    }
+
+    /// Says why this machine cannot hold `row`, or that it can again.
+    fn set_machine_problem(&self, row: &Submission, problem: Option<&str>) {
+        let (mut problems, key) = (lock(&self.0.machine_problems), reports::key(row));
+        let before = match problem {
+            Some(problem) => problems.insert(key, problem.into()),
+            None => problems.remove(&key),
+        };
+        if before.as_deref() != problem {
+            self.0.reports.set_transfer_problem(row, problem);
+            if let Some(problem) = problem {
+                tracing::warn!(target: LOG, commitment = %row.commitment, problem, "cannot hold a submission");
+            }
+        }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Runs disk work off the async threads.
+async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    match tokio::task::spawn_blocking(work).await {
+        Ok(result) => result,
+        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
+        // The runtime is shutting down, and drops this task too.
+        Err(_) => std::future::pending().await,
+    }
+}

@@ -1,0 +1,124 @@
+//! The requests for submissions that nodes send to each other. The network limits their rate.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use ganglion_api::submissions::ValidatorReport;
+use ganglion_consensus::ledger::Submission;
+use ganglion_p2p::RequestError;
+use ganglion_types::Hotkey;
+use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use tokio::time::{Instant, timeout_at};
+
+use super::reports::bounded;
+use super::{Submissions, blocking};
+
+/// Requests for reports in flight.
+pub(super) const REPORT_REQUESTS: usize = 32;
+/// Time for one validator to send its report, and for all of them.
+const REPORT_TIME: Duration = Duration::from_secs(3);
+const REPORTS_TIME: Duration = Duration::from_secs(7);
+
+impl Submissions {
+    /// Answers a peer. Without a row in the certified state, this node admits to holding nothing.
+    pub(crate) async fn answer(
+        &self,
+        asked: proto::SubmissionRequest,
+    ) -> proto::SubmissionResponse {
+        let state = self.0.view.state();
+        let row = state.submissions().values().find(|row| {
+            row.commitment.as_bytes()[..] == asked.commitment
+                && row.author.as_bytes()[..] == asked.author
+        });
+        let mut response = proto::SubmissionResponse::default();
+        let Some(row) = row else { return response };
+        response.held = self.0.store.held(row);
+        response.content = match asked.wanted {
+            Some(Wanted::Index(_)) => self.index(row).map(Content::Index),
+            Some(Wanted::Part(number)) => self.part(row, number).await.map(|bytes| {
+                metrics::counter!("ganglion_submission_bytes_total", "direction" => "sent")
+                    .increment(bytes.len() as u64);
+                Content::Part(bytes)
+            }),
+            Some(Wanted::Report(_)) => Some(Content::Report(self.0.reports.of(row))),
+            _ => None,
+        };
+        response
+    }
+
+    pub(super) fn index(&self, row: &Submission) -> Option<Vec<u8>> {
+        self.0.store.of(row).map(|entry| entry.index.to_bytes())
+    }
+
+    pub(super) async fn part(&self, row: &Submission, number: u32) -> Option<Vec<u8>> {
+        let entry = self.0.store.of(row)?;
+        blocking(move || entry.read(number).ok().flatten()).await
+    }
+
+    pub(super) async fn ask(
+        &self,
+        peer: Hotkey,
+        row: &Submission,
+        wanted: Wanted,
+        limit: Duration,
+    ) -> Result<proto::SubmissionResponse, RequestError> {
+        let mut asked = proto::SubmissionRequest::default();
+        asked.author = row.author.as_bytes().to_vec();
+        asked.commitment = row.commitment.as_bytes().to_vec();
+        asked.wanted = Some(wanted);
+        if peer == self.0.me {
+            return Ok(self.answer(asked).await);
+        }
+        let request = proto::Request { request: Some(proto::request::Request::Submission(asked)) };
+        match self.0.network.ask(peer, request, limit).await?.response {
+            Some(proto::response::Response::Submission(response)) => Ok(response),
+            _ => Err(RequestError::Malformed),
+        }
+    }
+
+    /// What each member of the committee says of `row`.
+    pub(super) async fn validator_reports(&self, row: &Submission) -> Vec<ValidatorReport> {
+        let (state, deadline) = (self.0.view.state(), Instant::now() + REPORTS_TIME);
+        let mut committee = state.committee();
+        // If time runs out, the least stake is left unasked.
+        committee.sort_by_key(|member| std::cmp::Reverse(member.stake));
+        let asked = committee.iter().map(|member| {
+            timeout_at(deadline, async {
+                let _place = self.0.asking.acquire().await;
+                self.ask(member.hotkey, row, Wanted::Report(true), REPORT_TIME).await
+            })
+        });
+        let answers = join_all(asked).await;
+        let mut reports = Vec::new();
+        for (member, answer) in committee.iter().zip(answers) {
+            let uid = state.uid_of(&member.hotkey).map_or(0, |uid| uid.get());
+            let mut report = ValidatorReport::new(uid, &member.hotkey, member.stake);
+            match answer.unwrap_or(Err(RequestError::TimedOut)) {
+                Ok(proto::SubmissionResponse {
+                    held,
+                    content: Some(Content::Report(sent)),
+                    ..
+                }) => {
+                    fill(&mut report, held.min(row.size), &sent);
+                }
+                Ok(_) => report.error = Some("it does not know this record yet".into()),
+                Err(error) => report.error = Some(bounded(&error.to_string())),
+            }
+            reports.push(report);
+        }
+        reports.sort_by_key(|report| report.uid);
+        reports
+    }
+}
+
+fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport) {
+    let text = |text: &str| Some(bounded(text)).filter(|text| !text.is_empty());
+    let was_evaluated = sent.rounds > 0;
+    (report.held_bytes, report.rounds) = (held, sent.rounds);
+    report.transfer_problem = text(&sent.transfer_problem);
+    report.last_epoch = was_evaluated.then_some(sent.last_epoch);
+    report.score_ppm = was_evaluated.then_some(sent.score);
+    report.leader_score_ppm = sent.leader_score;
+    report.problem = text(&sent.problem);
+    report.problem_epoch = report.problem.is_some().then_some(sent.problem_epoch);
+}

@@ -1,0 +1,214 @@
+//! Decides which submissions this node fetches, unpacks and deletes, and keeps a task on each.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use ganglion_base::units::show_bytes;
+use ganglion_consensus::ledger::{State, Submission};
+use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::timeout;
+
+use super::entry::{Entry, RESERVE_BYTES};
+use super::{LOG, Submissions, blocking, lock, reports};
+
+/// Longest time between two plans.
+const REPLAN: Duration = Duration::from_secs(5);
+/// The least quota that `auto` stands for.
+const AUTO_QUOTA: u64 = 64 << 30;
+/// Own uploads that are kept without a record, and for how long. The time is the ledger's, so a node
+/// that catches up meets the record first.
+const UPLOADS_KEPT: usize = 2;
+const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
+/// How long a submission is kept after a download last asked for it.
+const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
+const NO_ROOM: &str = "the node has no room for it";
+
+/// What this node does about one submission.
+#[derive(Clone, Debug)]
+struct Job {
+    row: Submission,
+    steps: Steps,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Steps {
+    /// The miner's current hotkey, if the submission is to be fetched.
+    fetch_from: Option<Hotkey>,
+    is_urgent: bool,
+    unpack: bool,
+}
+
+impl Submissions {
+    /// Follows the ledger for as long as the node runs.
+    pub(crate) async fn follow_ledger(self) {
+        let mut certified = self.0.view.certified();
+        let mut tasks = JoinSet::new();
+        let mut running: BTreeMap<String, (Steps, AbortHandle)> = BTreeMap::new();
+        loop {
+            let this = self.clone();
+            let jobs = blocking(move || this.plan()).await;
+            while tasks.try_join_next().is_some() {}
+            running.retain(|key, (steps, task)| {
+                let is_current = jobs.get(key).is_some_and(|job| job.steps == *steps);
+                if !is_current {
+                    task.abort();
+                }
+                is_current && !task.is_finished()
+            });
+            let mut due: Vec<_> =
+                jobs.into_iter().filter(|(key, _)| !running.contains_key(key)).collect();
+            due.sort_by_key(|(_, job)| job.row.submitted_at);
+            for (key, job) in due.into_iter().filter(|(_, job)| !self.is_done(job)) {
+                running.insert(key, (job.steps, tasks.spawn(self.clone().work(job))));
+            }
+            let woken = async {
+                tokio::select! {
+                    _ = certified.changed() => {}
+                    () = self.0.wake.notified() => {}
+                }
+            };
+            let _ = timeout(REPLAN, woken).await;
+        }
+    }
+
+    fn is_done(&self, job: &Job) -> bool {
+        let is_done =
+            |entry: &Entry| entry.is_complete() && (!job.steps.unpack || entry.is_unpacked());
+        self.0.store.of(&job.row).is_some_and(|entry| is_done(&entry))
+    }
+
+    async fn work(self, Job { row, steps }: Job) {
+        if let Some(entry) = self.0.store.of(&row) {
+            let _turn = if steps.is_urgent { None } else { self.0.verifying.acquire().await.ok() };
+            blocking(move || entry.verify()).await;
+        }
+        if let Some(miner) = steps.fetch_from.filter(|_| self.0.store.held(&row) < row.size) {
+            self.fetch(&row, miner, steps.is_urgent).await;
+            tracing::info!(target: LOG, %miner, commitment = %row.commitment, bytes = row.size, "fetched a submission");
+        }
+        if steps.unpack {
+            // A failure is in the report, and is met again by whoever needs the files.
+            let _ = self.unpacked(&row).await;
+        }
+    }
+
+    /// Deletes what is no longer needed, and returns the jobs by the key of their rows. Blocks.
+    fn plan(&self) -> BTreeMap<String, Job> {
+        let state = self.0.view.state();
+        self.0.reports.update(&state);
+        let Some(rules) = state.hyperparameters().extensions.competition else {
+            return BTreeMap::new();
+        };
+        let mut jobs = self.wanted(&state, &rules);
+        let entries = self.0.store.all();
+        let on_disk: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
+        let unpacked = entries.iter().filter(|entry| entry.is_unpacked());
+        let used = on_disk + unpacked.map(|entry| entry.index.size()).sum::<u64>();
+        let kept = self.admit(&mut jobs, &rules, used);
+        // Evaluated while the store is locked, since an upload may begin at any time.
+        let is_upload = |entry: &Entry| {
+            entry.is_by(&self.0.me) && self.recent_uploads(&state).contains(&entry.commitment)
+        };
+        self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
+        let unpacks =
+            |entry: &Entry| jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row));
+        entries.iter().filter(|entry| !unpacks(entry)).for_each(|entry| entry.release_unpacked());
+        let is_missing = |job: &&Job| self.0.store.held(&job.row) < job.row.size;
+        metrics::gauge!("ganglion_submissions_missing")
+            .set(jobs.iter().filter(is_missing).count() as f64);
+        metrics::gauge!("ganglion_submission_disk_bytes").set(used as f64);
+        let jobs: BTreeMap<_, _> =
+            jobs.into_iter().map(|job| (reports::key(&job.row), job)).collect();
+        lock(&self.0.machine_problems).retain(|key, _| jobs.contains_key(key));
+        jobs
+    }
+
+    /// The submissions that this node should hold, most important first.
+    fn wanted(&self, state: &State, rules: &Competition) -> Vec<Job> {
+        let own = state.uid_of(&self.0.me);
+        let role = own.and_then(|uid| state.participant(uid)).map(|me| me.role);
+        let (queue, trials) = (state.queue(), usize::from(rules.trials));
+        // A validator prepares those that the ledger has scheduled, and a host those on trial.
+        let (prepared, fetched) = match (role, self.0.host_leader) {
+            (Some(Role::Validator), _) => (2 * trials, queue.len()),
+            (_, true) => (trials, trials),
+            _ => (0, 0),
+        };
+        let leader = state.leader_uid().filter(|_| prepared > 0);
+        let prepared: Vec<Uid> =
+            leader.into_iter().chain(queue.iter().copied().take(prepared)).collect();
+        let mut demands = lock(&self.0.demands);
+        demands.retain(|_, asked| asked.elapsed() < DEMAND_KEPT);
+        let demanded =
+            state.submissions().iter().filter(|(_, row)| demands.contains_key(&reports::key(row)));
+        let all = own.into_iter().chain(prepared.iter().copied());
+        let all = all.chain(queue.into_iter().take(fetched)).chain(demanded.map(|(uid, _)| *uid));
+        let mut seen = BTreeSet::new();
+        let job = |uid: Uid| {
+            let (row, miner) = (state.submissions().get(&uid)?, state.participant(uid)?.hotkey);
+            let (unpack, is_demanded) =
+                (prepared.contains(&uid), demands.contains_key(&reports::key(row)));
+            // A miner that lost its files gets them back only if it needs them.
+            let fetch = Some(uid) != own || unpack || is_demanded;
+            let is_urgent = unpack || is_demanded || Some(uid) == own;
+            Some(Job {
+                row: row.clone(),
+                steps: Steps { fetch_from: fetch.then_some(miner), is_urgent, unpack },
+            })
+        };
+        all.filter(|uid| seen.insert(*uid)).filter_map(job).collect()
+    }
+
+    /// Stops the jobs that do not fit, and returns the commitments that may stay on disk.
+    ///
+    /// Room is reserved in order, by the recorded size, and twice for the unpacked copy. What was
+    /// admitted therefore stays admitted, whatever the miners ahead of it do.
+    fn admit(&self, jobs: &mut [Job], rules: &Competition, used: u64) -> BTreeSet<Digest> {
+        let least = rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
+        let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
+        // Every write checks the disk again.
+        let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
+        let room = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
+        let full = match room == quota {
+            true => format!("{NO_ROOM}: its submission_quota of {} is used up", show_bytes(quota)),
+            false => format!("{NO_ROOM}: its disk is nearly full"),
+        };
+        let (mut reserved, mut needed, mut kept) = (0, 0, BTreeSet::new());
+        for job in jobs {
+            let (entry, size) = (self.0.store.of(&job.row), job.row.size);
+            let is_own = job.steps.fetch_from.is_none_or(|miner| miner == self.0.me);
+            reserved += if is_own { 0 } else { 2 * size };
+            let is_admitted = is_own || reserved <= room;
+            let archive = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
+            let archive = if is_admitted { size } else { archive };
+            let bytes = if job.steps.unpack { 2 * archive } else { archive };
+            // One that was admitted earlier keeps its bytes for as long as there is room for them.
+            let stays = is_admitted || needed + bytes <= room;
+            needed += if stays && !is_own { bytes } else { 0 };
+            kept.extend(entry.filter(|_| stays).map(|entry| entry.commitment));
+            if !is_admitted {
+                job.steps.fetch_from = None;
+            }
+            if !is_admitted && !(stays && archive == size) {
+                self.set_machine_problem(&job.row, Some(&full));
+            } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_ROOM)) {
+                self.set_machine_problem(&job.row, None);
+            }
+        }
+        kept
+    }
+
+    /// This node's uploads whose records may still land.
+    fn recent_uploads(&self, state: &State) -> Vec<Digest> {
+        let recorded = state.uid_of(&self.0.me).and_then(|uid| state.submissions().get(&uid));
+        let mut own = self.0.store.all();
+        own.retain(|entry| {
+            entry.is_by(&self.0.me)
+                && !recorded.is_some_and(|row| entry.matches(row))
+                && state.chain().time < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS)
+        });
+        own.sort_by_key(|entry| std::cmp::Reverse(entry.stored_at_ms()));
+        own.iter().take(UPLOADS_KEPT).map(|entry| entry.commitment).collect()
+    }
+}

@@ -1,0 +1,115 @@
+//! The submissions in a node's data directory.
+//!
+//! ```text
+//! submissions/
+//! ├── COMMITMENT/{index,archive.tar}
+//! ├── unpacked/NAME/                   emptied at startup
+//! └── reports.json
+//! ```
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::{fs, io};
+
+use ganglion_base::files;
+use ganglion_consensus::ledger::Submission;
+use ganglion_types::Digest;
+use ganglion_types::submission::SubmissionIndex;
+
+use super::entry::{Entry, Unpacked};
+use super::{LOG, Unavailable, lock};
+
+const UNPACKED: &str = "unpacked";
+
+/// The getters do not block; everything else does.
+#[derive(Debug)]
+pub(super) struct Store {
+    dir: PathBuf,
+    entries: Mutex<BTreeMap<Digest, Arc<Entry>>>,
+    /// Held while directories are created or removed.
+    changing: Mutex<()>,
+    unpackings: AtomicU64,
+}
+
+impl Store {
+    /// Finds what earlier runs left. A disk that fails is reported with each submission that it
+    /// affects, and does not stop the node.
+    pub(super) fn open(dir: PathBuf) -> Self {
+        if let Err(error) = files::create_private_dir(&dir) {
+            tracing::warn!(target: LOG, %error, "cannot store submissions");
+        }
+        let mut entries = BTreeMap::new();
+        let found = fs::read_dir(&dir).into_iter().flatten().flatten().map(|found| found.path());
+        for path in found.filter(|path| path.is_dir()) {
+            match Entry::load(&path) {
+                Some(entry) => drop(entries.insert(entry.commitment, Arc::new(entry))),
+                None => warn_unless_removed(&path, fs::remove_dir_all(&path)),
+            }
+        }
+        let (entries, changing) = (Mutex::new(entries), Mutex::new(()));
+        Self { dir, entries, changing, unpackings: AtomicU64::new(0) }
+    }
+
+    pub(super) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    pub(super) fn get(&self, commitment: &Digest) -> Option<Arc<Entry>> {
+        lock(&self.entries).get(commitment).cloned()
+    }
+
+    /// The entry with the bytes of `row`.
+    pub(super) fn of(&self, row: &Submission) -> Option<Arc<Entry>> {
+        self.get(&row.commitment).filter(|entry| entry.matches(row))
+    }
+
+    pub(super) fn held(&self, row: &Submission) -> u64 {
+        self.of(row).map_or(0, |entry| entry.held())
+    }
+
+    pub(super) fn all(&self) -> Vec<Arc<Entry>> {
+        lock(&self.entries).values().cloned().collect()
+    }
+
+    /// The verified entry for an index that is known to match `commitment`.
+    pub(super) fn insert(
+        &self,
+        commitment: Digest,
+        index: SubmissionIndex,
+    ) -> io::Result<Arc<Entry>> {
+        let changing = lock(&self.changing);
+        let dir = self.dir.join(commitment.to_hex());
+        // An index that was damaged on disk is replaced.
+        let known = self.get(&commitment).filter(|entry| entry.index == index);
+        let entry = known.unwrap_or_else(|| Arc::new(Entry::new(dir, commitment, index)));
+        entry.store_index()?;
+        lock(&self.entries).insert(commitment, Arc::clone(&entry));
+        drop(changing);
+        entry.verify();
+        Ok(entry)
+    }
+
+    /// Deletes the entries that `keep` refuses.
+    pub(super) fn retain(&self, keep: impl Fn(&Entry) -> bool) {
+        let _changing = lock(&self.changing);
+        for entry in self.all().into_iter().filter(|entry| !keep(entry)) {
+            lock(&self.entries).remove(&entry.commitment);
+            warn_unless_removed(&self.dir.join(entry.commitment.to_hex()), entry.remove());
+        }
+    }
+
+    pub(super) fn unpack(&self, entry: &Entry) -> Result<Arc<Unpacked>, Unavailable> {
+        let number = self.unpackings.fetch_add(1, Ordering::Relaxed);
+        // With the time, so that it cannot meet a directory that startup failed to delete.
+        let name = format!("{}-{number}", ganglion_base::units::now_ms());
+        entry.unpack(self.dir.join(UNPACKED).join(name))
+    }
+}
+
+fn warn_unless_removed(path: &Path, result: io::Result<()>) {
+    if let Some(error) = result.err().filter(|error| error.kind() != io::ErrorKind::NotFound) {
+        tracing::warn!(target: LOG, path = %path.display(), %error, "cannot delete a submission");
+    }
+}

@@ -1,0 +1,360 @@
+//! Nodes on a real loopback network, under a ledger whose epochs the test closes.
+
+use std::fs;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use ganglion_consensus::ledger::State;
+use ganglion_http::{SubmissionStore as _, UploadError};
+use ganglion_p2p::{self as p2p, Event};
+use ganglion_services::fixture::{self, hotkey, key};
+use ganglion_types::op::PowChallenge;
+use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
+use ganglion_types::{
+    Body, Competition, ExtensionOp, GenesisParticipant, Item, Manifest, Operation, PayoutRules,
+    RegistryOp,
+};
+use tempfile::TempDir;
+use tokio::task::JoinSet;
+
+use super::*;
+
+const PART: usize = PART_BYTES as usize;
+/// Longer than anything here takes on a busy machine; reaching it is a failure.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Validators 1 and 2, and miners 3 to 6.
+struct Subnet {
+    state: Arc<State>,
+    views: Vec<View>,
+    addresses: Vec<String>,
+}
+
+/// How a node answers its peers.
+#[derive(Clone, Copy, PartialEq)]
+enum Conduct {
+    Honest,
+    Silent,
+    /// Changes one byte of every part.
+    Lying,
+}
+
+struct Node {
+    submissions: Submissions,
+    parts_served: Arc<AtomicUsize>,
+    tasks: JoinSet<()>,
+}
+
+impl Subnet {
+    fn new() -> Self {
+        let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
+        let miner = manifest.participants[2].clone();
+        let more =
+            (4..=6).map(|number| GenesisParticipant { hotkey: hotkey(number), ..miner.clone() });
+        manifest.participants.extend(more);
+        let mut rules = Competition::DEFAULT;
+        (rules.trials, rules.fetch_epochs, rules.work, rules.time_limit_ms) = (2, 1, 1, 100);
+        manifest.hyperparameters.max_validators = 4;
+        manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+        manifest.hyperparameters.extensions.competition = Some(rules);
+        let state = Arc::new(State::genesis(Arc::new(manifest)).unwrap());
+        Self { state, views: Vec::new(), addresses: Vec::new() }
+    }
+
+    async fn node(
+        &mut self,
+        number: u8,
+        dir: &TempDir,
+        options: Options,
+        conduct: Conduct,
+    ) -> Node {
+        let config = p2p::Config::new(key(number), *self.state.subnet());
+        let config = p2p::Config { bootnodes: self.addresses.clone(), ..config };
+        let (network, mut events) = p2p::start(config).await.unwrap();
+        self.addresses.push(format!(
+            "{}/p2p/{}",
+            network.listen_addresses()[0],
+            network.local_peer_id()
+        ));
+        let view = View::new(hotkey(number), State::clone(&self.state));
+        self.views.push(view.clone());
+        let submissions = Submissions::open(dir.path(), options, view, network.clone());
+        let (this, parts_served) = (submissions.clone(), Arc::new(AtomicUsize::new(0)));
+        let (served, mut tasks) = (Arc::clone(&parts_served), JoinSet::new());
+        tasks.spawn(submissions.clone().follow_ledger());
+        tasks.spawn(async move {
+            while let Some(event) = events.recv().await {
+                let Event::Request { request, token, .. } = event else { continue };
+                let Some(proto::request::Request::Submission(asked)) = request.request else {
+                    continue;
+                };
+                let mut answer = this.answer(asked).await;
+                if let Some(Content::Part(bytes)) = &mut answer.content {
+                    bytes[0] ^= u8::from(conduct == Conduct::Lying);
+                    served.fetch_add(1, Ordering::Relaxed);
+                }
+                if conduct != Conduct::Silent {
+                    let response = Some(proto::response::Response::Submission(answer));
+                    network.respond(token, proto::Response { response });
+                }
+            }
+        });
+        Node { submissions, parts_served, tasks }
+    }
+
+    async fn honest(&mut self, number: u8, dir: &TempDir) -> Node {
+        self.node(number, dir, Options::default(), Conduct::Honest).await
+    }
+
+    fn close(&mut self, items: Vec<Item>) {
+        self.state = fixture::close(&self.state, items).state;
+        self.views.iter().for_each(|view| view.update(|now| now.state = Arc::clone(&self.state)));
+    }
+
+    /// Certifies a record in an epoch of its own, and returns its row.
+    fn record(&mut self, number: u8, commitment: Digest, size: usize) -> Submission {
+        let (subnet, author, size) = (*self.state.subnet(), hotkey(number), size as u64);
+        let uid = self.state.uid_of(&author).unwrap();
+        let nonce = self.state.participant(uid).unwrap().nonce;
+        let challenge = PowChallenge::for_submission(&subnet, &author, nonce, &commitment, size);
+        let difficulty = self.state.submission_difficulty().unwrap();
+        let pow_nonce = (0..).find(|tried| challenge.is_solved_by(*tried, difficulty)).unwrap();
+        let operation = Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce });
+        let (signer, valid_until) = (*author.as_bytes(), self.state.next_epoch());
+        let op = RegistryOp { signer, nonce, valid_until, operation };
+        self.close(vec![Item::sign(subnet, Body::RegistryOp(op), &key(number))]);
+        self.state.submissions()[&uid].clone()
+    }
+
+    async fn submit(&mut self, number: u8, miner: &Node, bytes: &[u8]) -> Submission {
+        let commitment = miner.upload(bytes).await;
+        self.record(number, commitment, bytes.len())
+    }
+}
+
+impl Node {
+    async fn upload(&self, bytes: &[u8]) -> Digest {
+        let begun = self.submissions.begin_upload(index_of(bytes)).await.unwrap();
+        let commitment = Digest::from_hex(&begun.commitment).unwrap();
+        for (number, part) in (0..).zip(bytes.chunks(PART)) {
+            self.submissions.upload_part(commitment, number, part.into()).await.unwrap();
+        }
+        commitment
+    }
+
+    async fn until_held(&self, row: &Submission) {
+        until("the bytes", || self.submissions.0.store.held(row) == row.size).await;
+    }
+
+    async fn until_problem(&self, row: &Submission, words: &str) {
+        until(words, || self.submissions.0.reports.of(row).transfer_problem.contains(words)).await;
+    }
+
+    async fn stop(mut self) {
+        self.tasks.shutdown().await;
+        self.submissions.0.network.shutdown();
+        self.submissions.0.network.stopped().await;
+    }
+}
+
+async fn until(what: &str, holds: impl Fn() -> bool) {
+    let (end, mut ticks) =
+        (Instant::now() + PATIENCE, tokio::time::interval(Duration::from_millis(10)));
+    while !holds() {
+        assert!(Instant::now() < end, "waited in vain for {what}");
+        ticks.tick().await;
+    }
+}
+
+fn dirs<const N: usize>() -> [TempDir; N] {
+    std::array::from_fn(|_| TempDir::new().unwrap())
+}
+
+fn index_of(bytes: &[u8]) -> SubmissionIndex {
+    let hashes = bytes.chunks(PART).map(SubmissionIndex::hash_part).collect();
+    SubmissionIndex::new(bytes.len() as u64, hashes).unwrap()
+}
+
+/// An archive of three parts with one file, `model`, whose bytes are all `fill`.
+fn archive(fill: u8) -> Vec<u8> {
+    let ([dir], mut bytes) = (dirs(), Vec::new());
+    fs::write(dir.path().join("model"), vec![fill; 2 * PART + 100]).unwrap();
+    ganglion_sandbox::archive::pack(dir.path(), &mut bytes, u64::MAX).unwrap();
+    bytes
+}
+
+fn stored(dir: &TempDir, commitment: &Digest) -> std::path::PathBuf {
+    dir.path().join("submissions").join(commitment.to_hex())
+}
+
+#[tokio::test]
+async fn bytes_are_served_once_certified_and_pass_between_validators() {
+    let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
+    let (miner, bytes) = (subnet.honest(3, &a).await, archive(7));
+    let commitment = miner.upload(&bytes).await;
+    let mut asked = proto::SubmissionRequest::default();
+    (asked.author, asked.commitment) =
+        (hotkey(3).as_bytes().to_vec(), commitment.as_bytes().to_vec());
+    for wanted in [Wanted::Index(true), Wanted::Part(0)] {
+        asked.wanted = Some(wanted);
+        assert_eq!(miner.submissions.answer(asked.clone()).await, Default::default());
+    }
+    let first = subnet.honest(1, &b).await;
+    let row = subnet.record(3, commitment, bytes.len());
+    first.until_held(&row).await;
+    miner.stop().await;
+    let second = subnet.honest(2, &c).await;
+    second.until_held(&row).await;
+    let files = second.submissions.unpacked(&row).await.unwrap();
+    assert_eq!(fs::read(files.path().join("model")).unwrap(), vec![7; 2 * PART + 100]);
+    let reports = second.submissions.reports(&row).await;
+    assert!(
+        reports.len() == 2 && reports.iter().all(|one| one.held_bytes == row.size),
+        "{reports:?}"
+    );
+}
+
+#[tokio::test]
+async fn miners_that_withhold_lie_or_send_no_archive_fail_alone() {
+    let (mut subnet, [a, b, c, d, e]) = (Subnet::new(), dirs());
+    let silent = subnet.node(3, &a, Options::default(), Conduct::Silent).await;
+    let lying = subnet.node(4, &b, Options::default(), Conduct::Lying).await;
+    let (careless, honest) = (subnet.honest(5, &c).await, subnet.honest(6, &d).await);
+    let validator = subnet.honest(1, &e).await;
+    let withheld = subnet.submit(3, &silent, &archive(1)).await;
+    let forged = subnet.submit(4, &lying, &archive(2)).await;
+    let junk = subnet.submit(5, &careless, &[0xff; 2_048]).await;
+    let good = subnet.submit(6, &honest, &archive(3)).await;
+    validator.until_held(&good).await;
+    validator.until_held(&junk).await;
+    validator.until_problem(&forged, "do not match").await;
+    let unpacked = async |row| validator.submissions.unpacked(row).await;
+    assert!(unpacked(&good).await.is_ok());
+    assert!(matches!(unpacked(&withheld).await, Err(Unavailable::Missing(_))));
+    assert!(
+        matches!(unpacked(&forged).await, Err(Unavailable::Missing(why)) if why.contains("(0 B of"))
+    );
+    let Err(Unavailable::Invalid(why)) = unpacked(&junk).await else { panic!("junk was accepted") };
+    assert_eq!(validator.submissions.0.reports.of(&junk).transfer_problem, why);
+}
+
+#[tokio::test]
+async fn a_rival_that_repeats_a_commitment_has_no_bytes_and_its_own_report() {
+    let (mut subnet, [a, b]) = (Subnet::new(), dirs());
+    let (miner, validator) = (subnet.honest(3, &a).await, subnet.honest(1, &b).await);
+    let original = subnet.submit(3, &miner, &archive(7)).await;
+    let copy = subnet.record(4, original.commitment, original.size as usize);
+    validator.until_held(&original).await;
+    (0..2).for_each(|_| subnet.close(Vec::new()));
+    assert_eq!(subnet.state.contestants().len(), 2);
+    let Err(Unavailable::Missing(why)) = validator.submissions.unpacked(&copy).await else {
+        panic!("the copy has bytes")
+    };
+    let (this, epoch) = (&validator.submissions, subnet.state.next_epoch());
+    this.note_round(copy.commitment, epoch, 0, None, Some(why.clone()));
+    this.note_round(original.commitment, epoch, 900_000, Some(800_000), None);
+    subnet.close(Vec::new());
+    this.0.reports.update(&subnet.state);
+    assert_eq!(this.0.reports.of(&original).rounds, 0, "its weights are not revealed yet");
+    subnet.close(Vec::new());
+    let file = b.path().join("submissions/reports.json");
+    until("the saved reports", || Reports::open(file.clone()).of(&copy).rounds == 1).await;
+    let [original, copy] = [original, copy].map(|row| Reports::open(file.clone()).of(&row));
+    assert_eq!(
+        (original.score, original.leader_score, &*original.problem),
+        (900_000, Some(800_000), "")
+    );
+    assert_eq!((copy.score, copy.problem, copy.problem_epoch), (0, why, epoch.get()));
+}
+
+#[tokio::test]
+async fn a_restarted_validator_fetches_only_what_is_missing_or_damaged() {
+    let (mut subnet, [a, b]) = (Subnet::new(), dirs());
+    let (miner, bytes) = (subnet.honest(3, &a).await, archive(7));
+    let row = subnet.submit(3, &miner, &bytes).await;
+    // As after a crash: one whole part, one that did not reach the disk, and leftovers.
+    let (entry, leftover) = (stored(&b, &row.commitment), b.path().join("submissions/unpacked/1"));
+    [&entry, &leftover].iter().for_each(|dir| fs::create_dir_all(dir).unwrap());
+    fs::write(entry.join("index"), index_of(&bytes).to_bytes()).unwrap();
+    fs::write(entry.join("archive.tar"), [&bytes[..PART], &vec![0; PART + 9]].concat()).unwrap();
+    let validator = subnet.honest(1, &b).await;
+    validator.until_held(&row).await;
+    assert_eq!(miner.parts_served.load(Ordering::Relaxed), 2);
+    assert!(fs::read(entry.join("archive.tar")).unwrap() == bytes && !leftover.exists());
+    // Damage that appears later is never served, and is repaired.
+    validator.submissions.unpacked(&row).await.unwrap();
+    fs::write(entry.join("archive.tar"), &bytes[..2 * PART]).unwrap();
+    assert_eq!(validator.submissions.part(&row, 2).await, None);
+    subnet.close(Vec::new());
+    validator.until_held(&row).await;
+    assert_eq!(miner.parts_served.load(Ordering::Relaxed), 3);
+}
+
+#[tokio::test]
+async fn the_quota_goes_to_the_head_of_the_queue_even_if_its_bytes_come_last() {
+    let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
+    let (early, late) = (subnet.honest(3, &a).await, subnet.honest(4, &b).await);
+    let bytes = archive(1);
+    let options = Options { quota: Some(3 * bytes.len() as u64), host_leader: false };
+    let validator = subnet.node(1, &c, options, Conduct::Honest).await;
+    let first = subnet.record(3, commitment(&hotkey(3), &index_of(&bytes).digest()), bytes.len());
+    let second = subnet.submit(4, &late, &archive(2)).await;
+    validator.until_problem(&second, "submission_quota").await;
+    validator.until_problem(&first, "does not have the bytes").await;
+    early.upload(&bytes).await;
+    validator.until_held(&first).await;
+    assert!(matches!(validator.submissions.unpacked(&second).await, Err(Unavailable::Machine(_))));
+    assert!(!stored(&c, &second.commitment).exists());
+}
+
+#[tokio::test]
+async fn a_replaced_submission_is_deleted_but_its_files_stay_while_in_use() {
+    let (mut subnet, [a, b]) = (Subnet::new(), dirs());
+    let (miner, validator) = (subnet.honest(3, &a).await, subnet.honest(1, &b).await);
+    let old = subnet.submit(3, &miner, &archive(1)).await;
+    validator.until_held(&old).await;
+    let files = validator.submissions.unpacked(&old).await.unwrap();
+    let new = subnet.submit(3, &miner, &archive(2)).await;
+    validator.until_held(&new).await;
+    let model = files.path().join("model");
+    assert!(!stored(&b, &old.commitment).exists() && model.exists());
+    drop(files);
+    until("the deletion", || !model.exists()).await;
+}
+
+#[tokio::test]
+async fn other_nodes_fetch_only_to_host_or_on_demand() {
+    let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
+    let (miner, observer) = (subnet.honest(3, &a).await, subnet.honest(20, &b).await);
+    let options = Options { quota: None, host_leader: true };
+    let host = subnet.node(21, &c, options, Conduct::Honest).await;
+    let row = subnet.submit(3, &miner, &archive(1)).await;
+    host.until_held(&row).await;
+    assert!(!stored(&b, &row.commitment).exists());
+    observer.submissions.demand(&row);
+    observer.until_held(&row).await;
+}
+
+#[tokio::test]
+async fn uploads_take_only_the_next_matching_part_and_few_are_kept_without_a_record() {
+    let (mut subnet, [dir]) = (Subnet::new(), dirs());
+    let (miner, bytes) = (subnet.honest(3, &dir).await, archive(7));
+    let (this, name) = (&miner.submissions, commitment(&hotkey(3), &index_of(&bytes).digest()));
+    let send = async |number: u32, at: usize| {
+        this.upload_part(name, number, bytes[at..at + PART].into()).await
+    };
+    assert_eq!(send(0, 0).await, Err(UploadError::Unknown));
+    this.begin_upload(index_of(&bytes)).await.unwrap();
+    assert!(matches!(send(0, PART).await, Err(UploadError::Part(_))));
+    assert!(matches!(send(1, PART).await, Err(UploadError::Part(_))));
+    assert_eq!(send(0, 0).await, send(0, 0).await);
+    assert_eq!(this.begin_upload(index_of(&bytes)).await.unwrap().held_bytes, PART_BYTES);
+    subnet.record(3, name, bytes.len());
+    for fill in 0..4 {
+        miner.upload(&[fill; 1_024]).await;
+    }
+    subnet.close(Vec::new());
+    until("the deletion", || this.0.store.all().len() == 3).await;
+    assert!(stored(&dir, &name).exists());
+}

@@ -1,0 +1,151 @@
+//! `ganglion submission status`: what the ledger and each validator say of a submission.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use comfy_table::Cell;
+use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use serde_json::{Value, json};
+
+use super::{absent, terms};
+use crate::api::types::Status;
+use crate::cli::common::address::participant;
+use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::pace::Pace;
+use crate::cli::wallet::operation::unless_busy;
+use crate::cli::{Global, output};
+use crate::units::show_bytes;
+
+/// Show a submission's place or verdict, and what each validator says of it.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Validators keep their reports until the miner submits again, so this also works after the node was
+offline. A round appears once its weights are revealed. Reports are not signed and may be false.
+
+Examples:
+  ganglion submission status
+  ganglion submission status leader
+  ganglion submission status 7 --json")]
+pub(crate) struct StatusArgs {
+    /// The miner: a uid, a hotkey or `leader` [default: the node's own hotkey]
+    #[arg(value_name = "UID|HOTKEY")]
+    miner: Option<String>,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    terms(&client)?;
+    let status: Status = unless_busy(|| client.get("/v1/status"))?;
+    let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {
+        "leader" => "leader".into(),
+        miner => participant(global, miner)?,
+    };
+    let route = format!("/v1/submissions/{miner}/reports");
+    let reports: SubmissionReports = unless_busy(|| client.get(&route)).map_err(absent)?;
+    match global.json {
+        true => output::print_json(&to_json(&reports)),
+        false => output::print(&render(&reports, Pace::of(&status))),
+    }
+}
+
+pub(super) fn to_json(reports: &SubmissionReports) -> Value {
+    let mut record = json!(reports);
+    record["schema"] = "ganglion/submission/1".into();
+    record
+}
+
+fn percent(millionths: i64) -> String {
+    format!("{:.2} %", millionths as f64 / 1e4)
+}
+
+/// Where a submission stands, in sentences.
+pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
+    let (lead, margin) = (percent(row.lead_ppm.into()), percent(row.margin_ppm.into()));
+    let (place, decided) = (row.place.unwrap_or(0), row.decided_at.unwrap_or(0));
+    let (epochs, hold) = (row.epochs, row.hold);
+    match row.status.as_str() {
+        "queued" => {
+            let wait = row.longest_wait_epochs.unwrap_or(0);
+            let earliest =
+                row.starts.map_or_else(String::new, |at| format!(" not before epoch {at}, and"));
+            format!(
+                "It is number {place} in the queue. Its trial begins{earliest} within {wait} epochs, by \
+                 {}, if every epoch counts and the leader stays.",
+                pace.end_of(row.epoch.saturating_add(wait))
+            )
+        }
+        "on_trial" => format!(
+            "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
+             is {lead}, and must exceed {margin}."
+        ),
+        "leading" => format!("It leads, since it won its trial in epoch {decided}."),
+        "replaced" => "It led until another submission won.".into(),
+        "lost" => format!(
+            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead was {lead}; the \
+             margin is {margin}."
+        ),
+        other => format!("Its status is {other}."),
+    }
+}
+
+/// `3 of 4 validators hold it, with 75 % of the stake`.
+pub(super) fn holders(reports: &SubmissionReports) -> String {
+    let all = &reports.validators;
+    let count = all.iter().filter(|one| one.held_bytes >= reports.submission.size).count();
+    let share = u128::from(reports.holding_stake_rao.0) * 100
+        / u128::from(reports.total_stake_rao.0.max(1));
+    format!("{count} of {} validators hold it, with {share} % of the stake", all.len())
+}
+
+fn render(reports: &SubmissionReports, pace: Pace) -> String {
+    let row = &reports.submission;
+    let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
+    let held = if is_needed { holders(reports) } else { "validators no longer keep it".into() };
+    let mut text = format!(
+        "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
+         status      {}\n\n",
+        row.uid,
+        line(&row.hotkey),
+        line(&row.commitment),
+        show_bytes(row.size),
+        row.submitted_at,
+        line(&standing(row, pace)),
+    );
+    let mut rows = Rows::new(&[">UID", "VALIDATOR", ">HOLDS", ">ROUNDS", ">SCORE", ">LEADER"]);
+    let score =
+        |score: Option<i64>| score.map_or("-".into(), |score| format!("{:.4}", score as f64 / 1e6));
+    for one in &reports.validators {
+        let held =
+            if is_needed && one.error.is_none() { show_bytes(one.held_bytes) } else { "-".into() };
+        let (uid, rounds) = (one.uid.to_string(), one.rounds.to_string());
+        let cells = [
+            uid,
+            short(&one.hotkey),
+            held,
+            rounds,
+            score(one.score_ppm),
+            score(one.leader_score_ppm),
+        ];
+        rows.add(cells.map(Cell::new));
+    }
+    text.push_str(&rows.render());
+    let problems: String = reports.validators.iter().map(problems).collect();
+    if !problems.is_empty() {
+        let _ = write!(text, "\n{problems}");
+    }
+    text
+}
+
+fn problems(one: &ValidatorReport) -> String {
+    let evaluation = format!("says of epoch {}", one.problem_epoch.unwrap_or(0));
+    [("sent no report", &one.error), ("says", &one.transfer_problem), (&evaluation, &one.problem)]
+        .iter()
+        .filter_map(|(verb, text)| {
+            Some(format!("uid {} {verb}: {}\n", one.uid, line(text.as_ref()?)))
+        })
+        .collect()
+}

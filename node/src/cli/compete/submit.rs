@@ -1,0 +1,354 @@
+//! `ganglion submit`: enters a file or directory into a competition.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use ganglion_consensus::ledger::ExtensionRefusal;
+use ganglion_services::quorum::stake_to_certify;
+use ganglion_types::Hotkey;
+use ganglion_types::submission::{SubmissionIndex, commitment};
+use serde_json::json;
+
+use super::recording::Recorder;
+use super::{absent, is_recorded, status, terms, upload};
+use crate::api::Client;
+use crate::cli::common::address::{local_key, local_name};
+use crate::cli::common::api::ApiArgs;
+use crate::cli::common::pace::Pace;
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::keys::PasswordArgs;
+use crate::cli::wallet::decision::PAUSE;
+use crate::cli::wallet::operation::{SendArgs, Sender, unless_busy};
+use crate::cli::wallet::receiver::ConfirmArgs;
+use crate::cli::wallet::register::NewMiner;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::files::FileError;
+use crate::keys::{KeyFile, KeyKind};
+use crate::units::show_bytes;
+
+/// How often the operation is signed if the ledger keeps moving on first.
+const ATTEMPTS_MAX: u32 = 16;
+/// How long the node may be away, as in a restart, while validators fetch.
+const AWAY_MAX: Duration = Duration::from_secs(60);
+
+/// Enter a model or a program into a competition.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Packs PATH, hands it to your running node, does a proof of work and records the submission in the
+ledger. A hotkey that is not registered is registered as a miner first. The command returns once
+validators with over 2/3 of the stake hold the bytes; the node may then go offline.
+
+It is safe to interrupt and repeat: the same files keep their place in the queue. Other files
+replace them and go to the back, unless the submission is on trial or leads. Submissions are public.
+
+Examples:
+  ganglion submit model.onnx
+  ganglion submit solver/ --node m1 --coldkey treasury
+  ganglion submit model.onnx --home testnet --node m1 --json")]
+pub(crate) struct SubmitArgs {
+    /// File or directory to submit
+    #[arg(value_name = "PATH")]
+    path: PathBuf,
+    /// Key file of the node's hotkey: a name or a path [default: the local key with its address]
+    #[arg(long, value_name = "NAME")]
+    hotkey: Option<String>,
+    /// Coldkey that receives the rewards, if the hotkey has to be registered: an address or a name
+    /// [default: the local coldkey named like the hotkey, or `default`, or the only one]
+    #[arg(long, value_name = "ADDRESS")]
+    coldkey: Option<String>,
+    /// Threads for the proof of work [default: all cores]
+    #[arg(long, value_name = "COUNT")]
+    threads: Option<NonZeroUsize>,
+    /// Check the submission and show its size and cost, without sending or signing anything
+    #[arg(long)]
+    dry_run: bool,
+    /// Return once the record is certified; the node must stay online until validators have fetched it
+    #[arg(long)]
+    no_wait: bool,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(flatten)]
+    password: PasswordArgs,
+}
+
+pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
+    if !args.path.exists() {
+        return Err(FileError::Missing { path: args.path.clone() }.into());
+    }
+    let (api, password) = (args.api.clone(), args.password.clone());
+    let send = SendArgs {
+        api,
+        password,
+        dry_run: args.dry_run,
+        force: false,
+        no_wait: false,
+        nonce: None,
+    };
+    let sender = Sender::new(global, &send)?;
+    let (client, terms) = (&sender.client, terms(&sender.client)?);
+    if sender.status.role == "validator" {
+        let sentence = "cannot submit through this node: its hotkey is a validator's";
+        return Err(Failure::check(Code::RULE_NOT_MINER, sentence)
+            .with_hint("Select a miner's node with --node, or create one with `ganglion init`."));
+    }
+    let index = upload::index_of(&args.path, terms.max_bytes)?;
+    let current = current(&sender, &index)?;
+    if args.dry_run {
+        return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty);
+    }
+    let row = match current {
+        Some(row) => {
+            output::note("These files are already submitted; resuming.");
+            upload::upload(client, &args.path, &index)?;
+            row
+        }
+        None => enter(global, args, &sender, &index)?,
+    };
+    let place = status::standing(&row, Pace::now(client)?);
+    output::note(&format!(
+        "Recorded for uid {} in epoch {}. {}",
+        row.uid,
+        row.submitted_at,
+        line(&place)
+    ));
+    let reports = wait(client, &row, args.no_wait)?;
+    report(global, args, client, &reports)
+}
+
+/// The node's latest submission, if it has one.
+fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
+    let route = format!("/v1/submissions/{}", own_hotkey(sender)?);
+    match unless_busy(|| sender.client.get(&route)) {
+        Err(error) if error.status() == Some(404) => Ok(None),
+        row => Ok(Some(row?)),
+    }
+}
+
+/// The record of these files, if they are queued, on trial or leading. Fails if other files cannot
+/// be replaced.
+fn current(
+    sender: &Sender<'_>,
+    index: &SubmissionIndex,
+) -> Result<Option<SubmissionDetail>, Failure> {
+    let Some(row) = recorded(sender)? else { return Ok(None) };
+    match (row.status.as_str(), is_recorded(index, &row)) {
+        ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
+        (status @ ("on_trial" | "leading"), false) => {
+            let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };
+            Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
+        }
+        _ => Ok(None),
+    }
+}
+
+fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
+    let invalid = |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid hotkey");
+    sender.status.hotkey.parse().map_err(invalid)
+}
+
+/// Uploads the files, registers the hotkey if necessary, and gets the record certified.
+fn enter(
+    global: &Global,
+    args: &SubmitArgs,
+    sender: &Sender<'_>,
+    index: &SubmissionIndex,
+) -> Result<SubmissionDetail, Failure> {
+    let hotkey = own_hotkey(sender)?;
+    let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
+    let key_file = key_file(global, name, &hotkey)?;
+    let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
+    let newcomer = sender.status.uid.is_none().then(|| {
+        let coldkey = args.coldkey.clone().map_or_else(|| default_coldkey(global, &hotkey), Ok)?;
+        NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
+    });
+    let newcomer = newcomer.transpose()?;
+    let pair = KeyFile::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
+    match recorded(sender)? {
+        Some(old) if old.status == "queued" => {
+            output::note(
+                "This replaces your queued submission, and goes to the back of the queue.",
+            );
+        }
+        Some(old) if is_recorded(index, &old) => {
+            output::note("These files have had their trial; entering them again.");
+        }
+        _ => {}
+    }
+    upload::upload(&sender.client, &args.path, index)?;
+    if let Some(newcomer) = newcomer {
+        newcomer.register(sender, pair.clone(), threads)?;
+    }
+    let (commitment, size) = (commitment(&hotkey, &index.digest()), index.size());
+    for _ in 0..ATTEMPTS_MAX {
+        let (signer, _) = sender.hotkey(name)?;
+        Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }.attempt()?;
+        if let Some(row) = current(sender, index)? {
+            // The node keeps an upload for a day, and the work may have taken longer.
+            upload::upload(&sender.client, &args.path, index)?;
+            return Ok(row);
+        }
+    }
+    let sentence = format!(
+        "submitting failed {ATTEMPTS_MAX} times: the queue or the hotkey's nonce changed first"
+    );
+    Err(Failure::check(Code::WORK_OVERTAKEN, sentence))
+}
+
+/// Validators fetch a submission from the node of its hotkey, so no other key may sign it.
+fn key_file(global: &Global, name: &str, hotkey: &Hotkey) -> Result<PathBuf, Failure> {
+    let (path, public) = local_key(global, KeyKind::Hotkey, name).map_err(|failure| {
+        failure.with_hint("Name the key file of the node's hotkey with --hotkey.")
+    })?;
+    if public == *hotkey.as_bytes() {
+        return Ok(path);
+    }
+    let sentence = format!("cannot submit as {}: the node runs as {hotkey}", Hotkey::new(public));
+    Err(Failure::input(Code::SUBMISSION_NODE, sentence))
+}
+
+fn default_coldkey(global: &Global, hotkey: &Hotkey) -> Result<String, Failure> {
+    let names = global.home().key_names(KeyKind::Coldkey).unwrap_or_default();
+    let preferred =
+        [local_name(global, KeyKind::Hotkey, hotkey.as_bytes()), Some("default".into())];
+    let preferred = preferred.into_iter().flatten().find(|name| names.contains(name));
+    preferred.or_else(|| (names.len() == 1).then(|| names[0].clone())).ok_or_else(|| {
+        let sentence = format!("cannot register {hotkey}: no coldkey was chosen for its rewards");
+        Failure::input(Code::NO_SUCH_KEY, sentence).with_hint(
+            "Name one with --coldkey; `ganglion keys new --help` shows how to create it.",
+        )
+    })
+}
+
+fn show_plan(
+    global: &Global,
+    sender: &Sender<'_>,
+    (index, is_recorded): (&SubmissionIndex, bool),
+    difficulty: u64,
+) -> Result<(), Failure> {
+    let (hotkey, is_registered) = (own_hotkey(sender)?, sender.status.uid.is_some());
+    let operation = match (is_recorded, is_registered) {
+        (true, _) => "nothing: these files are already submitted",
+        (false, true) => "submit",
+        (false, false) => "register a miner by work, then submit",
+    };
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/dry-run/1",
+            "operation": operation,
+            "signer": hotkey.to_string(),
+            "size": index.size(),
+            "content_digest": index.digest().to_hex(),
+            "difficulty": difficulty,
+        }));
+    }
+    output::print(&format!(
+        "would sign   {operation}\nas           {hotkey}\nsize         {}\n\
+         work         about {difficulty} hashes\nNothing was sent or signed.\n",
+        show_bytes(index.size())
+    ))
+}
+
+fn is_fetched(reports: &SubmissionReports) -> bool {
+    reports.holding_stake_rao.0 >= stake_to_certify(reports.total_stake_rao.0)
+}
+
+/// Polls the validators' reports until enough of them hold `row`.
+fn wait(
+    client: &Client,
+    row: &SubmissionDetail,
+    no_wait: bool,
+) -> Result<SubmissionReports, Failure> {
+    let route = format!("/v1/submissions/{}/reports", row.uid);
+    let (mut line, mut answered) = (ProgressLine::new(), Instant::now());
+    loop {
+        match client.get::<SubmissionReports>(&route) {
+            Ok(reports) if reports.submission.commitment != row.commitment => {
+                let sentence = "the submission was replaced by another one before it was fetched";
+                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, sentence));
+            }
+            Ok(reports) if no_wait || is_fetched(&reports) => return Ok(reports),
+            Ok(reports) if reports.submission.decided_at.is_some() => {
+                if reports.submission.status != "lost" {
+                    return Ok(reports);
+                }
+                let sentence =
+                    "the submission lost its trial before enough validators said that they held it";
+                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, sentence));
+            }
+            Ok(reports) => {
+                line.show(&progress(&reports));
+                answered = Instant::now();
+            }
+            Err(error) if error.is_transient() && answered.elapsed() < AWAY_MAX => {
+                line.show("the node is not responding; waiting for it");
+            }
+            Err(error) => {
+                let hint =
+                    "The submission keeps its place. Start the node and repeat this command.";
+                let is_away = error.is_transient();
+                return Err(if is_away {
+                    Failure::from(error).with_hint(hint)
+                } else {
+                    absent(error)
+                });
+            }
+        }
+        std::thread::park_timeout(PAUSE);
+    }
+}
+
+fn progress(reports: &SubmissionReports) -> String {
+    let (all, size) = (&reports.validators, reports.submission.size);
+    let fetched: u64 = all.iter().map(|one| one.held_bytes).sum();
+    let mut lacking = all.iter().filter(|one| one.held_bytes < size);
+    let problem = lacking.find_map(|one| {
+        Some(format!(
+            "; uid {}: {}",
+            one.uid,
+            one.transfer_problem.as_ref().or(one.error.as_ref())?
+        ))
+    });
+    let (fetched, needed) =
+        (show_bytes(fetched), show_bytes(size.saturating_mul(all.len() as u64)));
+    format!(
+        "validators are fetching: {fetched} of {needed}, {}{}",
+        status::holders(reports),
+        problem.unwrap_or_default()
+    )
+}
+
+fn report(
+    global: &Global,
+    args: &SubmitArgs,
+    client: &Client,
+    reports: &SubmissionReports,
+) -> Result<(), Failure> {
+    let (row, may_go_offline) = (&reports.submission, is_fetched(reports));
+    if global.json {
+        let mut record = status::to_json(reports);
+        record["may_go_offline"] = may_go_offline.into();
+        return output::print_json(&record);
+    }
+    let advice = match may_go_offline {
+        true => "The node may go offline now.",
+        false => "Keep the node online until over 2/3 of the stake holds it.",
+    };
+    output::print(&format!(
+        "Submitted {} ({}) as uid {}: {}. {advice}\n{}\nFollow it with `ganglion submission status{}`.\n",
+        line(&args.path.display().to_string()),
+        show_bytes(row.size),
+        row.uid,
+        status::holders(reports),
+        line(&status::standing(row, Pace::now(client)?)),
+        args.api.flags(global),
+    ))
+}

@@ -1,0 +1,144 @@
+//! `ganglion record`: the small named values that participants publish in the ledger.
+
+use clap::{Args, Subcommand};
+use comfy_table::Cell;
+use ganglion_api::submissions::Records;
+use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
+use ganglion_types::{ExtensionOp, Operation};
+use serde_json::json;
+
+use super::balances;
+use super::operation::{SendArgs, Sender, unless_busy};
+use crate::api::Client;
+use crate::cli::common::address::participant;
+use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecordCommand {
+    /// Publish a value under a name, such as a display name or an address
+    #[command(after_help = "\
+The subnet must allow records with records.per_uid. A record can change once per epoch, and ends
+with the membership. Everyone can read it.
+
+Examples:
+  ganglion record set name 'Team Axon'
+  ganglion record set url https://example.org --hotkey m1")]
+    Set {
+        #[command(flatten)]
+        record: RecordArgs,
+        /// The value, 1 to 512 bytes
+        #[arg(value_parser = checked_value)]
+        value: String,
+    },
+    /// Delete one of a hotkey's records
+    #[command(after_help = "Example:\n  ganglion record delete url --hotkey m1")]
+    Delete(RecordArgs),
+    /// List the records of all participants, or of one
+    #[command(after_help = "Examples:\n  ganglion record list\n  ganglion record list 7 --json")]
+    List {
+        /// Only those of this participant
+        #[arg(value_name = "UID|HOTKEY")]
+        participant: Option<String>,
+        #[command(flatten)]
+        api: ApiArgs,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RecordArgs {
+    /// Name of the record: 1 to 32 characters from a-z, 0-9, _, . and -
+    #[arg(value_parser = checked_name)]
+    name: String,
+    /// Hotkey that signs: the name of a local key, or the path of its file [default: the node's]
+    #[arg(long, value_name = "NAME")]
+    hotkey: Option<String>,
+    #[command(flatten)]
+    send: SendArgs,
+}
+
+fn checked_name(text: &str) -> Result<String, &'static str> {
+    is_record_name(text)
+        .then(|| text.into())
+        .ok_or("must be 1 to 32 characters from a-z, 0-9, _, . and -")
+}
+
+fn checked_value(text: &str) -> Result<String, String> {
+    match text.len() {
+        0 => Err("must not be empty; `ganglion record delete` removes a record".into()),
+        1..=RECORD_VALUE_BYTES => Ok(text.into()),
+        bytes => Err(format!("has {bytes} bytes; the limit is {RECORD_VALUE_BYTES}")),
+    }
+}
+
+pub(crate) fn run(global: &Global, command: &RecordCommand) -> Result<(), Failure> {
+    match command {
+        RecordCommand::Set { record, value } => change(global, record, value),
+        RecordCommand::Delete(record) => change(global, record, ""),
+        RecordCommand::List { participant, api } => list(global, api, participant.as_deref()),
+    }
+}
+
+/// An empty value deletes.
+fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure> {
+    let sender = Sender::new(global, &args.send)?;
+    let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
+    if value.is_empty() && !args.send.force {
+        let own = fetch(&sender.client, &format!("participant={}&", row.uid))?;
+        if own.per_uid > 0 && own.records.iter().all(|record| record.name != args.name) {
+            let sentence =
+                format!("nothing to delete: uid {} has no record {}", row.uid, args.name);
+            return Err(Failure::check(Code::NOT_FOUND, sentence)
+                .with_hint("List the records with `ganglion record list`."));
+        }
+    }
+    let record = ExtensionOp::SetRecord { name: args.name.clone(), value: value.into() };
+    sender.send(&signer, Operation::Extension(record), |_| {
+        Ok(balances::said("", "name", json!(args.name)))
+    })
+}
+
+/// All pages. `filter` is empty or ends with `&`.
+fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
+    let page = |from: u16| {
+        unless_busy(|| client.get::<Records>(&format!("/v1/records?{filter}from={from}")))
+    };
+    let (mut all, mut from) = (page(0)?, 0);
+    while let Some(next) = all.next.take().filter(|next| *next > from) {
+        let more = page(next)?;
+        all.records.extend(more.records);
+        (all.next, from) = (more.next, next);
+    }
+    Ok(all)
+}
+
+fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failure> {
+    let only = only.map(|text| participant(global, text)).transpose()?;
+    let filter = only.map_or_else(String::new, |id| format!("participant={id}&"));
+    let Records { epoch, per_uid, records, .. } = fetch(&api.client(global)?, &filter)?;
+    if global.json {
+        let schema = "ganglion/records/1";
+        return output::print_json(
+            &json!({"schema": schema, "epoch": epoch, "per_uid": per_uid, "records": records}),
+        );
+    }
+    if records.is_empty() {
+        let reason = if per_uid == 0 { ": the subnet does not allow any" } else { "" };
+        return output::print(&format!("There are no records{reason}.\n"));
+    }
+    let mut rows = Rows::new(&[">UID", "HOTKEY", "NAME", ">EPOCH", "VALUE"]);
+    for record in records {
+        let value = record.value.unwrap_or_else(|| format!("0x{}", record.value_hex));
+        let cells = [
+            record.uid.to_string(),
+            short(&record.hotkey),
+            record.name,
+            record.epoch.to_string(),
+            value,
+        ];
+        rows.add(cells.map(Cell::new));
+    }
+    output::print(&rows.render())
+}
