@@ -23,10 +23,10 @@ time_limit = "100ms"
 
 /// The validator `v`, and the node `default` of a hotkey that is not registered.
 fn competition(home: &Ganglion) -> (Node, Node) {
-    subnet_of_two(home, "1s");
+    subnet_of_two(home, "2s");
     let manifest = std::fs::read_to_string(home.path("s.toml")).unwrap();
     let cheap = |line: &str| match line.split_once(" = ") {
-        Some((key @ ("min_difficulty" | "difficulty"), _)) => format!("{key} = 100\n"),
+        Some(("min_difficulty", _)) => "min_difficulty = 100\n".into(),
         _ => format!("{line}\n"),
     };
     home.file("s.toml", &(manifest.lines().map(cheap).collect::<String>() + RULES), 0o600);
