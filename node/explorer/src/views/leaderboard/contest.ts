@@ -38,11 +38,12 @@ export const CHALLENGER: Label = { text: "challenger", tone: "accent" };
 export function placeOf(board: Leaderboard, uid: number): Label | undefined {
   const isOwn = (row: { uid: number | null }) => row.uid === uid;
   if (board.leader?.uid === uid) return LEADER;
-  if (board.challengers.some(isOwn))
-    return isCompetition(board) ? { ...CHALLENGER, text: "on trial" } : CHALLENGER;
+  const challenger = board.challengers.find(isOwn);
+  if (challenger && isCompetition(board)) return { ...CHALLENGER, text: "on trial" };
   if (board.queue.some(isOwn)) return { text: "queued", tone: "neutral" };
   const isPaidFormer = board.former_leaders.some((row) => isOwn(row) && row.share_ppm > 0);
-  return isPaidFormer ? { text: "former leader", tone: "neutral" } : undefined;
+  if (isPaidFormer && !challenger?.epochs) return { text: "former leader", tone: "neutral" };
+  return challenger && CHALLENGER;
 }
 
 /** The display name of a participant that is on the leaderboard. */
@@ -51,15 +52,17 @@ export function nameOf(board: Leaderboard, uid: number): string | null {
   return rows.find((row) => row?.uid === uid)?.name ?? null;
 }
 
+const NO_RESULT: Label = { text: "no result yet", tone: "neutral" };
+
 /** Where a challenger stands if nothing changes. */
 export function outlook(row: Pick<ChallengerRow, "epochs" | "lead_ppm">, board: Leaderboard): Label {
-  if (row.epochs === 0 && isCompetition(board)) return { text: "no result yet", tone: "neutral" };
+  if (row.epochs === 0 && isCompetition(board)) return NO_RESULT;
   // A live miner with a streak is ahead, although its lead is 0 without a leader.
   const isAhead = isCompetition(board) ? row.lead_ppm > board.margin_ppm : row.epochs > 0;
   if (isAhead) return { text: board.leader ? "above the margin" : "qualifying", tone: "ok" };
-  if (!board.leader) return { text: isCompetition(board) ? "scores 0" : "no result yet", tone: "warn" };
+  if (!board.leader) return isCompetition(board) ? { text: "scores 0", tone: "bad" } : NO_RESULT;
   if (row.lead_ppm < 0) return { text: "behind the leader", tone: "bad" };
-  if (row.lead_ppm > board.margin_ppm) return { text: "no result yet", tone: "neutral" };
+  if (row.lead_ppm > board.margin_ppm) return NO_RESULT;
   return { text: "within the margin", tone: "warn" };
 }
 

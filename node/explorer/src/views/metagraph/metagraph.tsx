@@ -157,8 +157,8 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
         {snapshot.standings
           ? `${INCENTIVE_IS_NOT_PAY} Dividends are a validator's share of the validators' rewards.`
           : "Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the validators'."}{" "}
-        The trend shows that share over the last {TREND_EPOCHS} epochs, each row on its own scale from zero.
-        Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
+        The trend shows incentive or dividends over the last {TREND_EPOCHS} epochs, each row on its own scale
+        from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
       </p>
     </Card>
   );

@@ -1,9 +1,10 @@
 // The open epoch as a dial: one tick per sixtieth of its window, and a long one where a phase begins.
 import { useCondition } from "../../api/condition.ts";
-import { useClock, useStatus, useSubnet } from "../../api/hooks.ts";
+import { useBoard, useClock, useStatus, useSubnet } from "../../api/hooks.ts";
 import { live } from "../../api/live.ts";
 import type { Subnet } from "../../api/types.ts";
 import { classes, formatDuration, Icon } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
 
 const TICKS = 60;
 
@@ -14,8 +15,15 @@ interface Phase {
   start: number;
 }
 
-const phasesOf = ({ commit_deadline_ms, weights_ms, epoch_ms, commit_reveal }: Subnet): Phase[] => [
-  { name: "Answer", text: "Miners work on the validators' tasks", start: 0 },
+const phasesOf = (
+  { commit_deadline_ms, weights_ms, epoch_ms, commit_reveal }: Subnet,
+  runsSubmissions: boolean,
+): Phase[] => [
+  {
+    name: "Answer",
+    text: runsSubmissions ? "Validators run the submissions" : "Miners work on the validators' tasks",
+    start: 0,
+  },
   { name: "Score", text: "Validators check the answers", start: commit_deadline_ms },
   {
     name: "Weigh",
@@ -54,7 +62,7 @@ export function EpochDial() {
   const { closing, round } = useStatus();
   const subnet = useSubnet();
   const left = useTimeLeft();
-  const phases = phasesOf(subnet);
+  const phases = phasesOf(subnet, isCompetition(useBoard()));
   const elapsed = left === null ? -1 : Math.max(0, subnet.epoch_ms - left);
   const current = phases.findLastIndex(({ start }) => start <= elapsed);
   const closed = round ? `round ${round}` : "closing";
