@@ -35,6 +35,8 @@ pub struct Instance {
     id: u64,
     /// When the unanswered call exceeds the time limit.
     due: Option<Instant>,
+    /// The deadline of the latest [`Self::forward`].
+    served_until: Instant,
 }
 
 #[derive(Serialize)]
@@ -49,7 +51,14 @@ type Reply = Result<Box<RawValue>, String>;
 
 impl Instance {
     pub(crate) fn new(process: Process, limits: &Limits, subnet: &Subnet) -> Self {
-        Self { process, subnet: subnet.clone(), limits: *limits, id: 0, due: None }
+        Self {
+            process,
+            subnet: subnet.clone(),
+            limits: *limits,
+            id: 0,
+            due: None,
+            served_until: Instant::now(),
+        }
     }
 
     /// Waits until the runner has loaded.
@@ -75,13 +84,13 @@ impl Instance {
             Ok(info) if task.is_empty() || info.tasks.contains(&task) => {
                 let named = info.tasks.into_iter().next().filter(|_| task.is_empty());
                 self.subnet.task = named.unwrap_or(task);
-                return self.measure();
+                return self.measure().await;
             }
             Ok(_) => format!("the runner does not serve the task {}", quote(task)),
             Err(why) => why,
         };
         let reason = Reason::LoadFailed.refined_by(&why);
-        Err(self.fail(Failure::new(reason, format!("it failed to load: {why}"))))
+        Err(self.fail(Failure::new(reason, format!("it failed to load: {why}"))).await)
     }
 
     /// Answers one task. If `deadline` passes, the answer says so and the instance lives on: the next
@@ -91,6 +100,9 @@ impl Instance {
     /// If the runner has ended or exceeded a limit. Every later call fails too.
     pub async fn forward(&mut self, input: Vec<u8>, deadline: Instant) -> Result<Answer, Failure> {
         let began = Instant::now();
+        // While nobody serves its pipes, a runner cannot finish an abandoned call.
+        let unserved = began.saturating_duration_since(self.served_until);
+        (self.due, self.served_until) = (self.due.map(|due| due + unserved), deadline.max(began));
         let call = async {
             if self.due.is_some() {
                 let _abandoned = self.receive().await?;
@@ -126,7 +138,7 @@ impl Instance {
         let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
         if output.is_err() {
             // The error may come from running into a limit.
-            self.measure()?;
+            self.measure().await?;
         }
         Ok(Answer { output, latency })
     }
@@ -147,9 +159,9 @@ impl Instance {
     }
 
     /// Compares its use with the limits now.
-    pub(crate) fn measure(&self) -> Result<(), Failure> {
+    pub(crate) async fn measure(&self) -> Result<(), Failure> {
         if let Some(watcher) = &self.process.watcher {
-            watcher.measure();
+            watcher.measure().await;
         }
         self.failure().map_or(Ok(()), Err)
     }
@@ -191,7 +203,7 @@ impl Instance {
             },
             Err(failure) => failure,
         };
-        Err(self.fail(failure))
+        Err(self.fail(failure).await)
     }
 
     async fn next_reply(&mut self) -> Option<Reply> {
@@ -215,8 +227,8 @@ impl Instance {
     }
 
     /// Records a failure, unless an exceeded limit explains it.
-    fn fail(&self, failure: Failure) -> Failure {
-        let _ = self.measure();
+    async fn fail(&self, failure: Failure) -> Failure {
+        let _ = self.measure().await;
         self.with_last_line(self.process.pipes.noise.verdict.report(failure))
     }
 

@@ -24,7 +24,7 @@ impl Bubblewrap {
 pub(crate) enum Watcher {}
 
 impl Watcher {
-    pub(crate) fn measure(&self) {
+    pub(crate) async fn measure(&self) {
         match *self {}
     }
 

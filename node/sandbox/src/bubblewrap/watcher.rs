@@ -83,8 +83,10 @@ impl Watcher {
         Ok(Self { watched, _stop: stop })
     }
 
-    pub(crate) fn measure(&self) {
-        self.watched.measure();
+    /// Measures now, on another thread, since a runner can make it slow.
+    pub(crate) async fn measure(&self) {
+        let watched = Arc::clone(&self.watched);
+        let _ = tokio::task::spawn_blocking(move || watched.measure()).await;
     }
 
     pub(crate) fn peak(&self) -> Usage {

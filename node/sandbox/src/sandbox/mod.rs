@@ -165,7 +165,7 @@ impl Evaluation {
             }
             batch.answered(answer).await?;
         }
-        self.failure = instance.measure().err();
+        self.failure = instance.measure().await.err();
         Ok(())
     }
 }
