@@ -1,7 +1,10 @@
 //! The node's sandbox for submissions.
 
+use std::time::Duration;
+
 use ganglion_config::settings::{Config, Worker};
-use ganglion_sandbox::{Sandbox, Settings};
+use ganglion_sandbox::{Limits, Sandbox, Settings};
+use ganglion_types::Competition;
 
 /// The sandbox that the settings describe. It hides the node's keys, data and scorer.
 #[must_use]
@@ -16,4 +19,15 @@ pub fn sandbox_of(config: &Config) -> Sandbox {
         settings.scorer.clone_from(scorer);
     }
     Sandbox::new(settings)
+}
+
+/// What a competition allows each submission.
+#[must_use]
+pub fn limits_of(competition: &Competition) -> Limits {
+    Limits {
+        time: Duration::from_millis(competition.time_limit_ms),
+        memory_bytes: competition.memory_bytes,
+        processes: competition.processes.into(),
+        scratch_bytes: competition.scratch_bytes,
+    }
 }

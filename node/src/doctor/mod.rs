@@ -178,6 +178,7 @@ pub(crate) async fn examine_config(
     files::data(&mut patient, &mut report);
     machine::clock(&patient, &mut report);
     let answers = running::node(&patient, &mut report);
+    parts::sandbox(&patient, &mut report).await;
     network::addresses(&patient, &mut report);
     if !answers {
         files::stake(&patient.manifest, &mut report);

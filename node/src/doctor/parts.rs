@@ -1,15 +1,17 @@
-//! Checks of the worker and the anchor chain.
+//! Checks of the worker, the sandbox and the anchor chain.
 
 use std::path::Path;
 use std::time::Duration;
 
+use ganglion_runtime::sandbox::{limits_of, sandbox_of};
+use ganglion_sandbox::Subnet;
 use tokio::time::timeout;
 
 use super::machine::WAIT_MAX;
 use super::{Patient, Report};
 use crate::anchors::chains;
 use crate::config::{AnchorBackend, Worker};
-use crate::diagnostics::Code;
+use crate::diagnostics::{Code, Diagnose as _};
 use crate::models;
 use crate::worker::{Role, WorkerHandle, WorkerState};
 use crate::workers::{server_options, worker_spec};
@@ -119,6 +121,29 @@ async fn program(patient: &Patient, command: &[String], report: &mut Report) {
             "Run the worker command manually to see its output, or test it with \
              `ganglion worker check -- COMMAND`. The protocol is in docs/spec/worker.md.",
         );
+    }
+}
+
+/// In a competition, starts the runner in the sandbox without a submission.
+pub(super) async fn sandbox(patient: &Patient, report: &mut Report) {
+    let Patient { config, manifest, .. } = patient;
+    let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
+    let settings = config.competition();
+    let is_validator = genesis_role(patient) == Some(ganglion_types::Role::Validator);
+    if settings.runner_command.is_empty() && !is_validator && !settings.host_leader {
+        let note = "no runner: set runner_command before this node validates or hosts the leader";
+        return report.note("sandbox", note);
+    }
+    let spec = worker_spec(Vec::new(), Role::Miner, &manifest.subnet_id().to_hex(), &manifest.task);
+    match sandbox_of(config).check(&limits_of(competition), &Subnet::from(&spec)).await {
+        Ok(()) if settings.sandbox_command.is_empty() => {
+            report.good("sandbox", "the runner starts in bubblewrap");
+        }
+        Ok(()) => report.note(
+            "sandbox",
+            "the runner starts through sandbox_command, whose isolation is not checked",
+        ),
+        Err(fault) => report.failed(fault.code(), &fault),
     }
 }
 

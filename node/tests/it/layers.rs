@@ -416,6 +416,7 @@ const LAYERS: &[Layer] = &[
             "serde_json",
             "serde_path_to_error",
             "signal-hook",
+            "tempfile",
             "terminal_size",
             "thiserror",
             "tokio",

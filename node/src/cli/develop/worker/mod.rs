@@ -4,6 +4,7 @@ mod calibrate;
 mod plan;
 mod play;
 mod report;
+mod submission;
 
 use std::time::{Duration, Instant};
 
@@ -14,6 +15,7 @@ use tokio::time::interval_at;
 
 use self::plan::{Plan, RoundArgs};
 use self::report::Started;
+use self::submission::SubmissionArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
@@ -68,17 +70,23 @@ pub(crate) struct WorkerArgs {
 enum WorkerCommand {
     /// List the built-in workers
     List,
-    /// Measure a miner: in rounds against a validator of any task, or on the built-in task
+    /// Measure a miner or a submission: against a validator of any task, or on the built-in task
     #[command(after_help = "\
 With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
 call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
 schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks
 of the built-in type.
 
+With --submission it evaluates a competition's submission as validators will: packed, unpacked,
+and loaded by the runner in the sandbox, for one round unless --rounds is given. The limits are
+those of --manifest or --testnet, or else the defaults. The exit code is 1 if the evaluation fails,
+a task gets no answer, or every answer scores 0.
+
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
   ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
   ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
+  ganglion worker check --submission model.onnx --validator ./validator --runner ./runner
   ganglion worker check digits-knn")]
     Check(Box<CheckArgs>),
     Calibrate(Box<calibrate::CalibrateArgs>),
@@ -94,10 +102,12 @@ struct CheckArgs {
     #[arg(long, conflicts_with = "draws")]
     scorer: bool,
     /// Name of a built-in worker, or the program and its arguments after --
-    #[arg(required = true, value_name = "WORKER")]
+    #[arg(required_unless_present = "submission", value_name = "WORKER")]
     command: Vec<String>,
     #[command(flatten)]
     rounds: RoundArgs,
+    #[command(flatten)]
+    submission: SubmissionArgs,
 }
 
 pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
@@ -153,8 +163,11 @@ fn list(global: &Global) -> Result<(), Failure> {
 }
 
 async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
-    if let Some(validator) = &args.rounds.validator {
-        return check_rounds(global, &Plan::new(&args.rounds, validator)?, &args.command).await;
+    if let Some(path) = &args.submission.submission {
+        return Box::pin(submission::check(global, path, args)).await;
+    }
+    if args.rounds.validator.is_some() {
+        return check_rounds(global, &Plan::new(&args.rounds)?, &args.command).await;
     }
     if args.rounds != RoundArgs::default() {
         return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")

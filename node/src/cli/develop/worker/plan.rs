@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_types::{Manifest, Phases, Role, TaskSpec};
+use ganglion_types::{Competition, Manifest, Phases, Role, TaskSpec};
 
 use crate::cli::exit::Failure;
 use crate::cli::subnet::task::TaskFlags;
@@ -46,7 +46,7 @@ pub(super) struct RoundArgs {
 /// What to play.
 #[derive(Debug)]
 pub(super) struct Plan {
-    /// The validator's command.
+    /// The validator's command; empty if neither a flag nor a testnet file names it.
     pub(super) validator: Vec<String>,
     /// The subnet id in hex.
     pub(super) subnet: String,
@@ -60,18 +60,16 @@ pub(super) struct Plan {
     /// Whether the user gave the times. The default ones are compared with, but not enforced.
     pub(super) enforced: bool,
     pub(super) startup_ms: Option<u64>,
+    /// Limits on a submission.
+    pub(super) competition: Competition,
 }
 
 impl Plan {
-    pub(super) fn new(args: &RoundArgs, validator: &str) -> Result<Self, Failure> {
-        let words = config::split_words(validator).filter(|words| !words.is_empty());
-        let words = words.ok_or_else(|| {
-            Failure::input(Code::COMMAND_FORM, format!("invalid validator command {validator:?}"))
-                .with_hint("Give it as --validator 'python3 validator.py'.")
-        })?;
+    pub(super) fn new(args: &RoundArgs) -> Result<Self, Failure> {
+        let words = args.validator.as_deref().map(|line| command_words("validator", line));
         let mut task = crate::models::default_task(args.task.as_deref().unwrap_or_default());
         let mut plan = Self {
-            validator: words,
+            validator: words.transpose()?.unwrap_or_default(),
             subnet: "00".repeat(32),
             task: task.clone(),
             validators: DEFAULT_VALIDATORS,
@@ -80,9 +78,12 @@ impl Plan {
             times: RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &task),
             enforced: false,
             startup_ms: None,
+            competition: Competition::DEFAULT,
         };
         let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
         if let Some(manifest) = plan.read_file(args)? {
+            plan.competition =
+                manifest.hyperparameters.extensions.competition.unwrap_or(plan.competition);
             (task, schedule) = (manifest.task, (manifest.epoch_ms, manifest.phases));
             plan.enforced = true;
         }
@@ -112,7 +113,32 @@ impl Plan {
         let count = |role| spec.nodes.iter().filter(|node| node.role == role).count();
         self.validators = at_least_one(count(spec::Role::Validator));
         self.miners = at_least_one(count(spec::Role::Miner));
+        if self.validator.is_empty() {
+            let validators = spec.nodes.iter().filter(|node| node.role == spec::Role::Validator);
+            self.validator = match validators
+                .filter_map(|node| node.model.as_ref())
+                .map(|model| spec.resolve(model))
+                .next()
+            {
+                Some(spec::Model::Command(words)) => words,
+                Some(spec::Model::Builtin(name)) => vec![name],
+                Some(spec::Model::Url { .. }) | None => Vec::new(),
+            };
+        }
         self.startup_ms = spec.worker_startup_ms;
         Ok(Some(setup::base_manifest(&spec)?))
     }
+}
+
+/// The words of the flag that is named after a validator, runner or sandbox.
+pub(super) fn command_words(flag: &str, line: &str) -> Result<Vec<String>, Failure> {
+    config::split_words(line).filter(|words| !words.is_empty()).ok_or_else(|| {
+        let example = match flag {
+            "sandbox-command" => "./sandbox.sh".to_owned(),
+            _ => format!("python3 {flag}.py"),
+        };
+        let what = flag.trim_end_matches("-command");
+        Failure::input(Code::COMMAND_FORM, format!("invalid {what} command {line:?}"))
+            .with_hint(format!("Give it as --{flag} '{example}'."))
+    })
 }

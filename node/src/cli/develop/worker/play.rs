@@ -22,7 +22,7 @@ const DEFAULT_ROUNDS: u32 = 3;
 const PLAY_TIME: Duration = Duration::from_secs(30);
 /// Least time for a call of the validator, and for a round's answers when no schedule is given: a slow
 /// worker is measured rather than cut off.
-const GENEROUS: Duration = Duration::from_secs(60);
+pub(super) const GENEROUS: Duration = Duration::from_secs(60);
 /// Bytes of inputs and secrets of one round, which are all in memory.
 const ROUND_BYTES_MAX: usize = 1 << 30;
 
@@ -58,11 +58,11 @@ pub(super) async fn play(plan: &Plan, miner: &[String]) -> Result<Outcome, Failu
     Ok(outcome)
 }
 
-fn hotkey(role: Role) -> String {
+pub(super) fn hotkey(role: Role) -> String {
     KeyPair::from_seed(&[if role == Role::Miner { 2 } else { 1 }; 32]).hotkey().to_string()
 }
 
-fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
+pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
     let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
     spec.hotkey = Some(hotkey(role));
     if let Some(ms) = plan.startup_ms {
@@ -72,7 +72,7 @@ fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Fail
 }
 
 /// Waits until all have started, or one has failed to.
-async fn start<const N: usize>(
+pub(super) async fn start<const N: usize>(
     workers: [(&str, &WorkerHandle); N],
     progress: &mut ProgressLine,
 ) -> Result<Vec<Started>, Failure> {
@@ -82,7 +82,7 @@ async fn start<const N: usize>(
     })
 }
 
-async fn make_batch(
+pub(super) async fn make_batch(
     validator: &WorkerHandle,
     plan: &Plan,
     round: u32,

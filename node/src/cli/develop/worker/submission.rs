@@ -1,0 +1,296 @@
+//! `worker check --submission`: evaluates a competition's submission as validators do.
+
+use std::fmt::Write as _;
+use std::io::{self, Seek as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use ganglion_config::paths::command::expand_home;
+use ganglion_runtime::sandbox::limits_of;
+use ganglion_sandbox::archive::{self, ArchiveError};
+use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Settings, Subnet};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::plan::{Plan, command_words};
+use super::{CheckArgs, failed, play};
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::units::show_bytes;
+use crate::worker::{self, MadeTask, Role, SCORE_ONE, WorkerHandle};
+use crate::workers::worker_spec;
+
+/// Flags of a check that evaluates a submission.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "A submission to a competition")]
+#[group(skip)]
+pub(super) struct SubmissionArgs {
+    /// Evaluate this file or directory in the sandbox, as validators will
+    #[arg(long, value_name = "PATH")]
+    #[arg(conflicts_with_all = ["draws", "scorer", "validators"])]
+    pub(super) submission: Option<PathBuf>,
+    /// The program that loads the submission, quoted as for a shell; or give it after --
+    #[arg(long, value_name = "COMMAND", requires = "submission", conflicts_with = "command")]
+    runner: Option<String>,
+    /// File or directory that the runner may read; may be repeated
+    #[arg(long = "runner-path", value_name = "PATH", requires = "submission")]
+    runner_paths: Vec<PathBuf>,
+    /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
+    #[arg(long, value_name = "COMMAND", requires = "submission")]
+    sandbox_command: Option<String>,
+}
+
+/// What the rounds showed.
+#[derive(Debug, Default)]
+struct Outcome {
+    /// Size of the archive, if it could be made.
+    bytes: Option<u64>,
+    /// The stable code and the message, if the submission scores 0.
+    failure: Option<(&'static str, String)>,
+    rounds: Vec<Evaluation>,
+    tasks: u32,
+    /// Sum of all scores, in millionths.
+    points: i64,
+}
+
+pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
+    let plan = Plan::new(&args.rounds)?;
+    let sandbox = Sandbox::new(settings(global, args, &plan)?);
+    let mut progress = ProgressLine::new();
+    let mut outcome = Outcome::default();
+    let temporary = tempfile::tempdir().map_err(unusable_temporary)?;
+    let dir = temporary.path().join("submission");
+    progress.show("packing the submission");
+    match repack(path, &dir, plan.competition.max_bytes)? {
+        Err(refusal) => outcome.failure = Some((refusal.code(), refusal.to_string())),
+        Ok(bytes) => {
+            outcome.bytes = Some(bytes);
+            let validator = play::spawn(&plan, Role::Validator, &plan.validator)?;
+            let played = outcome.play(&plan, &validator, &sandbox, &dir, &mut progress).await;
+            validator.stop().await;
+            played?;
+        }
+    }
+    progress.clear();
+    if global.json {
+        output::print_json(&outcome.json(&plan))?;
+    } else {
+        output::print(&outcome.text(&plan))?;
+    }
+    outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
+}
+
+fn missing(flag: &str) -> Failure {
+    Failure::input(Code::USAGE, format!("--submission needs {flag}")).with_hint(
+        "Give both commands, such as --validator 'python3 validator.py' --runner 'python3 runner.py'.",
+    )
+}
+
+fn settings(global: &Global, args: &CheckArgs, plan: &Plan) -> Result<Settings, Failure> {
+    let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
+    let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
+    let mut settings = Settings::default();
+    settings.runner = expand_home(runner.as_ref().unwrap_or(&args.command))?;
+    settings.runner_paths.clone_from(runner_paths);
+    if let Some(line) = sandbox_command {
+        settings.sandbox_command = expand_home(&command_words("sandbox-command", line)?)?;
+    }
+    settings.private = vec![global.home().path().to_owned()];
+    settings.scorer = expand_home(&plan.validator)?;
+    match (settings.scorer.is_empty(), settings.runner.is_empty()) {
+        (true, _) => Err(missing("--validator")),
+        (_, true) => Err(missing("--runner")),
+        _ => Ok(settings),
+    }
+}
+
+fn unusable_temporary(error: io::Error) -> Failure {
+    let message = format!("cannot use the temporary directory: {error}");
+    Failure::environment(Code::EVALUATION_FILES, message)
+}
+
+/// Takes the submission through its archive into `dir`. The inner error is the submission's fault.
+fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, ArchiveError>, Failure> {
+    if let Err(error) = path.metadata() {
+        let message = format!("cannot read the submission {}: {error}", path.display());
+        return Err(Failure::input(Code::EVALUATION_FILES, message));
+    }
+    let mut file = tempfile::tempfile().map_err(unusable_temporary)?;
+    let packed = archive::pack(path, &file, max_bytes);
+    file.rewind().map_err(unusable_temporary)?;
+    match packed.and_then(|bytes| archive::unpack(&file, dir, max_bytes).map(|()| bytes)) {
+        Err(error) if error.is_machine_fault() => {
+            Err(Failure::environment(Code::EVALUATION_FILES, error.to_string()))
+        }
+        repacked => Ok(repacked),
+    }
+}
+
+/// One round's tasks and the answers so far.
+struct Round<'a> {
+    number: u32,
+    tasks: Vec<MadeTask>,
+    answers: Vec<Answer>,
+    progress: &'a mut ProgressLine,
+}
+
+impl Batch for Round<'_> {
+    async fn next_input(&mut self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.tasks.get(self.answers.len()).map(|task| task.input.clone()))
+    }
+
+    async fn answered(&mut self, answer: Answer) -> io::Result<()> {
+        self.answers.push(answer);
+        let (number, done, all) = (self.number, self.answers.len(), self.tasks.len());
+        self.progress.show(&format!("round {number}: {done} of {all} tasks"));
+        Ok(())
+    }
+}
+
+impl Round<'_> {
+    /// The sum of the scores.
+    async fn score(self, plan: &Plan, validator: &WorkerHandle) -> Result<i64, Failure> {
+        self.progress.show(&format!("round {}: scoring", self.number));
+        let time = play::GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
+        let (deadline, hotkey) = (Instant::now() + time, play::hotkey(Role::Miner));
+        let mut points = 0;
+        for (task, answer) in self.tasks.into_iter().zip(self.answers) {
+            let Ok(output) = answer.output else { continue };
+            let latency_ms = ms(answer.latency);
+            let answer = worker::Answer { uid: 0, output: Some(output), latency_ms, error: None };
+            let scored = validator.score_until(task, vec![(hotkey.clone(), answer)], deadline);
+            let scored =
+                scored.await.map_err(|error| failed("the validator's score failed", &error))?;
+            points += scored.scores.into_iter().flatten().sum::<i64>();
+        }
+        Ok(points)
+    }
+}
+
+fn seconds(ms: u64) -> String {
+    format!("{:.2} s", ms as f64 / 1e3)
+}
+
+fn ms(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+impl Outcome {
+    async fn play(
+        &mut self,
+        plan: &Plan,
+        validator: &WorkerHandle,
+        sandbox: &Sandbox,
+        dir: &Path,
+        progress: &mut ProgressLine,
+    ) -> Result<(), Failure> {
+        let started = play::start([("validator", validator)], progress).await?;
+        let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
+        let mut subnet = Subnet::from(&spec);
+        if subnet.task.is_empty() {
+            let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
+            let named = named.find(|task| *task != worker::protocol::ANY_TASK);
+            subnet.task = named.cloned().unwrap_or_default();
+        }
+        let limits = limits_of(&plan.competition);
+        for number in 1..=plan.rounds.unwrap_or(1) {
+            let tasks = play::make_batch(validator, plan, number, 0).await?;
+            self.tasks += plan.task.batch_size;
+            progress.show(&format!("round {number}: loading the submission"));
+            let mut round = Round { number, tasks, answers: Vec::new(), progress };
+            let evaluation = sandbox.evaluate(dir, &limits, &subnet, &mut round).await?;
+            let failure = evaluation.failure.clone();
+            self.rounds.push(evaluation);
+            if let Some(failure) = failure {
+                self.failure = Some((failure.reason.code(), failure.message));
+                self.points = 0;
+                break;
+            }
+            self.points += round.score(plan, validator).await?;
+        }
+        Ok(())
+    }
+
+    fn score(&self) -> f64 {
+        self.points as f64 / SCORE_ONE as f64 / f64::from(self.tasks.max(1))
+    }
+
+    fn answered(&self) -> u32 {
+        self.rounds.iter().map(|round| round.answered).sum()
+    }
+
+    fn first_error(&self) -> Option<&str> {
+        self.rounds.iter().find_map(|round| round.first_error.as_deref())
+    }
+
+    /// The highest value of any round.
+    fn most(&self, figure: impl Fn(&Evaluation) -> Option<u64>) -> Option<u64> {
+        self.rounds.iter().filter_map(figure).max()
+    }
+
+    fn problem(&self) -> Option<String> {
+        if let Some((code, message)) = &self.failure {
+            return Some(format!("the evaluation failed ({code}): {message}"));
+        }
+        let (missing, tasks) = (self.tasks - self.answered(), self.tasks);
+        match self.first_error() {
+            Some(error) => Some(format!("{missing} of {tasks} tasks got no answer: {error}")),
+            None => (self.points == 0).then(|| "every answer scored 0".to_owned()),
+        }
+    }
+
+    /// Each resource: its name in JSON and in text, the peak, the limit, and how to show it.
+    fn resources(&self, plan: &Plan) -> [Resource; 5] {
+        let limits = &plan.competition;
+        let time = self.most(|round| Some(ms(round.time)));
+        let memory = self.most(|round| Some(round.usage?.memory_bytes));
+        let processes = self.most(|round| Some(round.usage?.processes.into()));
+        let scratch = self.most(|round| Some(round.usage?.scratch_bytes));
+        [
+            ("bytes", "size", self.bytes, limits.max_bytes, show_bytes),
+            ("time_ms", "time", time, limits.time_limit_ms, seconds),
+            ("memory_bytes", "memory", memory, limits.memory_bytes, show_bytes),
+            ("processes", "processes", processes, limits.processes.into(), |n| n.to_string()),
+            ("scratch_bytes", "scratch", scratch, limits.scratch_bytes, show_bytes),
+        ]
+    }
+
+    fn json(&self, plan: &Plan) -> Value {
+        let resources = self.resources(plan);
+        let used: Value = resources.iter().map(|(key, _, used, ..)| (*key, *used)).collect();
+        let limits: Value = resources.iter().map(|(key, _, _, limit, _)| (*key, *limit)).collect();
+        let failure = self.failure.as_ref();
+        json!({
+            "schema": "ganglion/submission-check/1",
+            "ok": self.problem().is_none(),
+            "score": self.score(),
+            "failure": failure.map(|(code, message)| json!({"code": code, "message": message})),
+            "rounds": self.rounds.len(),
+            "tasks": self.tasks,
+            "answered": self.answered(),
+            "first_error": self.first_error(),
+            "load_ms": self.most(|round| Some(ms(round.load_time))),
+            "used": used,
+            "limits": limits,
+        })
+    }
+
+    fn text(&self, plan: &Plan) -> String {
+        let mut text = format!("score      {:.4}\n", self.score());
+        if let Some(load) = self.most(|round| Some(ms(round.load_time))) {
+            let _ = writeln!(text, "answered   {} of {} tasks", self.answered(), self.tasks);
+            let _ = writeln!(text, "loading    {}", seconds(load));
+        }
+        for (_, name, used, limit, show) in self.resources(plan) {
+            if let Some(used) = used {
+                let _ = writeln!(text, "{name:<10} {} of {}", show(used), show(limit));
+            }
+        }
+        text
+    }
+}
+
+type Resource = (&'static str, &'static str, Option<u64>, u64, fn(u64) -> String);
