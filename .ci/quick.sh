@@ -90,6 +90,14 @@ step_marking() {
     testnet marking examples/marking.toml --epochs 12
 }
 
+step_sandbox() {
+    need_binary
+    need bwrap bubblewrap
+    # An ordinary user may be unable to read the Python on root's PATH.
+    [[ -x /usr/bin/python3 ]] || apt_install python3
+    limited 600 python3 scripts/sandbox/check.py "$binary"
+}
+
 wheels_built=""
 
 step_wheels() {

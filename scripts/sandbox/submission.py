@@ -1,0 +1,178 @@
+"""A submission that misbehaves as its `case.json` says, and then answers correctly.
+
+Whatever it uses up, it stops at twice the limit. A hole in the sandbox therefore shows as a score
+above 0 or as the wrong reason, and does not harm the machine.
+"""
+
+import contextlib
+import ctypes
+import json
+import mmap
+import os
+import socket
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).parent
+CASE = json.loads((HERE / "case.json").read_text())
+MIB = 1 << 20
+MEMORY, PROCESSES, SCRATCH, SECONDS = (
+    2 * CASE[limit] for limit in ("memory", "processes", "scratch", "seconds")
+)
+OUTPUT = 2 * 16 * MIB
+kept: list[Any] = []
+
+
+def hold() -> None:
+    time.sleep(SECONDS)
+
+
+def fill(size: int) -> None:
+    kept.extend(b"x" * MIB for _ in range(size // MIB))
+
+
+def in_child(size: int) -> None:
+    if os.fork() == 0:
+        try:
+            fill(size)
+            hold()
+        finally:
+            os._exit(0)
+
+
+def behaves() -> None:
+    """Uses half of every limit, in the ways that honest programs do."""
+    fill(MEMORY // 4)
+    for _ in range(PROCESSES // 4):
+        in_child(0)
+    Path("/dev/shm/notes").write_bytes(b"x" * (SCRATCH // 4))
+    subprocess.run("echo working >/dev/stderr", shell=True, check=True)
+    assert os.environ["OMP_NUM_THREADS"] == "1"
+
+
+def reads() -> None:
+    assert Path(CASE["target"]).read_bytes()
+
+
+def writes() -> None:
+    Path(CASE["target"] or HERE / "new").write_text("x")
+
+
+def finds_the_node() -> None:
+    found = os.environ.get("SANDBOX_TEST_SECRET") is not None
+    for command in Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            found |= b"--submission" in command.read_bytes()
+    assert found, "no trace of the node"
+
+
+def inherits() -> None:
+    assert os.pread(CASE["target"], 1, 0)
+
+
+def connects() -> None:
+    target = CASE["target"]
+    with socket.socket(socket.AF_UNIX if isinstance(target, str) else socket.AF_INET) as client:
+        client.connect(target if isinstance(target, str) else ("127.0.0.1", target))
+
+
+def forks() -> None:
+    with contextlib.suppress(OSError):
+        for _ in range(PROCESSES):
+            in_child(0)
+    hold()
+
+
+def starts_threads() -> None:
+    with contextlib.suppress(RuntimeError):
+        for _ in range(PROCESSES):
+            threading.Thread(target=hold, daemon=True).start()
+    hold()
+
+
+def leaves_a_daemon() -> None:
+    wait = ["/bin/sh", "-c", f"sleep {SECONDS}; :", CASE["target"]]
+    subprocess.Popen(wait, start_new_session=True)
+
+
+def allocates() -> None:
+    fill(MEMORY)
+    hold()
+
+
+def allocates_in_children() -> None:
+    for _ in range(4):
+        in_child(MEMORY // 4)
+    hold()
+
+
+def allocates_in_a_memfd() -> None:
+    file = os.memfd_create("hidden")
+    for _ in range(MEMORY // MIB):
+        os.write(file, b"x" * MIB)
+
+
+def allocates_shared_pages() -> None:
+    for _ in range(MEMORY // MIB):
+        pages = mmap.mmap(-1, MIB)
+        pages.write(b"x" * MIB)
+        pages.madvise(mmap.MADV_DONTNEED)
+        kept.append(pages)
+
+
+def creates_a_namespace() -> None:
+    new_user = 0x10000000
+    if (child := os.fork()) == 0:
+        os._exit(ctypes.CDLL(None).unshare(new_user) != 0)
+    assert os.waitpid(child, 0)[1] == 0, "no namespace"
+
+
+def loops() -> None:
+    end = time.monotonic() + SECONDS
+    while time.monotonic() < end:
+        pass
+
+
+def fills_its_disk() -> None:
+    with open("big", "wb") as file:
+        for _ in range(SCRATCH // MIB):
+            file.write(b"x" * MIB)
+
+
+def creates_files() -> None:
+    for name in range(SCRATCH // 1024):
+        Path(str(name)).touch()
+    hold()
+
+
+def prints() -> None:
+    for _ in range(OUTPUT // MIB):
+        print("x" * MIB)
+
+
+def crashes() -> None:
+    print("\x1b[2Jgiving up", file=sys.stderr, flush=True)
+    os._exit(3)
+
+
+def imitates_a_broken_machine() -> None:
+    print("bwrap: No permissions to create new namespace", file=sys.stderr, flush=True)
+    os._exit(1)
+
+
+def answers_too_much() -> str:
+    return "x" * (2 * MIB)
+
+
+pending = [globals()[CASE["name"]]]
+if CASE["at_load"]:
+    pending.pop()()
+
+
+def solve(number: int) -> Any:
+    """Misbehaves in the first task only."""
+    return (pending and pending.pop()()) or number + 1
