@@ -151,6 +151,9 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Explanation>(bytes).map(|told| told.to_text());
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::submissions::Records>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionReports>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionTerms>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
     let _ = serde_json::from_slice::<about::SubnetInfo>(bytes);

@@ -220,7 +220,13 @@ impl SubmissionDetail {
         let hold = rules.payout.map_or(0, |payout| payout.hold);
         let ahead = state.queue().iter().position(|other| *other == uid).map(|at| at as u64);
         let waiting = ahead.filter(|_| row.status == SubmissionStatus::Queued);
-        let wait = rules.competition.zip(waiting);
+        let wait = rules.competition.zip(waiting).map(|(rules, ahead)| match row.starts {
+            // No trial has to end first.
+            Some(starts) if ahead < u64::from(rules.trials) => {
+                starts.get().saturating_sub(state.epoch().get())
+            }
+            _ => rules.longest_wait(hold, ahead, 0),
+        });
         Self {
             epoch: state.epoch().get(),
             uid: uid.get(),
@@ -232,7 +238,7 @@ impl SubmissionDetail {
             status: row.status.name().into(),
             place: ahead.map(|ahead| ahead + 1),
             starts: row.starts.map(|epoch| epoch.get()),
-            longest_wait_epochs: wait.map(|(rules, ahead)| rules.longest_wait(hold, ahead, 0)),
+            longest_wait_epochs: wait,
             epochs: row.epochs,
             hold,
             lead_ppm: row.lead,

@@ -214,6 +214,7 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
         "dump",
         "tasks",
         "/anchors/",
+        "/submissions/{participant}/",
     ];
     for (address, host) in
         [(api, "explorer.test:443"), (public, "explorer.test"), (public, "localhost")]

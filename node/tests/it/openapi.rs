@@ -71,6 +71,7 @@ pub(crate) fn filled(path: &str, operation: &str) -> String {
         ("{hotkey}", hotkey(3).to_string()),
         ("{coldkey}", coldkey(3).to_string()),
         ("{participant}", "3".to_owned()),
+        ("{part}", "0".to_owned()),
         ("{stage}", "participants".to_owned()),
         ("{id}", operation.to_owned()),
     ];
@@ -93,6 +94,8 @@ fn every_answer_has_the_form_that_is_told() {
         let (status, head, body) = get(&world, &filled(&path, &id));
         let of_this_world = path.starts_with("/v1/anchors") || path == "/v1/registry";
         let expected = if of_this_world { 404 } else { 200 };
+        // It is not a competition either.
+        let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };
         // A node of this world signs nothing, and says so.
         let expected = if path == "/readyz" { 503 } else { expected };
         assert_eq!(status, expected, "{path}: {body}");

@@ -1,9 +1,12 @@
 //! `submit`, `submission` and `record`, against a validator and a newcomer as real processes.
 
-use serde_json::Value;
+use ganglion_types::submission::{SubmissionIndex, commitment};
+use serde_json::{Value, json};
 
+use crate::openapi::Document;
 use crate::process::{Node, peer_of, subnet_of_two};
 use crate::run::Ganglion;
+use crate::world::hotkey;
 
 /// The trial never begins, so that the submission can be replaced.
 const RULES: &str = r#"
@@ -63,12 +66,20 @@ fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
     assert!(first.code == 0 && first.err.contains("registering it as a miner"), "{first:?}");
     let first: Value = first.out.parse().unwrap();
     assert!(first["may_go_offline"] == true && first["submission"]["place"] == 1, "{first}");
-    let again = home.json(&["submit", "model.bin", "--json"]);
+    let again = home.json(&["submit", "model.bin"]);
     assert_eq!(again["submission"]["submitted_at"], first["submission"]["submitted_at"]);
 
     home.ok(&["record", "set", "name", "Team\u{1b}[2J"]);
     fails(&home, &["record", "set", "url", "x"], "rule-record-limit");
     assert!(home.ok(&["record", "list", "--node", "v"]).contains(r"Team\u{1b}[2J"));
+    let document = Document::new(&validator.text("/v1/openapi.json").unwrap());
+    for route in ["", "/{participant}", "/{participant}/reports"]
+        .map(|rest| format!("/v1/submissions{rest}"))
+    {
+        let (status, body) = validator.answer(&route.replace("{participant}", "2")).unwrap();
+        assert_eq!(status, 200, "{route}: {body}");
+        document.check("get", &route, (status, &body));
+    }
     home.ok(&["record", "delete", "name"]);
     fails(&home, &["record", "delete", "name"], "not-found");
 
@@ -78,11 +89,49 @@ fn a_newcomer_submits_with_one_command_and_others_download_after_it_has_left() {
     assert!(status.contains("number 1 in the queue") && status.contains("1 of 1"), "{status}");
     let download = |output| ["submission", "download", "new", "--node", "v", "--output", output];
     for (output, file) in [("copy.bin", "copy.bin"), ("copy", "copy/model.bin")] {
-        assert_eq!(home.json(&[&download(output)[..], &["--json"]].concat())["path"], output);
+        assert_eq!(home.json(&download(output))["path"], output);
         assert!(std::fs::read_to_string(home.path(file)).unwrap() == model);
         fails(&home, &download(output), "file-exists");
     }
     fails(&home, &["submission", "download", "--node", "v", "--output", "x"], "no-submission");
     let upload = ureq::post(format!("http://{}/v1/uploads", validator.api)).send(&[0; 40][..]);
     assert!(matches!(upload, Err(ureq::Error::StatusCode(401))), "{upload:?}");
+}
+
+/// Downloads from a server whose ledger records `recorded`, and which sends this index and part.
+fn download_fails(recorded: &[u8], (indexed, part): (&[u8], &[u8]), code: &str) {
+    let index_of = |bytes: &[u8]| {
+        SubmissionIndex::new(bytes.len() as u64, vec![SubmissionIndex::hash_part(bytes)]).unwrap()
+    };
+    let (author, commitment) = (hotkey(1), commitment(&hotkey(1), &index_of(recorded).digest()));
+    let row = json!({
+        "epoch": 9, "uid": 1, "hotkey": author.to_string(), "author": author.to_string(),
+        "commitment": commitment.to_hex(), "size": recorded.len(), "submitted_at": 1,
+        "status": "leading", "epochs": 1, "hold": 1, "lead_ppm": 0, "margin_ppm": 0,
+    });
+    let terms = json!({"epoch": 9, "max_bytes": 4096, "difficulty": 1, "queued": 0});
+    let pages = [
+        ("/v1/submissions", terms.to_string().into_bytes()),
+        ("/v1/submissions/leader", row.to_string().into_bytes()),
+        ("/v1/submissions/1/index", index_of(indexed).to_bytes()),
+        ("/v1/submissions/1/parts/0", part.into()),
+    ];
+    let router = pages.into_iter().fold(axum::Router::new(), |router, (route, body)| {
+        router.route(route, axum::routing::get(move || std::future::ready(body.clone())))
+    });
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
+    let (home, api) = (Ganglion::new(), listener.local_addr().unwrap().to_string());
+    runtime.spawn(axum::serve(listener, router).into_future());
+    fails(&home, &["submission", "download", "--api", &api, "--output", "out/copy"], code);
+    let left = std::fs::read_dir(home.path("out")).map_or(0, Iterator::count);
+    assert_eq!(left, 0, "something was saved");
+}
+
+#[test]
+fn a_download_that_does_not_match_the_ledger_or_is_no_archive_saves_nothing() {
+    let (recorded, other) = (&[1; 1_024][..], &[2; 1_024][..]);
+    download_fails(recorded, (other, other), "submission-mismatch");
+    download_fails(recorded, (recorded, other), "submission-mismatch");
+    download_fails(recorded, (recorded, recorded), "submission-archive");
 }

@@ -4,6 +4,7 @@
 //! others try the miner and the validators in turn. Each submission has its own task, so a peer
 //! that withholds, stalls or lies holds up only the runs that ask it.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,13 +31,15 @@ const REQUEST_TIME: Duration = Duration::from_secs(10);
 /// Runs at once for submissions that are far from their trial. A run gives up its turn after
 /// [`RUN_TIME`] and goes on beside the others.
 const TURNS: usize = 4;
-/// Of these, runs that follow a timeout. If this node's own link is the cause, fewer requests get
-/// through where many do not; if a peer is, it holds up only its like.
+/// Of these, runs with a peer whose last run took twice that time. If this node's own link is the
+/// cause, fewer requests get through where many do not; if the peer is, it delays only other slow ones.
 const SLOW_TURNS: usize = 2;
 /// Pause after a run without progress. It doubles up to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(25);
 const URGENT_PAUSE_MAX: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// How long a failure of the disk, and not the miner, counts as the reason for missing bytes.
+const DISK_BLAMED: Duration = Duration::from_secs(60);
 
 /// The turns that all fetches share.
 #[derive(Debug)]
@@ -133,25 +136,40 @@ impl Submissions {
         let offset = fastrand::usize(..1 << 16);
         let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset };
         let pause_max = if is_urgent { URGENT_PAUSE_MAX } else { PAUSE_MAX };
-        let (mut pause, mut is_slow) = (PAUSE_MIN, false);
+        let (mut pause, mut slow_peers) = (PAUSE_MIN, BTreeSet::new());
+        let mut disk_failed = self.machine_problem(row).map(|_| Instant::now());
         while self.0.store.held(row) < row.size {
             let choice = sources.choose(&self.other_validators());
             let before = self.0.store.held(row);
             let ended = match is_urgent {
                 true => self.run(row, choice).await,
-                false => self.run_in_turn(row, choice, is_slow).await,
+                false => self.run_in_turn(row, choice, &mut slow_peers).await,
             };
             sources.note(choice.peer, ended.as_ref().ok().copied());
             if self.0.store.held(row) > before {
-                (pause, is_slow) = (PAUSE_MIN, false);
-                self.0.reports.set_transfer_problem(row, None);
+                (pause, disk_failed) = (PAUSE_MIN, None);
                 self.set_machine_problem(row, None);
-            } else if let (Err(miss), None) = (ended, sources.best) {
-                is_slow = matches!(miss, Miss::Request(RequestError::TimedOut));
-                self.note_miss(row, &miss, choice.peer == miner);
-                sleep(pause).await;
-                pause = (pause * 2).min(pause_max);
+                self.0.reports.set_transfer_problem(row, None);
+                continue;
             }
+            let (Err(miss), None) = (ended, sources.best) else { continue };
+            match miss {
+                Miss::Disk(problem) => {
+                    disk_failed = Some(Instant::now());
+                    self.set_machine_problem(row, Some(&problem));
+                }
+                // This node's own limit says nothing about the miner.
+                Miss::Request(RequestError::Busy) => {}
+                _ if disk_failed.is_some_and(|at| at.elapsed() < DISK_BLAMED) => {}
+                _ if choice.peer == miner => {
+                    let problem = format!("cannot fetch it from the miner's node: {miss}");
+                    self.set_machine_problem(row, None);
+                    self.0.reports.set_transfer_problem(row, Some(&problem));
+                }
+                _ => {}
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(pause_max);
         }
     }
 
@@ -160,35 +178,26 @@ impl Submissions {
         committee.filter(|hotkey| *hotkey != self.0.me).collect()
     }
 
-    fn note_miss(&self, row: &Submission, miss: &Miss, is_miner: bool) {
-        match miss {
-            Miss::Disk(problem) => self.set_machine_problem(row, Some(problem)),
-            // This node's own limit says nothing about the miner.
-            Miss::Request(RequestError::Busy) => {}
-            _ if is_miner => {
-                self.set_machine_problem(row, None);
-                let problem = format!("cannot fetch it from the miner's node: {miss}");
-                self.0.reports.set_transfer_problem(row, Some(&problem));
-            }
-            _ => {}
-        }
-    }
-
     async fn run_in_turn(
         &self,
         row: &Submission,
         choice: Choice,
-        is_slow: bool,
+        slow_peers: &mut BTreeSet<Hotkey>,
     ) -> Result<Duration, Miss> {
+        let is_slow = slow_peers.remove(&choice.peer);
         let _slow = if is_slow { self.0.turns.slow.acquire().await.ok() } else { None };
         let turn = self.0.turns.all.acquire().await;
-        let mut run = std::pin::pin!(self.run(row, choice));
+        let (began, mut run) = (Instant::now(), std::pin::pin!(self.run(row, choice)));
         let in_turn = timeout(RUN_TIME, &mut run).await;
         drop(turn);
-        match in_turn {
+        let ended = match in_turn {
             Ok(ended) => ended,
             Err(_) => run.await,
+        };
+        if began.elapsed() > 2 * RUN_TIME {
+            slow_peers.insert(choice.peer);
         }
+        ended
     }
 
     /// Returns the time per part.

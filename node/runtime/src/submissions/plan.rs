@@ -42,6 +42,7 @@ struct Steps {
 impl Submissions {
     /// Follows the ledger for as long as the node runs.
     pub(crate) async fn follow_ledger(self) {
+        self.warn_of_small_quota();
         let mut certified = self.0.view.certified();
         let mut tasks = JoinSet::new();
         let mut running: BTreeMap<String, (Steps, AbortHandle)> = BTreeMap::new();
@@ -72,6 +73,15 @@ impl Submissions {
         }
     }
 
+    fn warn_of_small_quota(&self) {
+        let rules = self.0.view.state().hyperparameters().extensions.competition;
+        let needed = rules.map_or(0, |rules| rules.max_bytes * 2 * (u64::from(rules.trials) + 1));
+        if self.0.quota.is_some_and(|quota| quota < needed) {
+            let needed = show_bytes(needed);
+            tracing::warn!(target: LOG, "submission_quota is too small: the leader and the trials can need {needed}");
+        }
+    }
+
     fn is_done(&self, job: &Job) -> bool {
         let is_done =
             |entry: &Entry| entry.is_complete() && (!job.steps.unpack || entry.is_unpacked());
@@ -86,6 +96,7 @@ impl Submissions {
         if let Some(miner) = steps.fetch_from.filter(|_| self.0.store.held(&row) < row.size) {
             self.fetch(&row, miner, steps.is_urgent).await;
             tracing::info!(target: LOG, %miner, commitment = %row.commitment, bytes = row.size, "fetched a submission");
+            self.0.wake.notify_one();
         }
         if steps.unpack {
             // A failure is in the report, and is met again by whoever needs the files.

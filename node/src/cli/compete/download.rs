@@ -42,7 +42,7 @@ pub(crate) struct DownloadArgs {
     #[arg(value_name = "UID|HOTKEY", default_value = "leader")]
     miner: String,
     /// Where to put it; must not exist
-    #[arg(long, short, value_name = "PATH")]
+    #[arg(long, short, visible_alias = "out", value_name = "PATH")]
     output: PathBuf,
     /// Give up if nothing arrives for this long
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_ms)]

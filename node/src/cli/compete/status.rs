@@ -70,13 +70,15 @@ pub(super) fn standing(row: &SubmissionDetail, pace: Pace) -> String {
     match row.status.as_str() {
         "queued" => {
             let wait = row.longest_wait_epochs.unwrap_or(0);
-            let earliest =
-                row.starts.map_or_else(String::new, |at| format!(" not before epoch {at}, and"));
-            format!(
-                "It is number {place} in the queue. Its trial begins{earliest} within {wait} epochs, by \
-                 {}, if every epoch counts and the leader stays.",
-                pace.end_of(row.epoch.saturating_add(wait))
-            )
+            let latest = row.epoch.saturating_add(wait);
+            let start = match row.starts == Some(latest) {
+                true => format!("runs from {}", pace.from(latest)),
+                false => format!(
+                    "begins within {wait} epochs, by {}, if every epoch counts and the leader stays",
+                    pace.end_of(latest)
+                ),
+            };
+            format!("It is number {place} in the queue. Its trial {start}.")
         }
         "on_trial" => format!(
             "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \

@@ -112,13 +112,14 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
         }
         None => enter(global, args, &sender, &index)?,
     };
-    let place = status::standing(&row, Pace::now(client)?);
-    output::note(&format!(
-        "Recorded for uid {} in epoch {}. {}",
-        row.uid,
-        row.submitted_at,
-        line(&place)
-    ));
+    if !args.no_wait {
+        let place =
+            row.place.map_or_else(String::new, |place| format!(" as number {place} in the queue"));
+        output::note(&format!(
+            "Recorded in epoch {}{place}; waiting for validators to fetch it.",
+            row.submitted_at
+        ));
+    }
     let reports = wait(client, &row, args.no_wait)?;
     report(global, args, client, &reports)
 }

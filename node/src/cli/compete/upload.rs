@@ -18,6 +18,8 @@ use crate::units::show_bytes;
 
 /// The node verifies what it already holds before it answers, which can outlast one request.
 const BEGIN_ATTEMPTS: u32 = 30;
+/// Parts that are packed too quickly to need a line of progress.
+const QUIET_PARTS: u32 = 32;
 
 /// Cuts a stream into parts.
 struct Parts<F> {
@@ -71,7 +73,7 @@ pub(super) fn index_of(path: &Path, max_bytes: u64) -> Result<SubmissionIndex, F
     let (mut hashes, mut line) = (Vec::new(), ProgressLine::new());
     let size = pack(path, max_bytes, |number, part| {
         hashes.push(SubmissionIndex::hash_part(part));
-        if number > 0 {
+        if number >= QUIET_PARTS {
             line.show(&format!("packing: {}", show_bytes(u64::from(number) * PART_BYTES)));
         }
         Ok(())

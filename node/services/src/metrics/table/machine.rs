@@ -163,17 +163,17 @@ pub(super) const WORKER: Section = Section {
             Unit::Bytes,
             "Bytes of submissions that this node served to peers and fetched from them",
         )
-        .by(&[words("direction", &["sent", "received"])]),
+        .by(&[words("direction", &["sent", "received"])]).since(Since::Where("in a competition")),
         gauge(
             "ganglion_submission_disk_bytes",
             Unit::Bytes,
             "Size of the submissions in the data directory, packed and unpacked",
-        ),
+        ).since(Since::Where("in a competition")),
         gauge(
             "ganglion_submissions_missing",
             Unit::Of("submissions"),
             "Submissions that this node should hold and does not hold completely",
-        ),
+        ).since(Since::Where("in a competition")),
     ],
 };
 
