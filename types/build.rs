@@ -4,7 +4,7 @@
 const OPEN_MESSAGES: &str = "
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
-    SubmissionRequest SubmissionResponse SubmissionReport
+    ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
 ";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {

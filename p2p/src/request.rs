@@ -96,7 +96,7 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Snapshots(_) => "snapshots",
         request::Request::Chunk(_) => "chunk",
         request::Request::Cuts(_) => "cuts",
-        request::Request::Bundle(_) | request::Request::Submission(_) => BUNDLE,
+        request::Request::Bundle(_) | request::Request::Extension(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })
 }
@@ -121,7 +121,7 @@ fn answers(response: &response::Response) -> Option<&'static str> {
         response::Response::Snapshots(_) => "snapshots",
         response::Response::Chunk(_) => "chunk",
         response::Response::Cuts(_) => "cuts",
-        response::Response::Bundle(_) | response::Response::Submission(_) => BUNDLE,
+        response::Response::Bundle(_) | response::Response::Extension(_) => BUNDLE,
         response::Response::Sample(_) => "sample",
         response::Response::Refused(_) => return None,
     })

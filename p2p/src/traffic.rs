@@ -325,10 +325,10 @@ impl Service {
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
             // Anyone may fetch a submission. A report is small, and must not wait behind parts.
-            Some(Request::Submission(asked))
-                if !matches!(asked.wanted, Some(proto::submission_request::Wanted::Report(_))) =>
-            {
-                let request = proto::Request { request: Some(Request::Submission(asked)) };
+            Some(Request::Extension(proto::ExtensionRequest {
+                submission: Some(asked), ..
+            })) if !matches!(asked.wanted, Some(proto::submission_request::Wanted::Report(_))) => {
+                let request = proto::Request { request: Some(asked.into()) };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
             inner => self.pass_on(asker, kind, proto::Request { request: inner }, permits, now),

@@ -81,6 +81,7 @@ impl Counts for RequestShape {
                 repeated(4, limits::REQUEST_IDS),
             ],
         };
+        const EXTENSION: Shape = Shape { fields: &[message(1, 1, &LEAF)] };
         const REQUEST: Shape = Shape {
             fields: &[
                 message(1, 1, &STATUS),
@@ -97,7 +98,7 @@ impl Counts for RequestShape {
                 message(23, 1, &LEAF),
                 message(24, 1, &LEAF),
                 message(25, 1, &LEAF),
-                message(26, 1, &LEAF),
+                message(26, 1, &EXTENSION),
                 message(9, 1, &DIFFERENCES),
                 message(10, 1, &TRADE),
                 message(11, 1, &LEAF),
@@ -148,6 +149,7 @@ impl Counts for ResponseShape {
         };
         const CUTS: Shape = Shape { fields: &[message(1, limits::RESPONSE_CUTS, &CERTIFIED)] };
         const SUBMISSION: Shape = Shape { fields: &[message(4, 1, &LEAF)] };
+        const EXTENSION: Shape = Shape { fields: &[message(1, 1, &SUBMISSION)] };
         const RESPONSE: Shape = Shape {
             fields: &[
                 message(1, 1, &LEAF),
@@ -165,7 +167,7 @@ impl Counts for ResponseShape {
                 message(23, 1, &WITNESS),
                 message(24, 1, &LEAF),
                 message(25, 1, &LEAF),
-                message(26, 1, &SUBMISSION),
+                message(26, 1, &EXTENSION),
                 message(10, 1, &DIFFERENCES),
                 message(11, 1, &TRADE),
                 message(12, 1, &SNAPSHOTS),

@@ -11,6 +11,7 @@ use std::ops::Range;
 
 use crate::codec::DecodeError;
 use crate::ids::{Digest, Hotkey};
+use crate::proto;
 use crate::sign::tagged_hash;
 
 /// Bytes of every part but the last.
@@ -120,6 +121,18 @@ impl SubmissionIndex {
 pub fn part(size: u64, number: u32) -> Option<Range<u64>> {
     let start = u64::from(number).saturating_mul(PART_BYTES);
     (start < size).then(|| start..start.saturating_add(PART_BYTES).min(size))
+}
+
+impl From<proto::SubmissionRequest> for proto::request::Request {
+    fn from(request: proto::SubmissionRequest) -> Self {
+        Self::Extension(proto::ExtensionRequest { submission: Some(request) })
+    }
+}
+
+impl From<proto::SubmissionResponse> for proto::response::Response {
+    fn from(response: proto::SubmissionResponse) -> Self {
+        Self::Extension(proto::ExtensionResponse { submission: Some(response) })
+    }
 }
 
 #[cfg(test)]

@@ -216,14 +216,14 @@ fn answer(
                 bundles.part(from, &asked, &view).await.map_or_else(absent, Response::Bundle)
             }));
         }
-        Some(Request::Submission(asked)) => match server.workers.submissions().cloned() {
-            Some(submissions) => {
-                later(Box::pin(
-                    async move { Response::Submission(submissions.answer(asked).await) },
-                ));
+        Some(Request::Extension(proto::ExtensionRequest { submission: Some(asked), .. })) => {
+            match server.workers.submissions().cloned() {
+                Some(submissions) => {
+                    later(Box::pin(async move { Response::from(submissions.answer(asked).await) }));
+                }
+                None => respond(refusal(refused::UNKNOWN, "the subnet is not a competition")),
             }
-            None => respond(refusal(refused::UNKNOWN, "the subnet is not a competition")),
-        },
+        }
         _ => {
             if !driver.send(DriverMessage::Request { from, token, request }) {
                 respond(refusal(refused::BUSY, "busy; try again"));

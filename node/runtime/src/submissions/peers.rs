@@ -69,9 +69,12 @@ impl Submissions {
         if peer == self.0.me {
             return Ok(self.answer(asked).await);
         }
-        let request = proto::Request { request: Some(proto::request::Request::Submission(asked)) };
+        let request = proto::Request { request: Some(asked.into()) };
         match self.0.network.ask(peer, request, limit).await?.response {
-            Some(proto::response::Response::Submission(response)) => Ok(response),
+            Some(proto::response::Response::Extension(proto::ExtensionResponse {
+                submission: Some(response),
+                ..
+            })) => Ok(response),
             _ => Err(RequestError::Malformed),
         }
     }

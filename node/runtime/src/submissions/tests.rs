@@ -86,7 +86,11 @@ impl Subnet {
         tasks.spawn(async move {
             while let Some(event) = events.recv().await {
                 let Event::Request { request, token, .. } = event else { continue };
-                let Some(proto::request::Request::Submission(asked)) = request.request else {
+                let Some(proto::request::Request::Extension(proto::ExtensionRequest {
+                    submission: Some(asked),
+                    ..
+                })) = request.request
+                else {
                     continue;
                 };
                 let mut answer = this.answer(asked).await;
@@ -95,7 +99,7 @@ impl Subnet {
                     served.fetch_add(1, Ordering::Relaxed);
                 }
                 if conduct != Conduct::Silent {
-                    let response = Some(proto::response::Response::Submission(answer));
+                    let response = Some(answer.into());
                     network.respond(token, proto::Response { response });
                 }
             }

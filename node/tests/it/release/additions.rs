@@ -16,6 +16,6 @@ permit! { $ with_additions => exhaustive;
     ganglion_types::proto::Hyperparameters: extensions;
     ganglion_types::proto::ResultHeader: extensions;
     ganglion_types::proto::registry_op::Op: Extension;
-    ganglion_types::proto::request::Request: Submission;
-    ganglion_types::proto::response::Response: Submission;
+    ganglion_types::proto::request::Request: Extension;
+    ganglion_types::proto::response::Response: Extension;
 }

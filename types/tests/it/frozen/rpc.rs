@@ -75,7 +75,7 @@ fn requests() -> Vec<(&'static str, Request)> {
         ("witness", Request::Witness(proto::WitnessRequest { from: 9 })),
         ("bundle", Request::Bundle(proto::BundleRequest { digest: bytes(8), offset: 524_288 })),
         ("sample", Request::Sample(proto::SampleRequest { number: 5 })),
-        ("submission", Request::Submission(submissions::request(Wanted::Part(3)))),
+        ("submission", Request::from(submissions::request(Wanted::Part(3)))),
     ]
 }
 
@@ -136,7 +136,7 @@ fn responses() -> Vec<(&'static str, Response)> {
             Response::Bundle(proto::BundlePart { index: bytes(7), bytes: b"part".to_vec() }),
         ),
         ("sample", Response::Sample(proto::Sample { input: b"[1,2,3]".to_vec(), count: 64 })),
-        ("submission", Response::Submission(submissions::response(Content::Part(bytes(9))))),
+        ("submission", Response::from(submissions::response(Content::Part(bytes(9))))),
     ]
 }
 
