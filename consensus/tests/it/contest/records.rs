@@ -6,7 +6,7 @@ use ganglion_types::{ExtensionOp, Item, Operation, Uid};
 use super::{A, B, Contest, failed};
 
 /// Operations of hotkey `number` with consecutive nonces.
-fn set(contest: &Contest, number: u16, records: &[(&str, &str)]) -> Vec<Item> {
+pub(super) fn set(contest: &Contest, number: u16, records: &[(&str, &str)]) -> Vec<Item> {
     let item = |(nonce, (name, value)): (u64, &(&str, &str))| {
         let record = ExtensionOp::SetRecord { name: (*name).into(), value: (*value).into() };
         contest.subnet.of_hotkey(number, nonce, Operation::Extension(record))

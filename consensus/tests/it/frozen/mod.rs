@@ -150,6 +150,7 @@ fn lines() -> Vec<Line> {
     lines.extend(epochs(&steps));
     lines.extend(task_params());
     lines.extend(marking());
+    lines.extend(crate::contest::frozen::lines());
     lines
 }
 
