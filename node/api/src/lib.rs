@@ -34,7 +34,7 @@ pub use client::{ApiError, Client, reachable};
 pub use explanation::{ExplainedRow, Explanation};
 pub use ledger::Ledger;
 pub use marking::show_fraction;
-pub use miners::AskMiners;
+pub use miners::{AskMiners, LeaderAnswer};
 pub use registry::Seen;
 pub use task_params::params_json;
 pub use token::{ApiToken, TokenError};

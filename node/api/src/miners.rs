@@ -5,7 +5,26 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use ganglion_types::proto;
 
-use crate::types::TaskAnswers;
+use crate::types::{TaskAnswer, TaskAnswers};
+
+/// The answer of a competition's leader, which the answering node ran itself.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
+pub struct LeaderAnswer {
+    /// The answer, with the leader's uid and with the node's own hotkey and receipt.
+    #[serde(flatten)]
+    pub answer: TaskAnswer,
+    /// The submission's commitment in hex. The receipt's request has the task type `TYPE@COMMITMENT`.
+    pub submission: String,
+}
+
+impl LeaderAnswer {
+    /// An answer of the submission with this commitment.
+    #[must_use]
+    pub const fn new(answer: TaskAnswer, submission: String) -> Self {
+        Self { answer, submission }
+    }
+}
 
 /// Asks miners.
 pub trait AskMiners: Send + Sync {
@@ -20,6 +39,16 @@ pub trait AskMiners: Send + Sync {
         miners: u16,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>>;
+
+    /// In a competition, has the leading submission answer `input` within `timeout`. `None` if this
+    /// node does not host the leader.
+    fn ask_leader(
+        &self,
+        _input: Vec<u8>,
+        _timeout: Duration,
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
+        None
+    }
 
     /// One of a validator's latest tasks, by its number modulo their count.
     ///

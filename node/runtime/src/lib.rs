@@ -10,6 +10,7 @@ mod bundles;
 mod calls;
 pub mod driver;
 pub mod host;
+mod hosting;
 pub mod jobs;
 pub mod node;
 mod receipts;

@@ -6,16 +6,19 @@ use std::time::Duration;
 
 use ganglion_api::params_json;
 use ganglion_config::settings::{Serving, Worker};
+use ganglion_consensus::ledger::State;
 use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
+use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_types::{Hotkey, Manifest, Role, TaskParams, TaskSpec};
 use ganglion_worker as worker;
 use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
+use crate::sandbox::limits_of;
 use crate::submissions::Submissions;
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
@@ -36,6 +39,15 @@ pub fn worker_spec(
     spec.limits.hello = STARTUP_TIMEOUT;
     spec.prepare = pack_of(task).and_then(Pack::prepare);
     spec
+}
+
+/// The limits and the task with which a submission runs in the next epoch; `None` outside a competition.
+pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
+    let limits = limits_of(&state.hyperparameters().extensions.competition?);
+    let (id, task) = (state.subnet().to_hex(), &state.manifest().task);
+    let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, &id, task));
+    subnet.params = state.task_params().map(params_json);
+    Some((limits, subnet))
 }
 
 /// The pack that a subnet uses, if it is one.
@@ -76,6 +88,7 @@ pub struct Workers {
     admission: Admission,
     service: Arc<Service>,
     submissions: Option<Submissions>,
+    sandbox: Option<Sandbox>,
 }
 
 impl Workers {
@@ -150,6 +163,15 @@ impl Workers {
 
     pub(crate) fn with_submissions(self, submissions: Option<Submissions>) -> Self {
         Self { submissions, ..self }
+    }
+
+    pub(crate) fn with_sandbox(self, sandbox: Option<Sandbox>) -> Self {
+        Self { sandbox, ..self }
+    }
+
+    /// Where submissions run, in a competition.
+    pub(crate) const fn sandbox(&self) -> Option<&Sandbox> {
+        self.sandbox.as_ref()
     }
 
     /// The node's submissions, in a competition.

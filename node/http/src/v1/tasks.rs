@@ -7,6 +7,8 @@ use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use ganglion_api::AskMiners;
 use ganglion_api::types::{TaskAnswers, TaskCall, TaskSample};
 use ganglion_consensus::ledger::{Participant, State as Ledger};
 use ganglion_services::metrics::{Task, task_ended};
@@ -55,6 +57,9 @@ fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
 }
 
 /// Sends a task to the best miners by incentive and waits for their answers.
+///
+/// In a competition, only a node with `host_leader` answers, by running the leading submission. The answer then has this node's
+/// hotkey and receipt, the leader's uid, and the submission's commitment in a further field, `submission`.
 #[utoipa::path(
     post, path = "/tasks", operation_id = "call_task", tag = "tasks",
     request_body = TaskCall,
@@ -68,7 +73,7 @@ pub(crate) async fn call(
     State(app): Shared,
     headers: HeaderMap,
     body: Body,
-) -> Result<Json<TaskAnswers>, ApiError> {
+) -> Result<Response, ApiError> {
     let state = app.context.view.state();
     let call: ExactCall = read_json(&headers, body, body_bytes(&state)).await?;
     let (miners, timeout_ms) =
@@ -80,6 +85,9 @@ pub(crate) async fn call(
         return Err(ApiError::bad_request("`timeout_ms` must be 100 to 600000"));
     }
     let input = input(&call.input, input_bytes(&state))?;
+    if state.hyperparameters().extensions.competition.is_some() {
+        return ask_leader(&*app.context.tasks, input, timeout_ms).await;
+    }
     // Else nobody was asked at all, and waiting longer would not help.
     let is_miner = |one: &Participant| one.role == Role::Miner;
     let began = Instant::now();
@@ -96,7 +104,29 @@ pub(crate) async fn call(
     if answers.answers.is_empty() {
         return Err(nobody_answered(&answers, timeout_ms));
     }
-    Ok(Json(answers))
+    Ok(Json(answers).into_response())
+}
+
+async fn ask_leader(
+    tasks: &dyn AskMiners,
+    input: Vec<u8>,
+    timeout_ms: u64,
+) -> Result<Response, ApiError> {
+    let (began, timeout) = (Instant::now(), Duration::from_millis(timeout_ms));
+    let Some(asked) = tasks.ask_leader(input, timeout) else {
+        task_ended(Task::NoMiners, began.elapsed());
+        return Err(ApiError::busy(
+            "the miners of a competition are offline, and this node does not host the leader; set \
+             host_leader and runner_command, or use a node that has them",
+        ));
+    };
+    let answer = asked.await;
+    task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
+    let answer = answer.map_err(|reason| match began.elapsed() >= timeout {
+        true => ApiError::timeout(reason),
+        false => ApiError::busy(reason),
+    })?;
+    Ok(Json(serde_json::json!({"answers": [answer], "failures": []})).into_response())
 }
 
 fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {

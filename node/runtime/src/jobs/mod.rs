@@ -4,6 +4,7 @@
 //! else. Every job ends by its scheduled deadline and records failures in the round report.
 
 mod blob_answers;
+mod evaluating;
 mod feedback;
 mod marking;
 mod mining;
@@ -53,6 +54,8 @@ struct JobContext {
     call_bytes: Arc<Semaphore>,
     /// Held for reading by each batch that a miner is answering and that has not crashed the worker.
     batches: Arc<RwLock<()>>,
+    /// In a competition, what a validator remembers of earlier rounds.
+    history: Arc<Mutex<evaluating::History>>,
     view: View,
     /// The state in which the job began.
     state: Arc<State>,
@@ -80,6 +83,7 @@ pub async fn run(
         alone: Arc::default(),
         call_bytes,
         batches,
+        history: Arc::default(),
         view,
         state,
     };
@@ -108,6 +112,10 @@ impl JobContext {
                 let outputs =
                     self.fetch_answers(made, miner, (digest, size), after(deadline_ms)).await;
                 Input::Fetched { job, outputs }
+            }
+            Job::Score { job, made, responses, deadline_ms } if self.is_competition() => {
+                let deadline = self.scoring_deadline(after(deadline_ms));
+                Input::Scored { job, scores: self.evaluate(made, responses, deadline).await }
             }
             Job::Score { job, made, responses, deadline_ms } => {
                 let least = if self.is_marking() { 0 } else { 1_000 };
@@ -145,11 +153,18 @@ impl JobContext {
         self.state.hyperparameters().active_marking().is_some()
     }
 
-    /// The job's deadline, or with cross-marking a little earlier: the ledger counts a score that
-    /// reaches the participant after the weights are due as not done.
+    fn is_competition(&self) -> bool {
+        self.state.hyperparameters().extensions.competition.is_some()
+    }
+
+    /// The job's deadline, or with cross-marking and in a competition a little earlier: a score that
+    /// reaches the participant after the weights are due is lost there.
     fn scoring_deadline(&self, deadline: Instant) -> Instant {
         let spare = Duration::from_millis((self.schedule().epoch / 100).max(20));
-        deadline.checked_sub(spare).filter(|_| self.is_marking()).unwrap_or(deadline)
+        deadline
+            .checked_sub(spare)
+            .filter(|_| self.is_marking() || self.is_competition())
+            .unwrap_or(deadline)
     }
 
     fn epoch(&self) -> Epoch {

@@ -59,7 +59,7 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    fn unfinished(&self) -> impl Iterator<Item = usize> {
+    pub(super) fn unfinished(&self) -> impl Iterator<Item = usize> {
         (0..self.open.len()).filter(|task| self.open[*task] > 0)
     }
 
@@ -141,7 +141,7 @@ impl JobContext {
         let worker = self.workers.running()?;
         let (count, started) = (made.inputs.index.count(), Instant::now());
         // The blobs of all tasks are fetched, or a miner would see which ones are marked.
-        let fetched = match self.task().uses_bundles() {
+        let fetched = match self.task().uses_bundles() || self.is_competition() {
             true => Vec::new(),
             false => self.answers(responses, count, started + (deadline - started) / 2).await,
         };

@@ -1,7 +1,9 @@
 //! Builds the components of a node.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::History;
 use ganglion_config::settings::{Config, Worker};
@@ -9,6 +11,7 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::RestartError;
 use ganglion_persist::restart::Who;
+use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::anchors::{Anchors, Exchange};
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::registry_watcher::RegistryWatcher;
@@ -19,7 +22,7 @@ use ganglion_services::{anchors, registry_watcher};
 use ganglion_storage::Recovered as Found;
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
-use ganglion_types::{Canonical as _, Item, Manifest, SubnetId, limits};
+use ganglion_types::{Canonical as _, Item, Manifest, Role, SubnetId, limits};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -32,8 +35,10 @@ use crate::calls::model_server::ModelServer;
 use crate::calls::{Calls, unusable};
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
+use crate::hosting::HostedLeader;
+use crate::sandbox::sandbox_of;
 use crate::submissions::{self, Submissions};
-use crate::workers::{Setup, Workers, server_options};
+use crate::workers::{Setup, Workers, conditions, server_options};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -184,7 +189,30 @@ pub(super) fn workers(
     let worker = command.as_ref().unwrap_or(&config.worker);
     let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
     workers.running().inspect(|worker| view.set_worker(worker));
-    Ok(workers)
+    let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
+    if let Some((sandbox, conditions)) = sandbox.clone().zip(conditions(&now.state))
+        && (role == Some(Role::Validator) || config.competition().host_leader)
+    {
+        tokio::spawn(check_sandbox(sandbox, conditions));
+    }
+    Ok(workers.with_sandbox(sandbox))
+}
+
+/// Reports a broken sandbox or runner at the start, before a submission depends on them.
+async fn check_sandbox(sandbox: Sandbox, (limits, subnet): (Limits, Subnet)) {
+    // The node is busy while it starts.
+    let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
+    if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
+        tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
+    }
+}
+
+/// The runner of the leader, if the node hosts it.
+fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
+    let workers = &server.workers;
+    let (sandbox, submissions) = workers.sandbox().cloned().zip(workers.submissions().cloned())?;
+    let (view, key) = (server.view.clone(), server.key.clone());
+    config.competition().host_leader.then(|| HostedLeader::spawn(sandbox, submissions, view, key))
 }
 
 /// The store of submissions, in a competition.
@@ -211,7 +239,7 @@ pub(super) fn who(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
 }
 
 pub(super) fn context(
-    (server, calls): (&Server, &Calls),
+    (config, server, calls): (&Config, &Server, &Calls),
     library: SharedReader,
     driver: Driver,
     network: p2p::Handle,
@@ -232,6 +260,7 @@ pub(super) fn context(
             client: tasks,
             dispatcher: calls.dispatcher.clone(),
             own: server.blobs.bundles.clone(),
+            leader: hosted_leader(config, server),
         }),
         network: Arc::new(network),
         worker: worker_health(server.workers.clone()),

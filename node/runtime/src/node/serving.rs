@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use ganglion_api::LeaderAnswer;
 use ganglion_api::types::TaskAnswers;
 use ganglion_http as http;
 use ganglion_http::SubmitError;
@@ -12,6 +13,7 @@ use ganglion_types::{Fork, ItemId, proto};
 
 use crate::bundles::Bundles;
 use crate::driver::{self, Driver, DriverMessage};
+use crate::hosting::HostedLeader;
 
 impl http::Submit for Driver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
@@ -33,6 +35,7 @@ pub(super) struct Tasks {
     pub(super) client: TaskClient,
     pub(super) dispatcher: ganglion_gateway::Dispatcher,
     pub(super) own: Bundles,
+    pub(super) leader: Option<HostedLeader>,
 }
 
 impl http::AskMiners for Tasks {
@@ -47,6 +50,14 @@ impl http::AskMiners for Tasks {
                 crate::calls::tasks::ask((&self.client, &self.dispatcher), &input, miners, timeout);
             asked.await.map_err(|error| error.to_string())
         })
+    }
+
+    fn ask_leader(
+        &self,
+        input: Vec<u8>,
+        timeout: Duration,
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
+        Some(Box::pin(self.leader.as_ref()?.ask(input, timeout)))
     }
 
     fn sample(&self, number: u32) -> BoxFuture<'_, Result<proto::Sample, String>> {

@@ -2,6 +2,7 @@
 
 use ganglion_api::rounds::RoundProblem;
 use ganglion_base::text;
+use ganglion_types::Role;
 use ganglion_worker::{WorkerHandle, WorkerState};
 
 use crate::view::View;
@@ -102,5 +103,15 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
                        `ganglion register`";
         return Some((Cause::NotRegistered, message.into()));
     }
-    worker_problem(view.worker())
+    let is_miner = view.read(|now| {
+        now.uid()
+            .and_then(|uid| now.state.participant(uid))
+            .is_some_and(|one| one.role == Role::Miner)
+    });
+    // The miners of a competition run no worker.
+    worker_problem(view.worker()).filter(|_| !(is_miner && is_competition(view)))
+}
+
+pub(super) fn is_competition(view: &View) -> bool {
+    view.read(|now| now.state.hyperparameters().extensions.competition.is_some())
 }

@@ -9,6 +9,7 @@ use ganglion_worker as worker;
 use ganglion_worker::NextRound;
 use tokio::time::Instant;
 
+use super::cause::is_competition;
 use super::{Cause, Round, current_problem};
 use crate::clock::Clock;
 use crate::view::View;
@@ -61,6 +62,8 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
                 round.miner_problem(&miner, absence_text(absence).into());
             }
         }),
+        // A competition without submissions has nothing to evaluate, which is not a problem.
+        RoundEvent::Void(VoidReason::NoMiners) if is_competition(view) => {}
         RoundEvent::Void(reason) => update(view, |round| void(round, reason)),
         RoundEvent::Marked(outcomes) => update(view, |round| {
             outcomes.into_iter().for_each(|outcome| marked(round, outcome));
@@ -70,7 +73,8 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
 
 fn open(view: &View, epoch: Epoch, at: Instant) {
     let (state, role) = (view.state(), own_role(view));
-    if role.is_some() || view.worker().is_some() {
+    let is_idle = role == Some(Role::Miner) && is_competition(view);
+    if !is_idle && (role.is_some() || view.worker().is_some()) {
         view.rounds().open(Round::new(&state, role));
     }
     let Some(worker) = view.worker() else { return };

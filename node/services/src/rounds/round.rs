@@ -49,7 +49,11 @@ fn narrow(count: usize) -> u32 {
 impl Round {
     /// The round of the epoch after `state`.
     pub fn new(state: &State, role: Option<Role>) -> Self {
-        let miners = state.participants().filter(|(_, one)| one.role == Role::Miner);
+        let contestants =
+            state.hyperparameters().extensions.competition.map(|_| state.contestants());
+        let is_asked = |uid| contestants.as_ref().is_none_or(|uids| uids.contains(&uid));
+        let miners =
+            state.participants().filter(|(uid, one)| one.role == Role::Miner && is_asked(*uid));
         let miners = miners.filter(|_| role == Some(Role::Validator)).map(|(uid, one)| {
             let (uid, hotkey) = (uid.get(), one.hotkey.to_string());
             (one.hotkey, MinerOutcome { uid, hotkey, ..MinerOutcome::default() })

@@ -113,14 +113,18 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
         timeout_ms: Some(args.timeout),
     };
     let timeout = Duration::from_millis(args.timeout) + MARGIN;
-    client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
+    let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         with_hint(
             error,
             504,
             "Ask more miners with --miners or wait longer with --timeout, unless they rejected the input: \
              --sample shows a valid one. `ganglion peers` shows who is connected.",
         )
-    })
+    })?;
+    if let Some(submission) = answers["answers"][0]["submission"].as_str() {
+        output::note(&format!("answered by the leading submission, {}", text::line(submission)));
+    }
+    Ok(answers)
 }
 
 fn submit_sample(

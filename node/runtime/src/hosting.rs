@@ -1,0 +1,203 @@
+//! Runs the leading submission in the sandbox, to answer `POST /v1/tasks` (`host_leader`).
+//!
+//! One task owns the runner and takes calls in turn. It loads a new leader as soon as the ledger names it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ed25519_dalek::SigningKey;
+use ganglion_api::types::TaskAnswer;
+use ganglion_api::{LeaderAnswer, params_json};
+use ganglion_base::units::now_ms;
+use ganglion_consensus::ledger::State;
+use ganglion_sandbox::{Instance, Limits, Sandbox};
+use ganglion_services::view::View;
+use ganglion_types::task::request_digest;
+use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Uid, hex, sign};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
+
+use crate::submissions::{Submissions, Unavailable, Unpacked};
+use crate::workers::conditions;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::hosting";
+/// Calls that wait for the runner; further ones are refused.
+const WAITING_MAX: usize = 256;
+/// How often the ledger is checked for a new leader while no call arrives.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// Pause before a leader that failed to load is tried again.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// Sends tasks to the hosted leader. The runner ends with the last clone.
+#[derive(Clone, Debug)]
+pub(crate) struct HostedLeader {
+    calls: mpsc::Sender<Call>,
+}
+
+#[derive(Debug)]
+struct Call {
+    input: Vec<u8>,
+    deadline: Instant,
+    reply: oneshot::Sender<Result<LeaderAnswer, String>>,
+}
+
+impl HostedLeader {
+    pub(crate) fn spawn(
+        sandbox: Sandbox,
+        submissions: Submissions,
+        view: View,
+        key: SigningKey,
+    ) -> Self {
+        let (calls, inbox) = mpsc::channel(WAITING_MAX);
+        let host = Host { sandbox, submissions, view, key, running: None, failed: None };
+        tokio::spawn(Box::pin(host.run(inbox)));
+        Self { calls }
+    }
+
+    pub(crate) async fn ask(
+        &self,
+        input: Vec<u8>,
+        limit: Duration,
+    ) -> Result<LeaderAnswer, String> {
+        let ((reply, answer), deadline) = (oneshot::channel(), Instant::now() + limit);
+        let call = Call { input, deadline, reply };
+        self.calls.try_send(call).map_err(|_| "too many tasks wait for the leader; try again")?;
+        timeout_at(deadline, answer).await.ok().and_then(Result::ok).unwrap_or_else(|| {
+            Err(format!("the leader did not answer within {} ms", limit.as_millis()))
+        })
+    }
+}
+
+/// What a runner was started with. It is started again when any of this changes.
+#[derive(Clone, Debug, PartialEq)]
+struct Target {
+    uid: Uid,
+    commitment: Digest,
+    limits: Limits,
+    params: Option<serde_json::Value>,
+}
+
+struct Running {
+    target: Target,
+    instance: Instance,
+    /// After the instance, so that the files outlive it.
+    _files: Arc<Unpacked>,
+}
+
+struct Host {
+    sandbox: Sandbox,
+    submissions: Submissions,
+    view: View,
+    key: SigningKey,
+    running: Option<Running>,
+    /// The last failure to load, with the time of the next attempt.
+    failed: Option<(Target, Instant, String)>,
+}
+
+impl Host {
+    async fn run(mut self, mut inbox: mpsc::Receiver<Call>) {
+        let mut check = interval(CHECK_EVERY);
+        check.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                call = inbox.recv() => match call {
+                    Some(Call { reply, .. }) if reply.is_closed() => {}
+                    Some(Call { input, deadline, reply }) => {
+                        let _ = reply.send(self.answer(input, deadline).await);
+                    }
+                    None => return self.stop().await,
+                },
+                // Callers are told the reason of a failure.
+                _ = check.tick() => drop(self.leader().await),
+            }
+        }
+    }
+
+    async fn stop(&mut self) {
+        if let Some(running) = self.running.take() {
+            running.instance.stop().await;
+        }
+    }
+
+    /// The runner of the current leader, which is loaded now if necessary.
+    async fn leader(&mut self) -> Result<&mut Running, String> {
+        let state = self.view.state();
+        let target = target(&state);
+        let is_current = |one: &Running| {
+            Some(&one.target) == target.as_ref() && one.instance.failure().is_none()
+        };
+        if !self.running.as_ref().is_some_and(is_current) {
+            self.stop().await;
+            let target = target.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
+            self.running = Some(self.load(&state, target).await?);
+        }
+        self.running.as_mut().ok_or_else(String::new)
+    }
+
+    async fn load(&mut self, state: &State, target: Target) -> Result<Running, String> {
+        if let Some((failed, again, why)) = &self.failed
+            && *failed == target
+            && Instant::now() < *again
+        {
+            return Err(why.clone());
+        }
+        let (submission, (limits, subnet)) =
+            state.submissions().get(&target.uid).zip(conditions(state)).ok_or_else(String::new)?;
+        let files =
+            self.submissions.unpacked(submission).await.map_err(|unavailable| {
+                let (Unavailable::Missing(why)
+                | Unavailable::Invalid(why)
+                | Unavailable::Machine(why)) = unavailable;
+                format!("the leader's submission is not available on this node yet: {why}")
+            })?;
+        let (uid, commitment) = (target.uid, target.commitment);
+        match Box::pin(self.sandbox.start(files.path(), &limits, &subnet)).await {
+            Ok(instance) => {
+                tracing::info!(target: LOG, %uid, %commitment, "hosting the leader's submission");
+                Ok(Running { target, instance, _files: files })
+            }
+            Err(error) => {
+                tracing::warn!(target: LOG, %uid, %error, "cannot host the leader's submission");
+                let why = format!("this node cannot run the leader's submission: {error}");
+                self.failed = Some((target, Instant::now() + RETRY_AFTER, why.clone()));
+                Err(why)
+            }
+        }
+    }
+
+    async fn answer(&mut self, input: Vec<u8>, deadline: Instant) -> Result<LeaderAnswer, String> {
+        let (state, key, nonce) = (self.view.state(), self.key.clone(), fastrand::u64(..));
+        let Running { target, instance, .. } = self.leader().await?;
+        let (me, submission) = (sign::hotkey_of(&key), target.commitment.to_hex());
+        // This is how the receipt names the submission.
+        let task = format!("{}@{submission}", state.manifest().task.task_type);
+        let request = request_digest(&me, nonce, &task, &input);
+        let answer = instance.forward(input, deadline).await;
+        let answer = answer.map_err(|failure| format!("the leader failed: {failure}"))?;
+        let output = answer.output.map_err(|why| format!("the leader gave no answer: {why}"))?;
+        let digest = Digest::new(*blake3::hash(&output).as_bytes());
+        let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
+        let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
+        let not_json = || "the leader's answer is not JSON".to_owned();
+        let output_json = String::from_utf8(output).map_err(|_| not_json())?;
+        let answer = TaskAnswer {
+            output: serde_json::from_str(&output_json).map_err(|_| not_json())?,
+            output_json,
+            caller: me.to_string(),
+            nonce: nonce.to_string(),
+            uid: target.uid.get(),
+            hotkey: me.to_string(),
+            signature: hex(receipt.signature().as_bytes()),
+            receipt: hex(&receipt.to_bytes()),
+            latency_ms: answer.latency.as_secs_f64() * 1_000.0,
+        };
+        Ok(LeaderAnswer::new(answer, submission))
+    }
+}
+
+fn target(state: &State) -> Option<Target> {
+    let (leader, (limits, _)) = state.leader().zip(conditions(state))?;
+    let params = state.task_params().map(params_json);
+    Some(Target { uid: leader.uid?, commitment: leader.submission?, limits, params })
+}
