@@ -31,8 +31,10 @@ impl Participant {
             withdrawal_row(&self.state, uid, self.scores.silent_epochs())
         } else if would_recount {
             Vec::new()
-        } else if self.round.made.is_none() && self.round.is_unanswered() {
-            // Without tasks of its own, a validator sees silence only in the others' rounds.
+        } else if !self.is_competition() && self.round.made.is_none() && self.round.is_unanswered()
+        {
+            // Without tasks of its own, a validator sees silence only in the others' rounds. In a
+            // competition nobody answers tasks, so anyone could feign that silence.
             Vec::new()
         } else {
             let rules = match self.is_competition() {
