@@ -22,6 +22,7 @@ use ganglion_config::settings::MANIFEST_NAME;
 
 use super::behaviour::Behaviour;
 use super::setup::{self, SetupError};
+use super::spec::competition::RUNNER_SETTING;
 use super::spec::{Model, Role, Spec};
 
 /// Where bootnodes listen, as the files in `deploy/` have it.
@@ -191,8 +192,12 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
         };
         // Double quotes with these escapes are read alike by shells, systemd and compose.
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
-        let command = ['\\', '"', '$', '`'].into_iter().fold(command.name(), escape);
+        let quote = |text: String| ['\\', '"', '$', '`'].into_iter().fold(text, escape);
+        let command = quote(command.name());
         let mut text = format!("GANGLION_WORKER_{variable}=\"{command}\"\n");
+        for (_, runner) in spec.settings.iter().filter(|(key, _)| *key == RUNNER_SETTING) {
+            text.push_str(&format!("GANGLION_RUNNER_COMMAND=\"{}\"\n", quote(runner.clone())));
+        }
         if let Some(ms) = spec.worker_startup_ms {
             text.push_str(&format!("GANGLION_WORKER_STARTUP_TIMEOUT={}\n", units::show_ms(ms)));
         }

@@ -220,7 +220,11 @@ impl Fleet {
         })
     }
 
-    async fn stop(&self, name: &str, kill: bool) -> Result<serde_json::Value, ControlError> {
+    pub(crate) async fn stop(
+        &self,
+        name: &str,
+        kill: bool,
+    ) -> Result<serde_json::Value, ControlError> {
         let _change = self.changes.lock().await;
         let life = self.life(name)?;
         let process = self.processes().remove(name);

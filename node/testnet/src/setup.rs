@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 use super::behaviour::Behaviour;
 use super::layout::Layout;
 use super::ports::Ports;
-use super::spec::{Model, NodeSpec, Role, Settings, Spec, marking};
+use super::spec::{Model, NodeSpec, Role, Settings, Spec, competition, marking};
 
 /// What stands in `testnet.json` of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -252,7 +252,8 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         document[marking::TABLE] = toml_edit::table();
     }
     for one in &spec.overrides {
-        document[one.table][one.key] = toml_edit::Item::Value(one.value.clone());
+        document.entry(one.table).or_insert_with(toml_edit::table)[one.key] =
+            toml_edit::Item::Value(one.value.clone());
     }
     let file = spec.file.clone().unwrap_or_else(|| "testnet".into());
     manifest::parse(&file, &document.to_string()).map_err(|problems| {
@@ -272,7 +273,8 @@ fn as_written(spec: &Spec, problem: Problem) -> Problem {
     let is_marking = |text: &str| text.contains(marking::TABLE);
     let table = spec.marking_line.filter(|_| is_marking(&field) || is_marking(&problem.rule));
     let line = cause.map(|one| one.line).or(table).unwrap_or(1);
-    let is_nested = (cause.is_some() || table.is_some()) && !is_marking(&field);
+    let is_top_level = is_marking(&field) || competition::is_extension(&field);
+    let is_nested = (cause.is_some() || table.is_some()) && !is_top_level;
     let field = if is_nested { format!("manifest.{field}") } else { field };
     Problem { line, field, ..problem }
 }

@@ -244,6 +244,17 @@ pub fn agreement(seen: &Observation) -> String {
 /// What happened in an epoch, in one sentence of plain words.
 #[must_use]
 pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
+    let is_miner = |row: &&ResultRow| row.incentive > 0;
+    let best = detail.rows.iter().filter(is_miner).max_by_key(|row| (row.incentive, row.paid_rao));
+    let earned = match best {
+        None => "no miner earned, because no validator has set weights yet".to_owned(),
+        Some(row) => earned(seen, detail, row),
+    };
+    sentence_with(seen, detail, &earned)
+}
+
+/// As [`sentence`], with the clause about the miners' pay given.
+pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &str) -> String {
     let summary = &detail.summary;
     let when = report::seconds(seen, summary.epoch)
         .map(|seconds| format!(" {seconds:.1} s after its deadline"))
@@ -255,12 +266,6 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
     let signers: Vec<String> =
         detail.signed_by.iter().map(|hotkey| name_of(seen, hotkey)).collect();
     let who = format!("{} decided {round}{when}", list(&signers));
-    let is_miner = |row: &&ResultRow| row.incentive > 0;
-    let best = detail.rows.iter().filter(is_miner).max_by_key(|row| (row.incentive, row.paid_rao));
-    let earned = match best {
-        None => "no miner earned, because no validator has set weights yet".to_owned(),
-        Some(row) => earned(seen, detail, row),
-    };
     let operations = match detail.operations.len() {
         0 => String::new(),
         all => {

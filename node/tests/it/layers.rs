@@ -351,6 +351,7 @@ const LAYERS: &[Layer] = &[
             "ganglion-openai",
             "ganglion-packs",
             "ganglion-runtime",
+            "ganglion-sandbox",
             "ganglion-storage",
             "ganglion-subnet",
             "ganglion-types",

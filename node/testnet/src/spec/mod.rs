@@ -1,5 +1,6 @@
 //! Parses the testnet file and applies the flags that override it.
 
+pub(crate) mod competition;
 mod error;
 mod load;
 pub(crate) mod marking;
@@ -10,6 +11,8 @@ mod timing;
 
 use std::path::Path;
 
+pub use competition::Entrants;
+pub(crate) use competition::Entry;
 pub use error::{SpecError, did_you_mean};
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::{files, units};
@@ -125,7 +128,7 @@ impl Model {
 /// A value of the manifest that differs from the default, and where that is said.
 #[derive(Clone, Debug)]
 pub struct Override {
-    /// `phases`, `task`, `hyperparameters` or `marking`.
+    /// `phases`, `task`, `hyperparameters`, or an optional table such as `marking`.
     pub table: &'static str,
     /// The field.
     pub key: &'static str,
@@ -210,11 +213,22 @@ impl Spec {
     /// # Errors
     /// Every problem of the file, or a flag that contradicts it.
     pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
+        Self::load_with_entrants(path, flags).map(|(spec, _)| spec)
+    }
+
+    /// As [`Self::load`], with the nodes' parts in a competition.
+    ///
+    /// # Errors
+    /// As [`Self::load`].
+    pub fn load_with_entrants(
+        path: Option<&Path>,
+        flags: &Flags,
+    ) -> Result<(Self, Entrants), SpecError> {
         match path {
-            None => Self::parse("", "", flags),
+            None => Self::parse_with_entrants("", "", flags),
             Some(path) => {
                 let text = files::read_text(path, BYTES_MAX)?;
-                Self::parse(&path.display().to_string(), &text, flags)
+                Self::parse_with_entrants(&path.display().to_string(), &text, flags)
             }
         }
     }
@@ -224,10 +238,18 @@ impl Spec {
     /// # Errors
     /// As [`Self::load`].
     pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
+        Self::parse_with_entrants(file, text, flags).map(|(spec, _)| spec)
+    }
+
+    fn parse_with_entrants(
+        file: &str,
+        text: &str,
+        flags: &Flags,
+    ) -> Result<(Self, Entrants), SpecError> {
         let (document, mut notes) = Notes::parse(file, text)?;
         let mut root = Section::root(&document);
         let mut general = root.table(&mut notes, "testnet");
-        let timing = Timing::read(&mut notes, &mut general);
+        let mut timing = Timing::read(&mut notes, &mut general);
         let validators =
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
@@ -235,13 +257,18 @@ impl Spec {
         let services = service::read_all(&mut notes, &mut root);
         let (mut overrides, task) = read_manifest(&mut notes, &mut root);
         let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
-        let mut nodes = node::read_all(&mut notes, &mut root, &services, marking_line.is_some());
+        let contest = competition::read_tables(&mut notes, &mut root, &mut overrides);
+        let tables = (marking_line.is_some(), contest.is_some());
+        let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
+        entrants.locate(Path::new(file));
+        timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
         let assertions = assertions::read_all(&mut notes, &mut root);
         let load = load::read(&mut notes, &mut root);
         let mut settings = settings::read(&mut notes, &mut root);
         settings.extend(startup_setting(timing.worker_startup));
+        settings.extend(competition::read_runner(&mut notes, &mut root, contest.is_some()));
         root.finish(&mut notes);
         let listed = |role| nodes.iter().any(|node: &NodeSpec| node.role == role);
         check_counts(&mut notes, (validators, miners), &nodes);
@@ -261,12 +288,14 @@ impl Spec {
         }
         let validators = flags.validators.or(validators).unwrap_or(4);
         let miners = flags.miners.or(miners).unwrap_or(5);
-        node::fill(&mut nodes, validators, miners, flags.learner, models::pack(&task.task_type));
+        // The miners of a competition run no model.
+        let pack = models::pack(&task.task_type).filter(|_| contest.is_none());
+        node::fill(&mut nodes, validators, miners, flags.learner, pack);
         assertions::check(&mut notes, &assertions, &nodes);
         if !notes.is_clean() {
             return Err(notes.into_problems(file).into());
         }
-        Ok(Self {
+        let spec = Self {
             epoch_ms,
             phases,
             task,
@@ -279,7 +308,12 @@ impl Spec {
             load,
             settings,
             file: (!file.is_empty()).then(|| file.into()),
-        })
+        };
+        Ok((spec, entrants))
+    }
+
+    pub(crate) fn is_competition(&self) -> bool {
+        self.overrides.iter().any(|one| one.table == "competition")
     }
 
     /// Whether the task is the default one.
@@ -325,6 +359,10 @@ impl Spec {
         };
         let resolve = |(key, text): &(&'static str, String)| match *key {
             "worker_api_key_file" => (*key, absolute(text)),
+            competition::RUNNER_SETTING => {
+                let words = ganglion_config::settings::split_words(text).unwrap_or_default();
+                (*key, self.resolve(&Model::Command(words)).name())
+            }
             "anchor_key_file" if is_beside(text) => {
                 let path = dir.join(text);
                 (*key, std::path::absolute(&path).unwrap_or(path).display().to_string())
@@ -351,7 +389,7 @@ impl Spec {
                 models::builtin(name).is_ok_and(|builtin| builtin.task != task.as_str())
             }
             (None, Role::Validator) => !has_scorer,
-            (None, Role::Miner) => node.behaviour != Behaviour::Lazy,
+            (None, Role::Miner) => node.behaviour != Behaviour::Lazy && !self.is_competition(),
             (Some(Model::Command(_) | Model::Url { .. }), _)
             | (None, Role::Bootnode | Role::Observer) => false,
         };

@@ -8,6 +8,7 @@ use ganglion_packs::Pack;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
+use super::competition::{Entrants, Part};
 use super::service::{ServiceSpec, take_command, take_url};
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
@@ -120,15 +121,24 @@ pub(super) fn read_all(
     notes: &mut Notes,
     root: &mut Section<'_>,
     services: &[ServiceSpec],
-    has_marking: bool,
-) -> Vec<NodeSpec> {
+    (has_marking, is_competition): (bool, bool),
+) -> (Vec<NodeSpec>, Entrants) {
+    let mut entrants = Entrants::default();
     let tables = root.tables(notes, "node").into_iter().enumerate();
-    let groups: Vec<_> =
-        tables.map(|(index, (_, table))| read(notes, table, index, services)).collect();
+    let mut groups = Vec::new();
+    for (index, (_, mut table)) in tables {
+        let part = Part::read(notes, &mut table);
+        let group = read(notes, table, index, services, is_competition);
+        if let Some(node) = group.first() {
+            part.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
+        }
+        group.iter().for_each(|node| entrants.add(&node.name, &part));
+        groups.push(group);
+    }
     super::marking::check_behaviours(notes, &groups, has_marking);
     let nodes = groups.concat();
     check_names(notes, &nodes);
-    nodes
+    (nodes, entrants)
 }
 
 /// The nodes of one `[[node]]`, the `index`th of the file; none if it breaks a rule badly.
@@ -137,6 +147,7 @@ fn read(
     mut table: Section<'_>,
     index: usize,
     services: &[ServiceSpec],
+    is_competition: bool,
 ) -> Vec<NodeSpec> {
     let at = |key: &str| format!("node[{index}].{key}");
     let draft = Draft::read(notes, &mut table, services);
@@ -147,7 +158,13 @@ fn read(
     check_urls(notes, &at, role, &draft);
     let url = draft.url.map(|url| Model::Url { url, cheap_url: draft.cheap_url });
     let model = draft.command.map(Model::Command).or(draft.worker.map(Model::Builtin)).or(url);
-    check_model(notes, &at, (role, behaviour), model.is_some());
+    if !is_competition {
+        check_model(notes, &at, (role, behaviour), model.is_some());
+    } else if role == Role::Miner && model.is_some() {
+        let hint = "Replace its worker, command or url by `submission = \"PATH\"`.".to_owned();
+        let rule = "a miner of a competition runs no model".to_owned();
+        notes.broken(at("").trim_end_matches('.'), rule, hint);
+    }
     let given = Rao::new(100 * Rao::PER_UNIT);
     let stake = if role == Role::Validator { draft.stake.unwrap_or(given) } else { Rao::ZERO };
     let one = NodeSpec { name, role, stake, model, behaviour };

@@ -3,7 +3,7 @@
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::round;
 use ganglion_config::manifest::round::DEFAULT_EPOCH_MS;
-use ganglion_types::{Phases, TaskSpec};
+use ganglion_types::{Competition, Phases, TaskSpec};
 
 use super::{Override, field};
 
@@ -57,6 +57,14 @@ impl Timing {
             answer: section.read(notes, &ANSWER_TIME, positive),
             scoring: section.read(notes, &SCORING_TIME, positive),
             worker_startup: section.read(notes, &WORKER_STARTUP_TIMEOUT, startup),
+        }
+    }
+
+    /// Gives a competition time for all its trials, unless the file sets the times itself.
+    pub(super) fn fit(&mut self, competition: Option<Competition>, overrides: &[Override]) {
+        let is_derived = |one: &Override| one.table == "phases" && DERIVED.contains(&one.key);
+        if self.epoch.is_none() && !overrides.iter().any(is_derived) {
+            self.answer = self.answer.or(competition.map(|rules| rules.round_ms()));
         }
     }
 

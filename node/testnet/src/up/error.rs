@@ -5,6 +5,7 @@ use std::io;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::{FileError, shell_word};
 use ganglion_base::units;
+use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
 use crate::layout::Layout;
@@ -111,7 +112,10 @@ impl Diagnose for UpError {
             Self::Model { .. } => Code::TESTNET_MODEL,
             Self::Ended { .. } => Code::TESTNET_NODE_ENDED,
             Self::Silent { .. } => Code::TESTNET_NODE_SILENT,
-            Self::System { .. } => Code::TESTNET_SYSTEM,
+            Self::System { source, .. } => {
+                let fault = source.get_ref().and_then(|inner| inner.downcast_ref::<MachineFault>());
+                fault.map_or(Code::TESTNET_SYSTEM, MachineFault::code)
+            }
         }
     }
 

@@ -85,6 +85,7 @@ impl Run {
         let everywhere = running().all(|node| node.certified() >= wanted);
         let known = seen.epochs.range(1..=wanted).count() as u64 == wanted
             && seen.metagraph.as_ref().is_some_and(|metagraph| metagraph.epoch >= wanted);
+        let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
         if everywhere && known && self.loading.is_over() {
             return Some(End::Epochs);
         }
@@ -141,6 +142,7 @@ impl Run {
         if !self.fleet.digits && *end == End::Epochs {
             failures.extend(problems::nobody_scored(&seen, wanted));
         }
+        failures.extend(self.contest.iter().flat_map(|contest| contest.failures(&seen)));
         let outcomes = measure::judge(&seen, &self.assertions, wanted);
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
         let load = self.loading.report();

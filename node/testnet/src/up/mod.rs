@@ -1,6 +1,7 @@
 //! `ganglion testnet up`: checks workers, sets up and starts nodes, monitors them, evaluates the
 //! run and shuts down.
 
+mod contest;
 mod error;
 mod judge;
 mod loading;
@@ -20,6 +21,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use self::contest::Contest;
 pub use self::error::UpError;
 use self::error::running;
 use self::judge::WarmUp;
@@ -36,7 +38,7 @@ use super::report::Report;
 use super::screen::{Screen, Show};
 use super::services::Services;
 use super::setup::{self, State};
-use super::spec::Spec;
+use super::spec::{Entrants, Spec};
 
 /// Orders under way at a time.
 const ORDERS_MAX: usize = 16;
@@ -87,6 +89,18 @@ pub async fn up_until(
     options: Options,
     stop: impl Future<Output = &'static str>,
 ) -> Result<Option<Report>, UpError> {
+    up_with_entrants(options, Entrants::default(), stop).await
+}
+
+/// Like [`up_until`], and also sends the submissions of a competition.
+///
+/// # Errors
+/// As [`up`].
+pub async fn up_with_entrants(
+    options: Options,
+    entrants: Entrants,
+    stop: impl Future<Output = &'static str>,
+) -> Result<Option<Report>, UpError> {
     options.spec.check_workers()?;
     let base = setup::base_manifest(&options.spec)?;
     let layout = &options.layout;
@@ -123,7 +137,7 @@ pub async fn up_until(
     let mut stop = std::pin::pin!(stop);
     let has_end = options.epochs.is_some();
     let mut run = tokio::select! {
-        run = Box::pin(Run::prepare(options, ganglion, base, &mut screen)) => run?,
+        run = Box::pin(Run::prepare(options, entrants, ganglion, base, &mut screen)) => run?,
         how = &mut stop => {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
@@ -165,6 +179,8 @@ struct Run {
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,
     loading: Loading,
+    /// Under the leader rule.
+    contest: Option<Contest>,
     /// Whether the behaviour of some node is to leave, and the look after it under way.
     may_leave: bool,
     leaving: Option<tokio::task::AbortHandle>,
@@ -193,7 +209,10 @@ impl Run {
                     self.take_offline();
                     self.load(screen).await;
                     self.ask();
-                    self.narrator.tell(&fleet.seen(), screen);
+                    self.narrator.tell(&fleet.seen(), self.contest.as_ref(), screen);
+                    if let Some(contest) = &mut self.contest {
+                        contest.advance(&fleet, screen);
+                    }
                     self.wait_for_workers(screen);
                     if let Some(end) = self.end() {
                         return Ok(end);

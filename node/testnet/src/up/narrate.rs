@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use ganglion_base::units;
 
+use super::contest::{self, Contest};
 use crate::observe::{Life, NodeView, Observation};
 use crate::screen::Screen;
 use crate::setup::explorer_url;
@@ -20,10 +21,18 @@ pub(super) struct Narrator {
 }
 
 impl Narrator {
-    pub(super) fn tell(&mut self, seen: &Observation, screen: &mut Screen) {
+    pub(super) fn tell(
+        &mut self,
+        seen: &Observation,
+        contest: Option<&Contest>,
+        screen: &mut Screen,
+    ) {
         let now = units::now_ms();
         for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
-            screen.sentence(&table::sentence(seen, detail));
+            screen.sentence(&match contest {
+                Some(_) => table::sentence_with(seen, detail, &contest::earned(seen, detail)),
+                None => table::sentence(seen, detail),
+            });
             self.epoch = *epoch;
         }
         if !self.genesis_noted && now >= seen.genesis_ms {
@@ -46,8 +55,11 @@ impl Narrator {
         if screen.is_live() {
             let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
             let explorer = explorer_url(running.map(|node| &node.record)).map(|line| line + "\n");
+            let standings = contest.map(|contest| contest.standings(seen)).unwrap_or_default();
             screen.table(
-                &(table::render(seen, now, screen::width()) + &explorer.unwrap_or_default()),
+                &(table::render(seen, now, screen::width())
+                    + &standings
+                    + &explorer.unwrap_or_default()),
             );
         } else {
             screen.progress(&table::loading(seen));

@@ -4,12 +4,18 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
+use ganglion_config::settings::split_words;
+use ganglion_runtime::sandbox::limits_of;
+use ganglion_runtime::workers::worker_spec;
+use ganglion_sandbox::{Limits, Sandbox};
+use ganglion_types::Manifest;
 use ganglion_worker as worker;
 use tokio::time::{Instant, interval_at, timeout};
 
 use super::UpError;
 use crate::screen::Screen;
-use crate::spec::{Model, NodeSpec, Role, Spec};
+use crate::spec::competition::RUNNER_SETTING;
+use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial;
 use crate::trial::{Launcher, Trial};
 
@@ -111,6 +117,31 @@ impl Preflight {
         let workers = (self.work.saturating_mul(2) / cores).max(self.slowest + self.slowest / 8);
         (Duration::from_secs(5) + nodes + workers).max(GENESIS_LEAST)
     }
+}
+
+/// Fails before any node starts if a submission is missing, or the runner or the sandbox does not work.
+pub(super) async fn check_competition(
+    spec: &Spec,
+    entrants: &Entrants,
+    manifest: &Manifest,
+) -> Result<(), UpError> {
+    let Some(rules) = manifest.hyperparameters.extensions.competition else { return Ok(()) };
+    for entry in &entrants.entries {
+        std::fs::metadata(&entry.path).map_err(|source| UpError::System {
+            what: format!("read {}, the submission of {}", entry.path.display(), entry.node),
+            source,
+        })?;
+    }
+    let mut settings = ganglion_sandbox::Settings::default();
+    let runner = spec.node_settings().into_iter().find(|(key, _)| *key == RUNNER_SETTING);
+    let command = runner.map(|(_, command)| command).unwrap_or_default();
+    settings.runner = split_words(&command).unwrap_or_default();
+    let worker = worker_spec(Vec::new(), worker::Role::Miner, &"0".repeat(64), &manifest.task);
+    // A first start reads the interpreter from a cold disk.
+    let limits = Limits { time: SLOW, ..limits_of(&rules) };
+    Sandbox::new(settings).check(&limits, &(&worker).into()).await.map_err(|fault| {
+        UpError::System { what: "run submissions".into(), source: std::io::Error::other(fault) }
+    })
 }
 
 /// Time that some workers took to start together.

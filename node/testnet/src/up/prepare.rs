@@ -8,10 +8,11 @@ use ganglion_base::units;
 use ganglion_config::manifest;
 use tokio::task::JoinSet;
 
+use super::contest::Contest;
 use super::judge::WarmUp;
 use super::loading::Loading;
 use super::narrate::Narrator;
-use super::preflight::Preflight;
+use super::preflight::{self, Preflight};
 use super::{Options, Run, UpError};
 use crate::fleet::Fleet;
 use crate::layout::Layout;
@@ -22,13 +23,14 @@ use crate::services::Services;
 use crate::serving::Audit;
 use crate::setup;
 use crate::setup::{Made, NodeRecord, explorer_url};
-use crate::spec::{Role, Spec};
+use crate::spec::{Entrants, Role, Spec};
 use crate::trial::Launcher;
 
 impl Run {
     /// Everything up to the first process.
     pub(super) async fn prepare(
         options: Options,
+        entrants: Entrants,
         ganglion: PathBuf,
         mut base: ganglion_types::Manifest,
         screen: &mut Screen,
@@ -36,7 +38,8 @@ impl Run {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
         let services = Services::start(&mut spec, &layout, screen).await?;
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
-        let has_pack = launcher.pack().is_some();
+        let has_pack = launcher.pack().is_some() && !spec.is_competition();
+        Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
         let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
         let dir = layout.dir().display().to_string();
         screen.note(&format!(
@@ -56,7 +59,7 @@ impl Run {
         let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
-        write(&layout, &made, &text, &spec)?;
+        write(&layout, &made, &text, (&spec, &entrants))?;
         screen.note(&schedule(&base, wait.as_secs()));
         explorer_url(made.iter().map(|one| &one.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
@@ -89,6 +92,11 @@ impl Run {
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
             first_done: None,
             loading: Loading::new(spec.load_of(epochs)),
+            contest: base
+                .hyperparameters
+                .extensions
+                .leader_rule()
+                .map(|_| Contest::new(entrants.entries)),
             assertions: spec.assertions,
             may_leave: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
             leaving: None,
@@ -102,6 +110,12 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
         manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
     let [epoch, answer, scoring] =
         [manifest.epoch_ms, times.answer_ms, times.scoring_ms].map(units::show_seconds);
+    if let Some(rules) = manifest.hyperparameters.extensions.competition {
+        let each = units::show_seconds(rules.time_limit_ms);
+        return format!(
+            "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, a submission has {each} to load and answer"
+        );
+    }
     format!(
         "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, miners have {answer} to answer \
          and validators {scoring} to score"
@@ -121,7 +135,12 @@ fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String
     ))
 }
 
-fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), UpError> {
+fn write(
+    layout: &Layout,
+    made: &[Made],
+    text: &str,
+    (spec, entrants): (&Spec, &Entrants),
+) -> Result<(), UpError> {
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
     let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
     ganglion_base::files::write_atomic(
@@ -136,6 +155,9 @@ fn write(layout: &Layout, made: &[Made], text: &str, spec: &Spec) -> Result<(), 
         let model = one.record.model.as_ref().map(|model| spec.resolve(model));
         let record = NodeRecord { model, ..one.record.clone() };
         let mut settings = spec.node_settings();
+        if entrants.hosts.contains(&record.name) {
+            settings.push(("host_leader", "true".into()));
+        }
         if let Some(audit) = &audit {
             settings.extend(audit.join(&layout.node(&record.name), record.role)?);
         }

@@ -221,7 +221,7 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
         epoch_ms: args.epoch_length,
         learner: args.learner,
     };
-    let spec = Spec::load(args.file.as_deref(), &flags)?;
+    let (spec, entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
     let epochs = spec.length(args.epochs);
     if global.json && epochs.is_none() {
         let sentence = "--json needs --epochs: it prints one object when the testnet ends";
@@ -237,7 +237,7 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     };
     let stop = signals::intercept(STOP_GRACE);
     let stop = async { stop.requested().await.description() };
-    let Some(report) = up::up_until(options, stop).await? else { return Ok(()) };
+    let Some(report) = up::up_with_entrants(options, entrants, stop).await? else { return Ok(()) };
     if global.json {
         output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?)?;
     } else {

@@ -1,0 +1,238 @@
+//! What a testnet file says about the leader rule and competitions: `[payout]`, `[records]`,
+//! `[competition]`, `runner`, and the submissions of its nodes.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_config::manifest::extensions;
+use ganglion_types::Competition;
+
+use super::service::take_command;
+use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
+
+/// The setting that `runner` becomes.
+pub(crate) const RUNNER_SETTING: &str = "runner_command";
+const ADD_TABLE: &str = "Add a [competition] table; it may be empty.";
+const STATUSES: [&str; 3] = ["leading", "replaced", "lost"];
+
+const RUNNER: Field = field!(
+    "runner",
+    "command line",
+    "a program and its arguments",
+    "",
+    "The worker that loads a submission, on validators and hosts."
+);
+const SUBMISSION: Field =
+    field!("submission", "path", "a file or a directory", "", "What the miner submits.");
+const SUBMIT_AT: Field =
+    field!("submit_at", "epoch", "1 to 1000000", "1", "The earliest epoch in which it submits.");
+const STOP_WHEN_FETCHED: Field = field!(
+    "stop_when_fetched",
+    "true or false",
+    "true or false",
+    "false",
+    "Whether the node is stopped once the validators have its submission."
+);
+const EXPECT: Field = field!(
+    "expect",
+    "word",
+    "leading, replaced or lost",
+    "",
+    "The status that the submission must have at the end of the run."
+);
+const HOST_LEADER: Field = field!(
+    "host_leader",
+    "true or false",
+    "true or false",
+    "false",
+    "Whether the node answers tasks with the leading submission."
+);
+
+/// The parts that a testnet's nodes play in its competition.
+#[derive(Clone, Debug, Default)]
+pub struct Entrants {
+    /// In the order in which they submit.
+    pub(crate) entries: Vec<Entry>,
+    /// The names of the nodes that host the leader.
+    pub(crate) hosts: Vec<String>,
+}
+
+/// A miner's submission.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) node: String,
+    pub(crate) path: PathBuf,
+    pub(crate) submit_at: u64,
+    pub(crate) stop_when_fetched: bool,
+    pub(crate) expect: Option<String>,
+}
+
+/// The fields of one `[[node]]`.
+pub(super) struct Part {
+    submission: Option<String>,
+    submit_at: Option<u64>,
+    stop_when_fetched: Option<bool>,
+    expect: Option<String>,
+    host_leader: Option<bool>,
+}
+
+impl Part {
+    pub(super) fn read(notes: &mut Notes, table: &mut Section<'_>) -> Self {
+        let status = |found: &Found<'_>| {
+            let word = Some(take::text(found)?).filter(|word| STATUSES.contains(&word.as_str()));
+            word.ok_or_else(|| format!("must be {}", EXPECT.bounds))
+        };
+        Self {
+            submission: table.read(notes, &SUBMISSION, take::text),
+            submit_at: table.read(notes, &SUBMIT_AT, take::number("epochs", 1, EPOCH_MAX)),
+            stop_when_fetched: table.read(notes, &STOP_WHEN_FETCHED, take::boolean),
+            expect: table.read(notes, &EXPECT, status),
+            host_leader: table.read(notes, &HOST_LEADER, take::boolean),
+        }
+    }
+
+    /// `at` gives the path of a field in the file.
+    pub(super) fn check(
+        &self,
+        notes: &mut Notes,
+        at: &impl Fn(&str) -> String,
+        role: Role,
+        is_competition: bool,
+    ) {
+        let needs_table =
+            [(SUBMISSION, self.submission.is_some()), (HOST_LEADER, self.host_leader.is_some())];
+        for (field, _) in needs_table.iter().filter(|(_, given)| *given && !is_competition) {
+            notes.broken(&at(field.key), "needs a competition".into(), ADD_TABLE.into());
+        }
+        if self.submission.is_some() && role != Role::Miner {
+            let rule = format!("is for miners, and the role here is {}", role.name());
+            notes.broken(&at(SUBMISSION.key), rule, "Remove it, or set role = \"miner\".".into());
+        }
+        let is_lacking = self.submission.is_none() && !notes.has_problem(&at(SUBMISSION.key));
+        for (field, is_given) in [
+            (SUBMIT_AT, self.submit_at.is_some()),
+            (STOP_WHEN_FETCHED, self.stop_when_fetched.is_some()),
+            (EXPECT, self.expect.is_some()),
+        ] {
+            if is_given && is_lacking {
+                let hint = "Add `submission = \"PATH\"`, or remove it.".into();
+                notes.broken(&at(field.key), "needs a submission".into(), hint);
+            }
+        }
+    }
+}
+
+impl Entrants {
+    pub(super) fn add(&mut self, node: &str, part: &Part) {
+        self.hosts.extend((part.host_leader == Some(true)).then(|| node.to_owned()));
+        self.entries.extend(part.submission.as_ref().map(|path| Entry {
+            node: node.to_owned(),
+            path: path.into(),
+            submit_at: part.submit_at.unwrap_or(1),
+            stop_when_fetched: part.stop_when_fetched.unwrap_or(false),
+            expect: part.expect.clone(),
+        }));
+    }
+
+    /// Makes the paths relative to the directory of the testnet file.
+    pub(super) fn locate(&mut self, file: &Path) {
+        for entry in &mut self.entries {
+            let path = ganglion_config::paths::expand_home(&entry.path);
+            let path = file.with_file_name("").join(path.as_ref().unwrap_or(&entry.path));
+            entry.path = std::path::absolute(&path).unwrap_or(path);
+        }
+    }
+}
+
+/// Adds the values of the three tables to `overrides`, and returns the competition's.
+pub(super) fn read_tables(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    overrides: &mut Vec<Override>,
+) -> Option<Competition> {
+    let read = extensions::read(notes, root);
+    for (table, values) in extensions::values(&read) {
+        for (field, text) in values {
+            let line = notes.line_of(&format!("{table}.{}", field.key));
+            let value = text.parse().expect("a rendered value is TOML");
+            overrides.push(Override { table, key: field.key, value, line });
+        }
+    }
+    read.competition
+}
+
+/// Whether a path of the manifest is in one of the three tables.
+pub(crate) fn is_extension(field: &str) -> bool {
+    extensions::fields::TABLES.iter().any(|(table, _)| field.split('.').next() == Some(table))
+}
+
+/// The setting that `runner` gives, which a competition needs.
+pub(super) fn read_runner(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    is_competition: bool,
+) -> Settings {
+    let runner = root.read(notes, &RUNNER, take_command);
+    match (&runner, is_competition) {
+        (Some(_), false) => {
+            notes.broken(RUNNER.key, "needs a competition".into(), ADD_TABLE.into())
+        }
+        (None, true) if !notes.has_problem(RUNNER.key) => {
+            let hint = "Add `runner = \"python3 runner.py\"` above the first table.".into();
+            notes.broken("competition", "needs a runner".into(), hint);
+        }
+        _ => {}
+    }
+    runner.map(|words| (RUNNER_SETTING, Model::Command(words).name())).into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::setup::base_manifest;
+    use crate::spec::{Flags, Spec};
+
+    const FILE: &str = "runner = 'python3 runner.py'\n[competition]\ntime_limit = '2s'\n\
+        [[node]]\nname = 'a'\nrole = 'miner'\ncount = 2\nsubmission = 'a.py'\nexpect = 'lost'\n\
+        [[node]]\nname = 'idle'\nrole = 'miner'\nhost_leader = true\n";
+
+    fn parse(text: &str) -> Result<(Spec, Entrants), String> {
+        Spec::parse_with_entrants("/dir/t.toml", text, &Flags::default())
+            .map_err(|error| format!("{error:?}"))
+    }
+
+    #[test]
+    fn a_competition_gets_an_epoch_that_fits_its_trials() {
+        let (spec, entrants) = parse(FILE).unwrap();
+        spec.check_workers().unwrap();
+        let manifest = base_manifest(&spec).unwrap();
+        let extensions = manifest.hyperparameters.extensions;
+        assert_eq!(extensions.competition.unwrap().round_ms(), 8_000);
+        assert!(extensions.leader_rule().is_some() && manifest.epoch_ms < 16_000);
+        let entries: Vec<_> = entrants.entries.iter().map(|one| (&*one.node, &*one.path)).collect();
+        assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
+        assert_eq!(entrants.hosts, ["idle"]);
+    }
+
+    #[test]
+    fn fields_that_do_not_fit_together_are_refused() {
+        for (from, to, rule) in [
+            ("runner = 'python3 runner.py'\n", "", "needs a runner"),
+            ("[competition]\ntime_limit = '2s'\n", "", "needs a competition"),
+            ("submission = 'a.py'\n", "", "needs a submission"),
+            ("'lost'", "'won'", "must be leading, replaced or lost"),
+            ("role = 'miner'\ncount", "role = 'validator'\ncount", "is for miners"),
+            ("host_leader = true", "command = ['m']", "runs no model"),
+        ] {
+            let error = parse(&FILE.replace(from, to)).unwrap_err();
+            assert!(error.contains(rule), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_broken_rule_of_the_manifest_is_reported_at_its_line() {
+        let (spec, _) = parse(&format!("{FILE}[testnet]\nepoch_length = '10s'\n")).unwrap();
+        let error = base_manifest(&spec).unwrap_err().to_string();
+        assert!(error.contains("t.toml:3: competition.time_limit"), "{error}");
+    }
+}

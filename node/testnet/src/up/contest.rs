@@ -1,0 +1,175 @@
+//! Under the leader rule: sends the testnet's submissions, follows the leaderboard, and checks the outcome.
+
+use std::collections::BTreeSet;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_api::Client;
+use ganglion_api::competition::{Leaderboard, show_lead, show_percent};
+use ganglion_api::types::EpochDetail;
+use ganglion_base::units;
+use tokio::task::JoinSet;
+
+use crate::fleet::Fleet;
+use crate::observe::{Life, Observation};
+use crate::screen::Screen;
+use crate::spec::{Entry, Role};
+use crate::table::{self, name_of};
+use crate::{problems, process};
+
+/// Epochs after which the testnet stops waiting for one submission to be fetched, beside [`SUBMIT_TIME`].
+const SUBMIT_EPOCHS: u32 = 10;
+const SUBMIT_TIME: Duration = Duration::from_secs(600);
+
+pub(super) struct Contest {
+    entries: Vec<Entry>,
+    /// How many of them have been started.
+    started: usize,
+    /// At most one at a time, so that the queue has the file's order. Gives the line to print.
+    submitting: JoinSet<String>,
+    asking: JoinSet<Option<Leaderboard>>,
+    board: Option<Leaderboard>,
+    /// Hotkey and epoch of every verdict and lead that was printed.
+    told: BTreeSet<(String, u64)>,
+}
+
+impl Contest {
+    pub(super) fn new(entries: Vec<Entry>) -> Self {
+        let (submitting, asking) = (JoinSet::new(), JoinSet::new());
+        Self { entries, started: 0, submitting, asking, board: None, told: BTreeSet::new() }
+    }
+
+    pub(super) fn advance(&mut self, fleet: &Arc<Fleet>, screen: &mut Screen) {
+        if let Some(Ok(line)) = self.submitting.try_join_next() {
+            screen.note(&line);
+        }
+        let seen = fleet.seen();
+        if let Some(Ok(Some(board))) = self.asking.try_join_next() {
+            self.tell(&board, &seen, screen);
+            self.board = Some(board);
+        }
+        let is_due = |entry: &&Entry| {
+            let node = seen.node(&entry.node);
+            let status = node.and_then(|node| node.status.as_ref());
+            units::now_ms() >= seen.genesis_ms
+                && seen.newest() + 1 >= entry.submit_at
+                && (status.is_some() || node.is_none_or(|node| node.life != Life::Running))
+        };
+        let next = self.entries.get(self.started).filter(is_due);
+        if let Some(entry) = next.filter(|_| self.submitting.is_empty()) {
+            self.started += 1;
+            screen.note(&format!("{} submits {}", entry.node, entry.path.display()));
+            self.submitting.spawn(submit(Arc::clone(fleet), entry.clone()));
+        }
+        let newest = seen.newest();
+        let mut running = seen.nodes.iter().filter(|node| node.life == Life::Running);
+        let source = running.find(|node| node.held.contains_key(&newest));
+        if let Some(node) = source.filter(|_| self.asking.is_empty() && !self.has_seen(newest)) {
+            let api = node.record.api();
+            self.asking.spawn_blocking(move || Client::new(&api).ok()?.get("/v1/competition").ok());
+        }
+    }
+
+    /// Whether the leaderboard is known as of this epoch or a later one.
+    pub(super) fn has_seen(&self, epoch: u64) -> bool {
+        self.board.as_ref().is_some_and(|board| board.epoch >= epoch)
+    }
+
+    fn tell(&mut self, board: &Leaderboard, seen: &Observation, screen: &mut Screen) {
+        if let Some(leader) = &board.leader
+            && self.told.insert((leader.hotkey.clone(), leader.since))
+        {
+            let by = format!(", ahead by {}", show_lead(leader.lead_ppm));
+            let by = if leader.lead_ppm > 0 { by.as_str() } else { "" };
+            let name = name_of(seen, &leader.hotkey);
+            screen.note(&format!("{name} took the lead in epoch {}{by}", leader.since));
+        }
+        for lost in board.decided.iter().filter(|one| one.status == "lost") {
+            if self.told.insert((lost.hotkey.clone(), lost.decided_at)) {
+                let (name, lead) = (name_of(seen, &lost.hotkey), show_lead(lost.lead_ppm));
+                let epoch = lost.decided_at;
+                screen.note(&format!(
+                    "{name} lost its trial in epoch {epoch}, with a lead of {lead}"
+                ));
+            }
+        }
+    }
+
+    /// The lines below the live table.
+    pub(super) fn standings(&self, seen: &Observation) -> String {
+        let Some(board) = &self.board else { return String::new() };
+        let mut text = match &board.leader {
+            Some(leader) => format!(
+                "leader: {} since epoch {}; margin {}\n",
+                name_of(seen, &leader.hotkey),
+                leader.since,
+                show_percent(board.margin_ppm)
+            ),
+            None => "leader: none yet, so the miners' pay is burned\n".to_owned(),
+        };
+        for one in board.challengers.iter().take(3) {
+            let lead = format!(", lead {}", show_lead(one.lead_ppm));
+            let lead = if one.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
+            let name = name_of(seen, &one.hotkey);
+            text += &format!("challenger: {name}, {} of {} epochs{lead}\n", one.epochs, one.hold);
+        }
+        text
+    }
+
+    /// Every expectation of the file that the run did not meet.
+    pub(super) fn failures(&self, seen: &Observation) -> Vec<String> {
+        let failure = |entry: &Entry| {
+            let (name, expected) = (&entry.node, entry.expect.as_ref()?);
+            let hotkey = &seen.node(name)?.record.hotkey;
+            let mut decided = self.board.iter().flat_map(|board| &board.decided);
+            let verdict = decided.find(|one| one.hotkey == *hotkey);
+            let status = verdict.map_or("undecided", |one| &one.status);
+            let paid = seen.paid(hotkey, u64::MAX);
+            if status != expected {
+                Some(format!("the submission of {name} is {status}, but should be {expected}"))
+            } else {
+                (status == "lost" && paid > 0)
+                    .then(|| format!("{name} lost, but was paid {} units", table::units(paid)))
+            }
+        };
+        self.entries.iter().filter_map(failure).collect()
+    }
+}
+
+/// The miners' part of an epoch's sentence.
+pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
+    let is_miner = |hotkey: &str| {
+        seen.by_hotkey(hotkey).is_none_or(|node| node.record.role != Role::Validator)
+    };
+    let paid = detail.rows.iter().filter(|row| row.paid_rao.0 > 0 && is_miner(&row.hotkey));
+    paid.max_by_key(|row| row.paid_rao).map_or_else(
+        || "no miner was paid, and the miners' part was burned".to_owned(),
+        |row| {
+            let (name, paid) = (name_of(seen, &row.hotkey), table::units(row.paid_rao.0));
+            format!("{name} earned {paid} units under the leader rule")
+        },
+    )
+}
+
+async fn submit(fleet: Arc<Fleet>, entry: Entry) -> String {
+    let name = &entry.node;
+    let mut command = process::command(&fleet.ganglion, &fleet.layout);
+    command.args(["submit", "--node", name]).arg(&entry.path);
+    command.stdin(Stdio::null()).kill_on_drop(true);
+    let limit = SUBMIT_TIME + Duration::from_millis(fleet.seen().epoch_ms) * SUBMIT_EPOCHS;
+    let why = match tokio::time::timeout(limit, command.output()).await {
+        Ok(Ok(output)) if output.status.success() => {
+            let has_stopped = entry.stop_when_fetched && fleet.stop(name, false).await.is_ok();
+            let stopped = if has_stopped { "; its node is stopped" } else { "" };
+            return format!("the validators have the submission of {name}{stopped}");
+        }
+        Ok(Ok(output)) => {
+            let said = String::from_utf8_lossy(&output.stderr);
+            problems::plain(said.find("error").map_or(&*said, |at| &said[at..]).trim())
+        }
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => format!("it was not fetched within {} s", limit.as_secs()),
+    };
+    format!("the submission of {name} failed: {why}")
+}
