@@ -93,9 +93,11 @@ def answer_problems(client: Client, example: Path, winner: Entry, former: Entry)
     wanted, other = load(winner.submission)(task), load(former.submission)(task)
     if wanted == other:
         yield f"sample.json does not tell {winner.name} from {former.name}"
-    answer = client.ask(task, timeout=REQUEST_SECONDS)
-    if answer != wanted:
-        yield f"the host answered {answer}, but {winner.name} answers {wanted}"
+    answer = client.submit(task, timeout=REQUEST_SECONDS).answers[0]
+    if answer.output != wanted:
+        yield f"the host answered {answer.output}, but {winner.name} answers {wanted}"
+    if answer.submission != client.competition()["leader"]["commitment"]:
+        yield f"the host's receipt names the submission {answer.submission}, not the leader's"
 
 
 def contents(path: Path) -> dict[Path, bytes]:
@@ -105,9 +107,9 @@ def contents(path: Path) -> dict[Path, bytes]:
 
 def download_problems(net: Testnet, winner: Entry) -> Iterator[str]:
     with tempfile.TemporaryDirectory() as scratch:
-        out = Path(scratch, "leader")
+        out = Path(scratch, f"leader{winner.submission.suffix}")
         node = [f"--home={net.dir}", f"--node={HOST}"]
-        command = [find_binary(), "submission", "download", f"--out={out}", *node]
+        command = [find_binary(), "submission", "download", f"--output={out}", *node]
         subprocess.run(command, check=True, stdout=sys.stderr, timeout=REQUEST_SECONDS)
         if contents(out) != contents(winner.submission):
             yield f"the downloaded submission differs from {winner.submission}"
