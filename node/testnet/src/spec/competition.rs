@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::extensions;
+use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
 
 use super::service::take_command;
@@ -172,7 +173,10 @@ pub(super) fn read_runner(
     root: &mut Section<'_>,
     is_competition: bool,
 ) -> Settings {
-    let runner = root.read(notes, &RUNNER, take_command);
+    let runner = root.read(notes, &RUNNER, |found| match found.is_array() {
+        true => take_command(found),
+        false => split_words(&take::text(found)?).map_err(|error| error.to_string()),
+    });
     match (&runner, is_competition) {
         (Some(_), false) => {
             notes.broken(RUNNER.key, "needs a competition".into(), ADD_TABLE.into())
