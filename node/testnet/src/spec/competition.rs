@@ -175,7 +175,7 @@ pub(super) fn read_runner(
 ) -> Settings {
     let runner = root.read(notes, &RUNNER, |found| match found.is_array() {
         true => take_command(found),
-        false => split_words(&take::text(found)?).map_err(|error| error.to_string()),
+        false => split_words(&take::text(found)?).ok_or_else(|| "has an open quote".to_owned()),
     });
     match (&runner, is_competition) {
         (Some(_), false) => {
