@@ -92,6 +92,7 @@ impl Simulation {
         if self.random.permille(100) {
             self.newcomer();
         }
+        self.use_optional_rules();
     }
 
     /// Above the bound: the halves hear nothing of each other, so that each may be told something else.

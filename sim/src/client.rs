@@ -21,11 +21,13 @@ pub(crate) struct Client {
     validators: usize,
     /// Positions of the keys of nodes that were not there at genesis.
     pub(crate) newcomers: Vec<usize>,
+    /// The coldkeys of the hotkeys that miners have registered or rotated to, in order.
+    pub(crate) fresh_owners: Vec<usize>,
 }
 
 impl Client {
     pub(crate) const fn new(validators: usize) -> Self {
-        Self { validators, newcomers: Vec::new() }
+        Self { validators, newcomers: Vec::new(), fresh_owners: Vec::new() }
     }
 }
 
@@ -61,25 +63,33 @@ impl Simulation {
         self.submit(Self::of_params);
     }
 
-    fn submit(&mut self, draw: fn(&mut Self, &State) -> Vec<(usize, Operation)>) {
+    pub(crate) fn submit(&mut self, draw: fn(&mut Self, &State) -> Vec<(usize, Operation)>) {
         let running: Vec<usize> =
             self.honest().filter(|(_, node)| node.runner.is_some()).map(|(at, _)| at).collect();
         let Some(gate) = self.random.pick(&running).copied() else { return };
         let Some(runner) = &self.nodes[gate].runner else { return };
         let state = runner.participant().state().clone();
         let life = self.nodes[gate].life;
+        let mut signers = Vec::new();
         for (signer, operation) in draw(self, &state) {
+            let earlier = signers.iter().filter(|one| **one == signer).count() as u64;
+            signers.push(signer);
             self.counts.fault(crate::plan::Fault::Operations);
             *self.counts.operations.entry(operation.name()).or_default() += 1;
             self.line(gate, || format!("operation {} by {signer}", operation.name()));
-            let bytes = self.signed(&state, signer, operation);
+            let bytes = self.signed(&state, (signer, earlier), operation);
             let input = Box::new(Input::Submit { ticket: Ticket(1), bytes });
             self.push(0, Event::Input { to: gate, life, input });
         }
     }
 
-    /// An operation as it is sent, with the nonce that is due.
-    fn signed(&self, state: &State, signer: usize, operation: Operation) -> Vec<u8> {
+    /// An operation as it is sent, with the nonce that is due after `earlier` others of its signer.
+    fn signed(
+        &self,
+        state: &State,
+        (signer, earlier): (usize, u64),
+        operation: Operation,
+    ) -> Vec<u8> {
         let registers = matches!(operation, Operation::Register { .. });
         let of_hotkey = operation.is_of_hotkey() || registers;
         let key = if of_hotkey { hotkey(signer) } else { coldkey(signer) };
@@ -91,7 +101,7 @@ impl Simulation {
         };
         let op = RegistryOp {
             signer: key.verifying_key().to_bytes(),
-            nonce,
+            nonce: nonce + earlier,
             valid_until: Epoch::new(state.epoch().get() + 6),
             operation,
         };
@@ -142,12 +152,12 @@ impl Simulation {
     }
 
     /// Positions of the coldkeys that may propose and approve revisions.
-    fn voters(&self, state: &State) -> Vec<usize> {
+    pub(crate) fn voters(&self, state: &State) -> Vec<usize> {
         (0..self.client.validators).filter(|at| state.may_approve(&owner(*at))).collect()
     }
 
     /// The missing approvals of the first revision that is not approved yet, if there is one.
-    fn approvals(&self, state: &State) -> Option<Vec<(usize, Operation)>> {
+    pub(crate) fn approvals(&self, state: &State) -> Option<Vec<(usize, Operation)>> {
         let (number, revision) =
             state.revisions().iter().find(|(_, one)| one.approved_at.is_none())?;
         let mut owners = self.voters(state);
@@ -233,7 +243,7 @@ impl Simulation {
     }
 
     /// A hotkey's word that it belongs to a coldkey.
-    fn consent(&self, cold: usize, hot: usize) -> Signature {
+    pub(crate) fn consent(&self, cold: usize, hot: usize) -> Signature {
         let hash = consent_hash(&self.subnet, &owner(cold), &sign::hotkey_of(&hotkey(hot)));
         sign::sign(&hotkey(hot), hash.as_bytes())
     }
@@ -289,7 +299,7 @@ impl Simulation {
             return;
         }
         let operation = Operation::Serve { role: Role::Miner, seed_tail: None };
-        let bytes = self.signed(&state, at, operation);
+        let bytes = self.signed(&state, (at, 0), operation);
         self.nodes[at].liar.iter_mut().for_each(|liar| liar.acts(Trick::Flight));
         self.line(at, || "flees".into());
         self.spread(at, ALL, Channel::Ops, bytes.into());

@@ -72,7 +72,7 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
         .map(|at| (owner(at), Rao::new(random.between(20, 80) * Rao::PER_UNIT)))
         .collect();
     accounts.sort_unstable();
-    Manifest {
+    let manifest = Manifest {
         name: "simulation".into(),
         salt,
         genesis_time: GENESIS,
@@ -103,7 +103,24 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
         owner: None,
         parent: None,
         registry: None,
+    };
+    with_optional_rules(manifest, plan)
+}
+
+fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
+    let Some(contest) = plan.contest() else { return manifest };
+    let rules = &mut manifest.hyperparameters;
+    rules.extensions = contest.extensions;
+    rules.commit_reveal_weights_enabled |= contest.extensions.competition.is_some();
+    if contest.is_crowded {
+        let trials = contest.extensions.competition.map_or(0, |rules| rules.trials);
+        rules.max_validators = plan.validators.len() as u16;
+        rules.max_allowed_uids = rules.max_validators + (plan.miners as u16).max(trials + 3);
+        rules.min_non_immune_uids = 1;
     }
+    // Averages must follow a change of skill within a few epochs.
+    manifest.task.alpha = 500_000;
+    manifest
 }
 
 /// Machines that may come later.

@@ -68,7 +68,7 @@ pub(crate) enum Note {
 }
 
 /// An epoch as it was stored.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Committed {
     pub(crate) epoch: u64,
     pub(crate) cut: Vec<u8>,
@@ -76,6 +76,8 @@ pub(crate) struct Committed {
     pub(crate) items: Vec<Vec<u8>>,
     pub(crate) rows: Vec<RowChange>,
     pub(crate) header: Vec<u8>,
+    /// The rows of the result.
+    pub(crate) results: Vec<Vec<u8>>,
 }
 
 /// The storage and outbox of one simulated process.
@@ -184,6 +186,7 @@ fn committed(commit: &Commit) -> Box<Committed> {
         items: commit.bundle.items.iter().map(ganglion_types::Canonical::to_bytes).collect(),
         rows: commit.rows.clone(),
         header: commit.result.header.to_bytes(),
+        results: commit.result.rows.iter().map(|row| row.to_bytes()).collect(),
     })
 }
 

@@ -19,12 +19,14 @@ mod client;
 mod clock;
 mod deaf;
 mod delivery;
+mod entrants;
 mod genesis;
 mod harness;
 mod host;
 #[cfg(feature = "planted-bugs")]
 pub mod injected;
 mod joining;
+pub mod leader;
 pub mod marking;
 mod net;
 mod node;
@@ -51,7 +53,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::checkers::Violation;
 use crate::plan::{EPOCH_MS, Mode, Plan};
-use crate::report::Counts;
+use crate::report::{Contests, Counts};
 use crate::simulation::Simulation;
 
 /// What came of a world.
@@ -108,7 +110,11 @@ const JOIN_WITHIN: u64 = 10;
 /// Runs a plan to its end. A panic, of a node or of this code, is a violation like any other.
 #[must_use]
 pub fn run(plan: Plan, with_lines: bool) -> Outcome {
-    let outcome = catch_unwind(AssertUnwindSafe(|| run_to_end(plan, with_lines)));
+    run_counting(plan, with_lines, &mut Contests::default())
+}
+
+fn run_counting(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome {
+    let outcome = catch_unwind(AssertUnwindSafe(|| run_to_end(plan, with_lines, contests)));
     outcome.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
@@ -117,7 +123,7 @@ pub fn run(plan: Plan, with_lines: bool) -> Outcome {
     })
 }
 
-fn run_to_end(plan: Plan, with_lines: bool) -> Outcome {
+fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome {
     let mut world = Simulation::new(plan, with_lines);
     let goal = world.plan.epochs;
     let began = world.now;
@@ -132,6 +138,10 @@ fn run_to_end(plan: Plan, with_lines: bool) -> Outcome {
         world.plan.mode == Mode::Bounded && !world.is_beyond() && world.violations().is_empty();
     let progressed = if claimed { progress(&mut world, goal) } else { None };
     let fork = world.checkers.forked().map(|epoch| account(&mut world, epoch));
+    contests.add(&world.checkers.contest.events);
+    if let Some(contest) = world.contest {
+        contests.count(contest.feature.runs(), 1);
+    }
     Outcome { fork, ..finish(world, began, progressed) }
 }
 
@@ -234,8 +244,14 @@ pub fn run_twice(seed: u64, mode: Mode, epochs: u64) -> (Plan, Outcome, bool) {
 /// Runs a plan twice; the first outcome, and whether both left one trace.
 #[must_use]
 pub fn run_plan_twice(plan: Plan) -> (Plan, Outcome, bool) {
+    run_plan_twice_counting(plan, &mut Contests::default())
+}
+
+/// As [`run_plan_twice`], and adds what the first run did with the optional rules to `contests`.
+#[must_use]
+pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Outcome, bool) {
     ganglion_types::memo::forget();
-    let first = run(plan.clone(), false);
+    let first = run_counting(plan.clone(), false, contests);
     let second = run(plan.clone(), false);
     let same = first.hash == second.hash;
     (plan, first, same)

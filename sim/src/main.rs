@@ -1,13 +1,14 @@
-//! The command line: runs a range of seeds, traces one, or measures a large subnet or cross-marking.
+//! The command line: runs a range of seeds, traces one, or measures a large subnet or an incentive.
 #![allow(clippy::print_stdout, reason = "a command line: its output is its purpose")]
 
+use std::fmt::Display;
 use std::num::NonZero;
 use std::ops::Range;
 use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{marking, remember, run, size};
+use ganglion_sim::{leader, marking, remember, run, size};
 
 #[cfg(feature = "planted-bugs")]
 mod bugs;
@@ -48,6 +49,9 @@ struct Arguments {
     /// Round format of every run [default: 2 for a fifth of the seeds, else 1]
     #[arg(long, value_enum, conflicts_with = "planted")]
     format: Option<Format>,
+    /// Skip the seeds that have no records, burn, leader rule or competition
+    #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
+    optional_rules: bool,
     /// Continue after a violation
     #[arg(long)]
     keep_going: bool,
@@ -84,6 +88,18 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Measure who is paid under the leader rule, and how long submissions wait. Exits with 1 if a
+    /// target is missed
+    Leader {
+        #[command(flatten)]
+        options: leader::Options,
+        /// Threads [default: the number of processors]
+        #[arg(long, value_name = "N")]
+        jobs: Option<NonZero<usize>>,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
 }
 
 impl Arguments {
@@ -97,8 +113,7 @@ impl Arguments {
     }
 
     fn jobs(&self) -> usize {
-        let jobs = self.jobs.or_else(|| std::thread::available_parallelism().ok());
-        jobs.map_or(1, NonZero::get)
+        threads(self.jobs).get()
     }
 }
 
@@ -112,9 +127,13 @@ fn range(text: &str) -> Result<Range<u64>, String> {
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if let Some(Command::Size { options, json }) = &arguments.command {
-        measure(options, *json)
+        conclude(size::measure(options), *json, |_| true)
     } else if let Some(Command::Marking { options, jobs, json }) = &arguments.command {
-        measure_marking(options, *jobs, *json)
+        let report = marking::measure(options, threads(*jobs), progress);
+        conclude(report, *json, |report| report.missed.is_empty())
+    } else if let Some(Command::Leader { options, jobs, json }) = &arguments.command {
+        let report = leader::measure(options, threads(*jobs), progress);
+        conclude(report, *json, |report| report.missed.is_empty())
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {
@@ -124,27 +143,21 @@ fn main() -> ExitCode {
     }
 }
 
-fn measure(options: &size::Options, json: bool) -> ExitCode {
-    match size::measure(options) {
-        Ok(report) if json => println!("{}", serde_json::json!(report)),
-        Ok(report) => print!("{report}"),
-        Err(error) => {
-            eprintln!("the measurement failed: {error}");
-            return ExitCode::FAILURE;
-        }
-    }
-    ExitCode::SUCCESS
+fn threads(jobs: Option<NonZero<usize>>) -> NonZero<usize> {
+    jobs.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZero::<usize>::MIN)
 }
 
-fn measure_marking(
-    options: &marking::Options,
-    jobs: Option<NonZero<usize>>,
+fn progress(finished: usize, all: usize) {
+    eprintln!("{finished} of {all} runs finished");
+}
+
+/// Prints the report of a measurement.
+fn conclude<R: Display + serde::Serialize>(
+    report: Result<R, impl Display>,
     json: bool,
+    meets_targets: impl Fn(&R) -> bool,
 ) -> ExitCode {
-    let jobs =
-        jobs.or_else(|| std::thread::available_parallelism().ok()).unwrap_or(NonZero::<usize>::MIN);
-    let progress = |finished, all| eprintln!("{finished} of {all} runs finished");
-    let report = match marking::measure(options, jobs, progress) {
+    let report = match report {
         Ok(report) => report,
         Err(error) => {
             eprintln!("the measurement failed: {error}");
@@ -156,7 +169,7 @@ fn measure_marking(
     } else {
         print!("{report}");
     }
-    if report.missed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if meets_targets(&report) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 #[cfg(feature = "planted-bugs")]
@@ -210,6 +223,8 @@ mod tests {
             "sim --seeds 0..9 --known",
             "sim --seeds 0..9 --format 3",
             "sim size --validators 0",
+            "sim leader --epochs 99",
+            "sim leader --queued 201",
             "sim size --copies 0.5",
             "sim --seeds 0..9 size",
         ] {

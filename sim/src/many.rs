@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use clap::ValueEnum as _;
 use ganglion_sim::plan::Mode;
-use ganglion_sim::report::Summary;
-use ganglion_sim::{remember, run_plan_twice};
+use ganglion_sim::report::{Contests, Summary};
+use ganglion_sim::{remember, run_plan_twice_counting};
 use serde::Serialize;
 
 use crate::Arguments;
@@ -42,6 +42,7 @@ impl fmt::Display for Finding {
 struct Outcome {
     #[serde(flatten)]
     summary: Summary,
+    contests: Contests,
     findings: Vec<Finding>,
     threads: usize,
     seconds: f64,
@@ -58,6 +59,7 @@ struct Run<'a> {
 #[derive(Debug)]
 struct SoFar {
     summary: Summary,
+    contests: Contests,
     findings: Vec<Finding>,
     told: Instant,
 }
@@ -65,7 +67,8 @@ struct SoFar {
 /// Simulates all seeds, in as many threads as are wanted.
 pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     let (seeds, threads, began) = (arguments.seeds(), arguments.jobs(), Instant::now());
-    let so_far = SoFar { summary: Summary::default(), findings: Vec::new(), told: began };
+    let (summary, contests) = Default::default();
+    let so_far = SoFar { summary, contests, findings: Vec::new(), told: began };
     let next = AtomicU64::new(seeds.start);
     let run = Run { arguments, seeds, began, next, so_far: Mutex::new(so_far) };
     std::thread::scope(|scope| {
@@ -73,10 +76,11 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
             scope.spawn(|| run.work());
         }
     });
-    let SoFar { summary, mut findings, .. } =
+    let SoFar { summary, contests, mut findings, .. } =
         run.so_far.into_inner().unwrap_or_else(PoisonError::into_inner);
     findings.sort_by_key(|finding| finding.seed);
-    let outcome = Outcome { summary, findings, threads, seconds: began.elapsed().as_secs_f64() };
+    let outcome =
+        Outcome { summary, contests, findings, threads, seconds: began.elapsed().as_secs_f64() };
     if arguments.json {
         println!("{}", serde_json::to_string_pretty(&outcome).expect("numbers and text"));
     } else {
@@ -97,7 +101,12 @@ impl Run<'_> {
             if seed >= self.seeds.end {
                 return;
             }
-            let (plan, outcome, same) = run_plan_twice(self.arguments.plan(seed));
+            let plan = self.arguments.plan(seed);
+            if self.arguments.optional_rules && !plan.has_optional_rules() {
+                continue;
+            }
+            let mut contests = Contests::default();
+            let (plan, outcome, same) = run_plan_twice_counting(plan, &mut contests);
             let mut violations: Vec<String> =
                 outcome.violations.iter().map(ToString::to_string).collect();
             if !same {
@@ -105,6 +114,7 @@ impl Run<'_> {
             }
             let mut so_far = self.so_far();
             so_far.summary.add(&plan, &outcome);
+            so_far.contests.add(&contests);
             if !violations.is_empty() {
                 let (plan, replay) = (plan.to_string(), self.replay(seed));
                 self.found(&mut so_far, Finding { seed, violations, plan, replay });
@@ -151,9 +161,9 @@ impl Run<'_> {
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { summary, findings, threads, seconds } = self;
+        let Self { summary, contests, findings, threads, seconds } = self;
         let each = seconds.max(0.001);
-        writeln!(f, "{summary}")?;
+        writeln!(f, "{summary}{contests}")?;
         writeln!(
             f,
             "{:.1} seeds/s, {:.0} epochs/s (each seed run twice), {threads} threads, {seconds:.1} s",

@@ -6,6 +6,7 @@ use std::fmt;
 use crate::random::Random;
 
 mod bundles;
+pub(crate) mod contest;
 
 pub use bundles::{Bundles, Format, Serving};
 
@@ -438,7 +439,8 @@ impl fmt::Display for Plan {
             delay.1,
             self.unrest,
         )?;
-        self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))
+        self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))?;
+        self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}"))
     }
 }
 

@@ -48,6 +48,37 @@ impl Counts {
     }
 }
 
+/// How often the features of the optional rules occurred in certified epochs, in one run or in many.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(transparent)]
+pub struct Contests(BTreeMap<&'static str, u64>);
+
+impl Contests {
+    /// How often an event occurred.
+    #[must_use]
+    pub fn get(&self, event: &str) -> u64 {
+        self.0.get(event).copied().unwrap_or(0)
+    }
+
+    /// Adds the events of another run.
+    pub fn add(&mut self, other: &Self) {
+        for (event, times) in &other.0 {
+            *self.0.entry(event).or_default() += times;
+        }
+    }
+
+    pub(crate) fn count(&mut self, event: &'static str, times: usize) {
+        *self.0.entry(event).or_default() += times as u64;
+    }
+}
+
+impl fmt::Display for Contests {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "records, burn, leader rule and competitions")?;
+        self.0.iter().try_for_each(|(event, times)| writeln!(f, "  {event:<30} {times:>7}"))
+    }
+}
+
 /// Figures of many worlds.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Summary {

@@ -32,6 +32,7 @@ use crate::genesis;
 use crate::host::Note;
 use crate::net::Net;
 use crate::node::Node;
+use crate::plan::contest::Contest;
 use crate::plan::{EPOCH_MS, Mode, Plan, Weather};
 use crate::random::Random;
 use crate::report::Counts;
@@ -109,6 +110,7 @@ pub(crate) enum Event {
 #[derive(Debug)]
 pub struct Simulation {
     pub(crate) plan: Plan,
+    pub(crate) contest: Option<Contest>,
     pub(crate) manifest: Arc<Manifest>,
     pub(crate) subnet: SubnetId,
     pub(crate) now: u64,
@@ -170,6 +172,7 @@ impl Simulation {
             ambush: None,
             gossiped: 0,
             by_hotkey: BTreeMap::new(),
+            contest: plan.contest(),
             plan,
             manifest,
             subnet,

@@ -14,7 +14,7 @@ impl Simulation {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
         match job {
             // Nobody would answer.
-            Job::MakeTasks { .. } if !self.plan.working => {}
+            Job::MakeTasks { .. } if !self.plan.working && !self.is_competition() => {}
             Job::MakeTasks { job, seed, count, .. } => {
                 let digits = seed.as_bytes().iter().map(|byte| byte % 10);
                 let rights: Vec<u8> =
@@ -45,6 +45,10 @@ impl Simulation {
             // These subnets have no cross-marking; `crate::marking` simulates it.
             Job::Feedback(_) | Job::Redraw { .. } | Job::Mark { .. } => {}
         }
+    }
+
+    fn is_competition(&self) -> bool {
+        self.manifest.hyperparameters.extensions.competition.is_some()
     }
 
     pub(crate) fn finish_job(&mut self, at: usize, after: u64, input: Input) {
@@ -79,7 +83,8 @@ impl Simulation {
             });
             (response.hotkey, each.collect::<Vec<Option<i64>>>())
         });
-        let scores: Vec<_> = scores.collect();
+        let scores: Vec<_> =
+            if self.is_competition() { self.evaluate(at, responses) } else { scores.collect() };
         self.check_round(at, || {
             let given = scores
                 .iter()

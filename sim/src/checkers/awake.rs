@@ -145,6 +145,7 @@ fn committed_of(one: &Epoch) -> Committed {
         items: one.items.clone(),
         rows: one.rows.clone(),
         header: one.header.encode_to_vec(),
+        results: Vec::new(),
         cut,
     }
 }
@@ -306,8 +307,7 @@ fn a_row_that_nobody_committed_to_is_found() {
     let held = |epoch, kind, body| {
         let item = proto::Item { kind, body, ..Default::default() };
         let items = vec![item.encode_to_vec()];
-        let (cut, certificate, rows, header) = Default::default();
-        Committed { epoch, cut, certificate, items, rows, header }
+        Committed { epoch, items, ..Committed::default() }
     };
     let commitment = super::reveals::commitment_of(&SUBNET, &shown(9)).to_vec();
     let commit =
@@ -575,10 +575,7 @@ fn a_list_of_another_epoch_and_another_time_than_the_median_are_found() {
     let committed = |cut: &proto::Cut| Committed {
         epoch: cut.epoch,
         cut: cut.encode_to_vec(),
-        certificate: Vec::new(),
-        items: Vec::new(),
-        rows: Vec::new(),
-        header: Vec::new(),
+        ..Committed::default()
     };
     // Clocks 38, 39 and 40 in lists of this epoch; what is said of a cut of epoch 2 with this time.
     let cite = |of: u64, time: u64| {

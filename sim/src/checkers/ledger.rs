@@ -8,7 +8,7 @@ use prost::Message as _;
 use super::{Stakes, wire};
 use crate::host::{Committed, RowChange};
 
-type Rows = BTreeMap<(u8, Vec<u8>), Vec<u8>>;
+pub(super) type Rows = BTreeMap<(u8, Vec<u8>), Vec<u8>>;
 
 /// Numbers of tables, as `docs/spec/ledger.md` lists them.
 const CHAIN: u8 = 1;
@@ -56,6 +56,11 @@ impl Ledger {
         };
         ledger.committees.insert(1, ledger.next_committee());
         ledger
+    }
+
+    /// The state after the last epoch.
+    pub(super) const fn rows(&self) -> &Rows {
+        &self.rows
     }
 
     /// Who closes an epoch, with stake.
@@ -282,7 +287,7 @@ impl Ledger {
     }
 }
 
-fn table(rows: &Rows, number: u8) -> impl Iterator<Item = (&Vec<u8>, &Vec<u8>)> {
+pub(super) fn table(rows: &Rows, number: u8) -> impl Iterator<Item = (&Vec<u8>, &Vec<u8>)> {
     rows.range((number, Vec::new())..(number + 1, Vec::new())).map(|((_, key), row)| (key, row))
 }
 

@@ -18,12 +18,14 @@
 //! | `window` | no honest node lists long before its time, unless more than 1/3 of stake did |
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
+//! | `pay`, `leader`, `trials`, `queue`, `records` | the optional rules hold; see `contest` |
 //!
 //! Liveness is checked by [`crate::simulation`].
 
 #[cfg(test)]
 mod awake;
 pub mod chain;
+mod contest;
 pub mod evidence;
 pub mod inclusion;
 pub mod justice;
@@ -97,6 +99,7 @@ pub struct Checkers {
     windows: window::Windows,
     pub(crate) rounds: rounds::Rounds,
     pub(crate) params: params::Params,
+    pub(crate) contest: contest::Contest,
     /// True time of what is told.
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
@@ -124,6 +127,7 @@ impl Checkers {
         safety: bool,
     ) -> Self {
         let params = params::Params::new(&genesis);
+        let contest = contest::Contest::new(&genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -136,6 +140,7 @@ impl Checkers {
             windows: window::Windows::default(),
             rounds: rounds::Rounds::default(),
             params,
+            contest,
             now: 0,
             attempted: BTreeMap::new(),
             verdicts: HashMap::default(),
@@ -347,6 +352,9 @@ impl Checkers {
             self.extend("reveals", facts);
             if let Some(facts) = self.params.committed(committed) {
                 self.report("params", facts);
+            }
+            for (checker, facts) in self.contest.committed(committed, self.ledger.rows()) {
+                self.report(checker, facts);
             }
         }
         if let Some(stakes) = self.ledger.committee(epoch)

@@ -75,7 +75,7 @@ impl Plan {
         let mut random = Random::new(seed ^ SALT);
         let drawn = random.permille(SHARE) && mode == Mode::Bounded;
         if !format.map_or(drawn, |format| format == Format::Two) {
-            return plan;
+            return plan.fitted_to_contest();
         }
         let mut serving = vec![Serving::Honest];
         for _ in 0..random.between(1, 3) {
@@ -83,7 +83,8 @@ impl Plan {
         }
         let misbehaves = if random.permille(300) { 1_000 } else { random.between(200, 800) };
         let miners = serving.len();
-        Self { miners, working: true, bundles: Some(Bundles { serving, misbehaves }), ..plan }
+        let bundles = Some(Bundles { serving, misbehaves });
+        Self { miners, working: true, bundles, ..plan }.fitted_to_contest()
     }
 }
 

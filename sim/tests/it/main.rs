@@ -2,6 +2,7 @@
 
 #[cfg(feature = "planted-bugs")]
 mod injected;
+mod leader;
 mod marking;
 mod seeds;
 mod size;

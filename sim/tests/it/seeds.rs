@@ -1,8 +1,9 @@
 //! A few simulation runs of each kind. The `slow` tests run more; use the simulator binary for
 //! hundreds.
 
-use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{remember, run_plan_twice, run_twice};
+use ganglion_sim::plan::{Begin, EPOCHS, Format, Mode, Plan, Trick, Weather};
+use ganglion_sim::report::Contests;
+use ganglion_sim::{remember, run_plan_twice, run_plan_twice_counting, run_twice};
 
 fn hold(seeds: impl Iterator<Item = u64>) {
     remember();
@@ -31,6 +32,35 @@ fn in_round_format_2_bundles_are_fetched_or_fail_and_task_params_are_revised() {
         assert!(counts.bundles.contains_key(ending), "none {ending}: {plan}");
     }
     assert!(counts.rounds.0 > 0 && counts.params_revised > 0, "{counts:?}");
+}
+
+fn contests_of(plan: Plan) -> Contests {
+    remember();
+    let mut contests = Contests::default();
+    let (plan, outcome, same) = run_plan_twice_counting(plan, &mut contests);
+    assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
+    contests
+}
+
+#[test]
+fn live_miners_take_the_lead_from_each_other() {
+    let contests = contests_of(Plan::draw(10, Mode::Bounded, EPOCHS));
+    assert!(contests.get("leads won by a streak") > 0, "{contests}");
+}
+
+/// The dishonest validator publishes tasks, which no miner answers in a competition.
+#[test]
+fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
+    let mut plan = Plan::draw(36, Mode::Bounded, EPOCHS);
+    (plan.faults, plan.weather) = ([].into(), Weather::FAIR);
+    plan.validators.truncate(4);
+    for (at, one) in plan.validators.iter_mut().enumerate() {
+        (one.stake, one.begins) = (100, Begin::After(0));
+        one.tricks = if at == 0 { vec![Trick::Stale] } else { Vec::new() };
+    }
+    let contests = contests_of(plan);
+    assert!(contests.get("leads won by a trial") > 0, "{contests}");
+    assert!(contests.get("epochs counted") > contests.get("epochs not counted"), "{contests}");
 }
 
 /// In 7 a dishonest peer gives whoever joins a history of its own.

@@ -10,8 +10,7 @@ use crate::host::Committed;
 
 /// An epoch with these items, of which only they matter.
 fn holding(epoch: u64, items: Vec<Vec<u8>>) -> Committed {
-    let (cut, certificate, rows, header) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    Committed { epoch, cut, certificate, items, rows, header }
+    Committed { epoch, items, ..Committed::default() }
 }
 
 #[test]

@@ -79,10 +79,7 @@ fn task_params_that_come_early_or_from_nowhere_are_found() {
     let table = |key: &str| proto::TaskParams {
         entries: vec![proto::TaskParam { key: key.into(), value: None }],
     };
-    let committed = |epoch, items, rows| {
-        let (cut, certificate, header) = Default::default();
-        Committed { epoch, cut, certificate, items, rows, header }
-    };
+    let committed = |epoch, items, rows| Committed { epoch, items, rows, ..Committed::default() };
     // Proposed in epoch 1 for `effective` with a delay of 3; `stored` applies from epoch `first`.
     let objection = |effective, stored: &str, first: u64| {
         let rules = proto::Hyperparameters { revision_delay: 3, ..Default::default() };

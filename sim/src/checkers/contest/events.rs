@@ -1,0 +1,73 @@
+//! Counts what the checkers of the optional rules have seen, so that a report shows what a run covered.
+
+use ganglion_types::proto::extension_op::Op;
+
+use super::step::{LEADING, LOST, ON_TRIAL, Step};
+use crate::report::Contests;
+
+pub(super) fn count(step: &Step, events: &mut Contests) {
+    count_leads(step, events);
+    count_submissions(step, events);
+    let (before, after) = (&step.before, &step.after);
+    let set = after.records.values().filter(|record| record.epoch == step.epoch);
+    events.count("records set", set.count());
+    for (uid, _) in before.records.keys().filter(|key| !after.records.contains_key(key)) {
+        events.count(if step.stays(*uid) { "records deleted" } else { "records ended" }, 1);
+    }
+    let pruned = before.participants.keys().filter(|uid| step.is_pruned(**uid));
+    events.count("uids pruned", pruned.count());
+}
+
+fn count_leads(step: &Step, events: &mut Contests) {
+    let (before, after) = (&step.before, &step.after);
+    let (was_on, is_on) = (before.payout().leader, after.payout().leader);
+    let changes = step.winner().is_some() && step.incumbent().is_some();
+    let rotates = after.leader().is_some_and(|uid| {
+        before
+            .participants
+            .get(&uid)
+            .is_some_and(|one| one.hotkey != after.participants[&uid].hotkey)
+    });
+    let pays_former = step.former().first().copied().flatten().is_some_and(|uid| {
+        before.payout().share_2 > 0 && step.paid_leader().is_some() && step.results[&uid].paid > 0
+    });
+    let counted = step.standings().map(|standings| standings.counted);
+    for (event, occurred) in [
+        ("epochs with burned pay", step.burned_pay() > 0),
+        ("epochs counted", counted == Some(true)),
+        ("epochs not counted", counted == Some(false)),
+        ("epochs with evidence", step.evaluations.is_none()),
+        ("former leaders paid", pays_former),
+        ("leader rule switched on", is_on && !was_on),
+        ("leader rule switched off", was_on && !is_on),
+        ("leads of a first leader", step.winner().is_some() && !changes),
+        ("leads won by a streak", changes && !before.is_competition()),
+        ("leads won by a trial", changes && before.is_competition()),
+        ("leaders that left", step.paid_leader() != after.leader()),
+        ("leaders that rotated", rotates),
+    ] {
+        events.count(event, occurred.into());
+    }
+}
+
+fn count_submissions(step: &Step, events: &mut Contests) {
+    for (uid, after) in &step.after.submissions {
+        let before = step.before.submissions.get(uid).map(|before| before.status);
+        let is_new = after.submitted_at == step.epoch;
+        let submits = step.extension_ops(*uid).any(|op| matches!(op, Op::Submit(_)));
+        let is_frozen = matches!(before, Some(ON_TRIAL | LEADING)) && !is_new;
+        let is_lost = before == Some(ON_TRIAL) && after.status == LOST;
+        for (event, occurred) in [
+            ("submissions", is_new),
+            ("submissions replaced", is_new && before.is_some()),
+            ("submissions refused as frozen", submits && is_frozen),
+            ("trials begun", after.status == ON_TRIAL && before != Some(ON_TRIAL)),
+            ("trials lost", is_lost),
+            ("trials lost early", is_lost && after.epochs < step.before.payout().hold),
+        ] {
+            events.count(event, occurred.into());
+        }
+    }
+    let ended = step.before.queue().into_iter().filter(|(uid, _)| !step.stays_miner(*uid));
+    events.count("submissions withdrawn", ended.count());
+}

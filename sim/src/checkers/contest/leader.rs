@@ -1,0 +1,75 @@
+//! Checker: an epoch counts only with new evaluations of most of the stake; a live miner takes the
+//! lead exactly when it has been ahead by the margin for `hold` counted epochs in a row; and a lead
+//! ends in no other way than with the membership, the role or the rule.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::step::{MILLION, Step, View};
+use super::{Check, require};
+
+pub(super) fn check(step: &Step) -> Check {
+    let is_on = step.before.payout().leader;
+    require(step.standings().is_some() == is_on, || "the standings contradict the rules".into())?;
+    if let Some(standings) = step.standings() {
+        let evaluations = step.evaluations.as_ref();
+        let counts = evaluations.map(|all| step.before.is_majority(all.keys().copied()));
+        require(counts.is_none_or(|counts| counts == standings.counted), || {
+            format!("counted is {}, which the evaluations do not give", standings.counted)
+        })?;
+        require(step.paid_leader().is_some() || step.incumbent().is_none(), || {
+            "the leader is gone without a successor".into()
+        })?;
+        if !step.before.is_competition() {
+            streaks(step, standings.counted)?;
+        }
+    }
+    history(step)
+}
+
+fn streaks_of(view: &View) -> BTreeMap<u32, u32> {
+    view.lead.streaks.iter().map(|one| (one.uid, one.epochs)).collect()
+}
+
+fn streaks(step: &Step, counted: bool) -> Check {
+    let weight = |uid: u32| step.results.get(&uid).map_or(0, |row| i64::from(row.consensus));
+    let mut streaks = streaks_of(&step.before);
+    if step.incumbent() != step.before.leader() {
+        streaks.clear();
+    }
+    let mut winner = None;
+    if counted {
+        let bar = step.incumbent().map_or(0, weight) * (MILLION + step.margin());
+        let is_ahead = |uid: &&u32| step.before.is_miner(**uid) && weight(**uid) * MILLION > bar;
+        let longer = |uid: &u32| (*uid, streaks.get(uid).unwrap_or(&0) + 1);
+        streaks = step.results.keys().filter(is_ahead).map(longer).collect();
+        let complete = streaks.iter().filter(|(_, epochs)| **epochs >= step.before.payout().hold);
+        winner = complete.map(|(uid, _)| *uid).max_by_key(|uid| {
+            (weight(*uid), Reverse((step.before.participants[uid].registered_at, *uid)))
+        });
+    }
+    require(step.winner() == winner, || {
+        format!("{:?} takes the lead, but the streaks are {streaks:?}", step.winner())
+    })?;
+    let has_left = step.paid_leader() != step.after.leader();
+    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none() && !has_left);
+    let stored = streaks_of(&step.after);
+    require(stored == streaks, || format!("the streaks are {stored:?}, not {streaks:?}"))
+}
+
+/// The stored leader and former leaders are those that were paid, less those that have left since.
+fn history(step: &Step) -> Check {
+    let staying = |uid: Option<u32>| uid.filter(|uid| step.stays_miner(*uid));
+    let (paid, stored) = (step.paid_leader(), step.after.leader());
+    require(stored == staying(paid), || format!("{paid:?} is paid, but {stored:?} then leads"))?;
+    require(paid.is_none_or(|uid| !step.is_pruned(uid)), || "the leader is pruned".into())?;
+    let since = |view: &View| view.lead.leader.as_ref().map(|reign| reign.since);
+    let expected = step.winner().map_or(since(&step.before), |_| Some(step.epoch));
+    require(stored.is_none() || since(&step.after) == expected, || {
+        "the lead has another start".into()
+    })?;
+    let left = (paid != stored).then_some(None);
+    let expected: Vec<_> = left.into_iter().chain(step.former()).map(staying).take(32).collect();
+    let former: Vec<_> = step.after.lead.former.iter().map(|reign| reign.uid).collect();
+    require(former == expected, || format!("the former leaders are {former:?}, not {expected:?}"))
+}

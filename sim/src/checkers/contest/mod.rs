@@ -1,0 +1,72 @@
+//! Checkers of the optional rules (`docs/spec/competitions.md`).
+//!
+//! Each one compares the state before an epoch, its cut, its result and the state after it. Streaks
+//! and tallies are recomputed from the previous state in every epoch, so they hold for the whole run.
+
+mod events;
+mod leader;
+mod pay;
+mod queue;
+mod records;
+mod step;
+#[cfg(test)]
+mod tests;
+mod trials;
+
+use self::step::{Step, View};
+use super::ledger::Rows;
+use crate::host::Committed;
+use crate::report::Contests;
+
+/// What is wrong, if anything.
+type Check = Result<(), String>;
+
+const CHECKERS: [(&str, fn(&Step) -> Check); 5] = [
+    ("pay", pay::check),
+    ("leader", leader::check),
+    ("trials", trials::check),
+    ("queue", queue::check),
+    ("records", records::check),
+];
+
+fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
+    if holds { Ok(()) } else { Err(facts()) }
+}
+
+/// The state after the last epoch, and what has happened so far.
+#[derive(Debug)]
+pub(crate) struct Contest {
+    epoch: u64,
+    view: View,
+    pub(crate) events: Contests,
+}
+
+impl Contest {
+    pub(crate) fn new(genesis: &Rows) -> Self {
+        Self { epoch: 0, view: View::of(genesis), events: Contests::default() }
+    }
+
+    /// Checks an epoch, after which the state has these rows. Returns each objection with its checker.
+    pub(crate) fn committed(
+        &mut self,
+        committed: &Committed,
+        rows: &Rows,
+    ) -> Vec<(&'static str, String)> {
+        if committed.epoch != self.epoch + 1 {
+            return Vec::new();
+        }
+        self.epoch = committed.epoch;
+        let before = std::mem::replace(&mut self.view, View::of(rows));
+        if before.rules.extensions.is_none() && self.view.is_plain() {
+            return Vec::new();
+        }
+        let step = Step::new(before, committed, self.view.clone());
+        events::count(&step, &mut self.events);
+        objections(&step)
+    }
+}
+
+fn objections(step: &Step) -> Vec<(&'static str, String)> {
+    let objections = CHECKERS.iter().filter_map(|(name, check)| Some((*name, check(step).err()?)));
+    objections.map(|(name, facts)| (name, format!("epoch {}: {facts}", step.epoch))).collect()
+}

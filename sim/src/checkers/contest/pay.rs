@@ -1,0 +1,83 @@
+//! Checker: the emission is paid or burned in full, and mining pays only the leader, former leaders
+//! and the proportional remainder, each in the right amount.
+
+use std::collections::BTreeMap;
+
+use super::step::{MILLION, Step};
+use super::{Check, require};
+
+/// The allowance for rounding, as a share of the emission.
+const TOLERANCE: f64 = 1e-6;
+
+pub(super) fn check(step: &Step) -> Check {
+    let (header, burned) = (&step.header, step.burned_pay());
+    let paid: u64 = step.results.values().map(|row| row.paid).sum();
+    require(paid + burned + header.owner_part == header.emitted, || {
+        format!("{paid} rao are paid and {burned} burned, of {} emitted", header.emitted)
+    })?;
+    let counted = step.after.burned.checked_sub(step.before.burned);
+    require(counted == Some(header.burned) && burned <= header.burned, || {
+        format!("{burned} rao of pay are burned, but the total grows by {counted:?}")
+    })?;
+    amounts(step)
+}
+
+/// Each uid's share of the miners' part. What is missing from 1 is burned.
+fn shares(step: &Step) -> BTreeMap<u32, f64> {
+    let fraction = |millionths: u32| f64::from(millionths) / MILLION as f64;
+    let rules = step.before.payout();
+    let (kept, mut shares) = (1.0 - fraction(rules.burn), BTreeMap::new());
+    let mut proportional = kept;
+    if rules.leader {
+        let Some(leader) = step.paid_leader() else { return shares };
+        let former = step.former();
+        let prizes = [rules.share_1, rules.share_2, rules.share_3, rules.share_4];
+        for (rank, prize) in prizes.map(|share| kept * fraction(share)).into_iter().enumerate() {
+            let uid = rank.checked_sub(1).and_then(|at| *former.get(at)?).unwrap_or(leader);
+            let has_weight = step.results.get(&uid).is_some_and(|row| row.consensus > 0);
+            if has_weight || (step.before.is_competition() && uid != leader) {
+                *shares.entry(uid).or_default() += prize;
+            }
+            proportional -= prize;
+        }
+    }
+    let incentives: u64 = step.results.values().map(|row| row.server_emission).sum();
+    for row in step.results.values().filter(|row| row.server_emission > 0) {
+        let share = proportional * row.server_emission as f64 / incentives as f64;
+        *shares.entry(row.uid).or_default() += share;
+    }
+    shares
+}
+
+/// The miners' part and the validators' part are equal, but for dividends that are forfeited.
+fn amounts(step: &Step) -> Check {
+    let shares = shares(step);
+    let share = |uid| shares.get(&uid).copied().unwrap_or(0.0);
+    let has_part =
+        step.before.payout().leader || step.results.values().any(|row| row.server_emission > 0);
+    let burn = if has_part { 1.0 - shares.values().sum::<f64>() } else { 0.0 };
+    let dividends: u64 = step.results.values().map(|row| row.validator_emission).sum();
+    let dividend = |amount: u64| amount as f64 / dividends.max(1) as f64;
+    // A validator that forfeits is paid nothing. One that also earns for mining may have forfeited or not.
+    let claims = |is_doubt_paid: bool| {
+        let claims = step.results.values().map(move |row| {
+            let validates = row.paid > 0 && (is_doubt_paid || share(row.uid) == 0.0);
+            let validating = if validates { dividend(row.validator_emission) } else { 0.0 };
+            (Some(row.uid), row.paid, share(row.uid) + validating)
+        });
+        claims.chain([(None, step.burned_pay(), burn)]).collect::<Vec<_>>()
+    };
+    let shared = (step.header.emitted - step.header.owner_part) as f64;
+    let matches = |claims: Vec<(Option<u32>, u64, f64)>| {
+        let all = claims.iter().map(|(.., claim)| claim).sum::<f64>().max(f64::MIN_POSITIVE);
+        claims.into_iter().try_for_each(|(uid, amount, claim)| {
+            let expected = shared * (claim / all);
+            let is_right = (amount as f64 - expected).abs() <= TOLERANCE * shared;
+            require(is_right && (claim != 0.0 || amount == 0 || uid.is_none()), || {
+                let whose = uid.map_or("the burn".into(), |uid| format!("uid {uid}"));
+                format!("{whose} gets {amount} rao, not {expected:.0}")
+            })
+        })
+    };
+    matches(claims(false)).or_else(|_| matches(claims(true)))
+}

@@ -1,0 +1,71 @@
+//! Checker: a submission comes from its miner's operation and joins the back of the queue; trials
+//! begin in order, within the limit, and exactly when validators have had time to fetch them.
+
+use ganglion_types::proto::{self, extension_op::Op};
+
+use super::step::{LEADING, ON_TRIAL, QUEUED, Step};
+use super::{Check, require};
+
+/// Whether two rows are of one record.
+pub(super) fn is_same(one: &proto::SubmissionRow, other: &proto::SubmissionRow) -> bool {
+    (&one.author, &one.commitment, one.size, one.submitted_at)
+        == (&other.author, &other.commitment, other.size, other.submitted_at)
+}
+
+pub(super) fn check(step: &Step) -> Check {
+    for uid in step.before.submissions.keys().filter(|uid| step.stays_miner(**uid)) {
+        require(step.after.submissions.contains_key(uid), || {
+            format!("the submission of uid {uid} vanishes")
+        })?;
+    }
+    step.after.submissions.iter().try_for_each(|(uid, row)| origin(step, *uid, row))?;
+    schedule(step)
+}
+
+fn origin(step: &Step, uid: u32, row: &proto::SubmissionRow) -> Check {
+    require(step.stays_miner(uid), || format!("the submission of uid {uid} outlives its miner"))?;
+    require((row.status == LEADING) == (step.after.leader() == Some(uid)), || {
+        format!("the status of uid {uid} contradicts the leader's row")
+    })?;
+    if let Some(before) = step.before.submissions.get(&uid).filter(|before| is_same(before, row)) {
+        let is_possible = match before.status {
+            QUEUED => row.status <= ON_TRIAL,
+            ON_TRIAL => true,
+            LEADING => row.status >= LEADING,
+            decided => row.status == decided,
+        };
+        return require(is_possible, || {
+            format!("uid {uid} goes from status {} to {}", before.status, row.status)
+        });
+    }
+    let is_signed = step.extension_ops(uid).any(
+        |op| matches!(op, Op::Submit(op) if op.commitment == row.commitment && op.size == row.size),
+    );
+    let is_own = row.author == step.before.participants[&uid].hotkey;
+    require(is_signed && is_own && (row.status, row.submitted_at) == (QUEUED, step.epoch), || {
+        format!("uid {uid} has a submission that it did not just put at the back of the queue")
+    })
+}
+
+fn schedule(step: &Step) -> Check {
+    let rules = step.after.extensions().competition.unwrap_or_default();
+    let (trials, next) = (rules.trials as usize, step.epoch + 1);
+    let mut is_open = true;
+    for (place, (uid, row)) in step.after.queue().into_iter().enumerate() {
+        let before = step.before.submissions.get(&uid).filter(|before| is_same(before, row));
+        let scheduled = match before.map_or(0, |before| before.starts) {
+            0 if place < 2 * trials => next + u64::from(rules.fetch_epochs),
+            starts => starts,
+        };
+        is_open &= place < trials && (1..=next).contains(&scheduled);
+        require((row.status == ON_TRIAL) == is_open, || {
+            format!("uid {uid} at place {place}, due in {scheduled}, has status {}", row.status)
+        })?;
+        let begins = is_open && before.is_some_and(|before| before.status == QUEUED);
+        let starts = if begins { next } else { scheduled };
+        require(row.starts == starts, || {
+            format!("the trial of uid {uid} starts in {}, not in {starts}", row.starts)
+        })?;
+    }
+    Ok(())
+}

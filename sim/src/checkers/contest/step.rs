@@ -1,0 +1,278 @@
+//! One epoch, decoded from stored bytes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::proto::{self, extension_op, registry_op::Op};
+use prost::Message;
+
+use crate::checkers::ledger::{Rows, table};
+use crate::checkers::wire;
+use crate::host::Committed;
+
+pub(super) const MILLION: i64 = 1_000_000;
+/// Statuses of a submission.
+pub(super) const QUEUED: u32 = 1;
+pub(super) const ON_TRIAL: u32 = 2;
+pub(super) const LEADING: u32 = 3;
+pub(super) const REPLACED: u32 = 4;
+pub(super) const LOST: u32 = 5;
+/// Tables.
+const CHAIN: u8 = 1;
+const PARTICIPANTS: u8 = 3;
+const COMMITS: u8 = 6;
+const PARAMETERS: u8 = 12;
+/// Kinds of items.
+const WEIGHTS: u32 = 1;
+const COMMIT: u32 = 2;
+const REVEAL: u32 = 3;
+const OPERATION: u32 = 4;
+const EVIDENCE: u32 = 5;
+/// Roles.
+const VALIDATOR: u32 = 1;
+const MINER: u32 = 2;
+
+fn decode<T: Message + Default>(bytes: &[u8]) -> T {
+    T::decode(bytes).unwrap_or_default()
+}
+
+fn number(bytes: &[u8]) -> u64 {
+    bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
+}
+
+/// The rows of a state that the optional rules read or write.
+#[derive(Clone, Debug, Default)]
+pub(super) struct View {
+    pub(super) rules: proto::Hyperparameters,
+    pub(super) burned: u64,
+    pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
+    pub(super) lead: proto::LeadRow,
+    pub(super) submissions: BTreeMap<u32, proto::SubmissionRow>,
+    pub(super) records: BTreeMap<(u32, Vec<u8>), proto::RecordRow>,
+    /// Open commits: uid and epoch.
+    commits: BTreeSet<(u32, u64)>,
+}
+
+impl View {
+    pub(super) fn of(rows: &Rows) -> Self {
+        let mut view = Self::default();
+        let uid = |bytes: &[u8]| number(&bytes[..2]) as u32;
+        for (key, row) in table(rows, CHAIN) {
+            match key.as_slice() {
+                [] => view.burned = decode::<proto::ChainRow>(row).burned,
+                [3] => view.lead = decode(row),
+                [4, key @ ..] => drop(view.submissions.insert(uid(key), decode(row))),
+                [5, key @ ..] => {
+                    drop(view.records.insert((uid(key), key[2..].into()), decode(row)))
+                }
+                _ => {}
+            }
+        }
+        view.participants =
+            table(rows, PARTICIPANTS).map(|(key, row)| (uid(key), decode(row))).collect();
+        view.commits = table(rows, COMMITS).map(|(key, _)| (uid(key), number(&key[4..]))).collect();
+        let parameters = rows.get(&(PARAMETERS, Vec::new())).map(|row| decode(row));
+        view.rules = parameters
+            .and_then(|row: proto::ParametersRow| row.hyperparameters)
+            .unwrap_or_default();
+        view
+    }
+
+    /// Whether it has neither optional rules nor any of their rows.
+    pub(super) fn is_plain(&self) -> bool {
+        let has_rows = !self.submissions.is_empty() || !self.records.is_empty();
+        self.rules.extensions.is_none() && !has_rows && self.lead == proto::LeadRow::default()
+    }
+
+    pub(super) fn extensions(&self) -> proto::Extensions {
+        self.rules.extensions.unwrap_or_default()
+    }
+
+    pub(super) fn payout(&self) -> proto::PayoutRules {
+        self.extensions().payout.unwrap_or_default()
+    }
+
+    pub(super) fn is_competition(&self) -> bool {
+        self.extensions().competition.is_some()
+    }
+
+    pub(super) fn leader(&self) -> Option<u32> {
+        self.lead.leader.as_ref()?.uid
+    }
+
+    pub(super) fn is_miner(&self, uid: u32) -> bool {
+        self.participants.get(&uid).is_some_and(|one| one.role == MINER)
+    }
+
+    /// The stake of a member of the committee, and 0 for any other uid.
+    pub(super) fn stake(&self, uid: u32) -> u64 {
+        let member = self.participants.get(&uid).filter(|one| one.permit && one.role == VALIDATOR);
+        member.map_or(0, |one| one.stake)
+    }
+
+    /// Whether these uids hold over half of the committee's stake.
+    pub(super) fn is_majority(&self, uids: impl Iterator<Item = u32>) -> bool {
+        let all: u64 = self.participants.keys().map(|uid| self.stake(*uid)).sum();
+        2 * uids.map(|uid| self.stake(uid)).sum::<u64>() > all
+    }
+
+    /// The submissions that are queued or on trial, in order.
+    pub(super) fn queue(&self) -> Vec<(u32, &proto::SubmissionRow)> {
+        let pending = self.submissions.iter().filter(|(_, one)| one.status <= ON_TRIAL);
+        let mut queue: Vec<_> = pending.map(|(uid, one)| (*uid, one)).collect();
+        queue.sort_by_key(|(uid, one)| (one.submitted_at, *uid));
+        queue
+    }
+
+    fn uid_of(&self, hotkey: &[u8]) -> Option<u32> {
+        self.participants.iter().find(|(_, one)| one.hotkey == hotkey).map(|(uid, _)| *uid)
+    }
+}
+
+/// Weights from a round that a validator scored.
+#[derive(Clone, Debug)]
+pub(super) struct Evaluation {
+    pub(super) made_in: u64,
+    /// Empty for plain weights, which a competition does not have.
+    pub(super) weights: BTreeMap<u32, u32>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Step {
+    pub(super) epoch: u64,
+    pub(super) before: View,
+    pub(super) after: View,
+    pub(super) header: proto::ResultHeader,
+    pub(super) results: BTreeMap<u32, proto::ResultRow>,
+    /// Operations of hotkeys, with the signer's uid.
+    pub(super) operations: Vec<(u32, Op)>,
+    /// By validator. `None` if the cut has evidence, which changes stakes and voids weights before
+    /// they are counted; the checkers then take the count from the result.
+    pub(super) evaluations: Option<BTreeMap<u32, Evaluation>>,
+}
+
+impl Step {
+    pub(super) fn new(before: View, committed: &Committed, after: View) -> Self {
+        let items: Vec<proto::Item> = committed.items.iter().map(|bytes| decode(bytes)).collect();
+        let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
+        let operations = bodies::<proto::RegistryOp>(&items, OPERATION)
+            .filter_map(|one| Some((before.uid_of(&one.signer)?, one.op?)));
+        let has_evidence = items.iter().any(|item| item.kind == EVIDENCE);
+        Self {
+            epoch: committed.epoch,
+            header: decode(&committed.header),
+            results: results.map(|row| (row.uid, row)).collect(),
+            operations: operations.collect(),
+            evaluations: (!has_evidence).then(|| evaluations(&before, &items, committed.epoch)),
+            before,
+            after,
+        }
+    }
+
+    pub(super) fn burned_pay(&self) -> u64 {
+        self.header.extensions.map_or(0, |extensions| extensions.burned_pay)
+    }
+
+    pub(super) fn standings(&self) -> Option<proto::Standings> {
+        self.header.extensions?.standings
+    }
+
+    /// The leader before the epoch, unless evidence removed it before Yuma ran.
+    pub(super) fn incumbent(&self) -> Option<u32> {
+        self.before.leader().filter(|uid| self.results.contains_key(uid))
+    }
+
+    /// The leader that the result names.
+    pub(super) fn paid_leader(&self) -> Option<u32> {
+        Some(self.standings()?.leader?.uid)
+    }
+
+    /// The uid that took the lead in this epoch.
+    pub(super) fn winner(&self) -> Option<u32> {
+        self.paid_leader().filter(|uid| Some(*uid) != self.incumbent())
+    }
+
+    /// The former leaders when the epoch was paid, newest first.
+    pub(super) fn former(&self) -> Vec<Option<u32>> {
+        let ended = self.before.lead.leader.iter().filter(|one| one.uid != self.paid_leader());
+        let reigns = ended.chain(&self.before.lead.former);
+        reigns.map(|one| one.uid.filter(|uid| self.results.contains_key(uid))).collect()
+    }
+
+    /// Whether the leader is another one after the epoch than before it.
+    pub(super) fn has_lead_ended(&self) -> bool {
+        self.winner().is_some() || self.before.leader() != self.after.leader()
+    }
+
+    /// The margin against the incumbent, in millionths.
+    pub(super) fn margin(&self) -> i64 {
+        let rules = self.before.payout();
+        let reign = self.before.lead.leader.as_ref().filter(|_| self.incumbent().is_some());
+        reign.map_or(0, |reign| {
+            let (margin, decay) = (i64::from(rules.margin), i64::from(rules.margin_decay));
+            let age = ((self.epoch - reign.since) as i64).min(decay);
+            margin - (margin - i64::from(rules.margin_floor)) * age / decay.max(1)
+        })
+    }
+
+    /// Whether one participant holds a uid before and after the epoch.
+    pub(super) fn stays(&self, uid: u32) -> bool {
+        let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
+        since(&self.before).is_some() && since(&self.before) == since(&self.after)
+    }
+
+    pub(super) fn stays_miner(&self, uid: u32) -> bool {
+        self.stays(uid) && self.after.is_miner(uid)
+    }
+
+    /// Whether a uid lost its holder, who neither deregistered nor can have been slashed.
+    pub(super) fn is_pruned(&self, uid: u32) -> bool {
+        let asked = |(by, op): &(u32, Op)| *by == uid && matches!(op, Op::Deregister(_));
+        !self.stays(uid) && self.evaluations.is_some() && !self.operations.iter().any(asked)
+    }
+
+    /// The records and submissions that a uid signed in this cut.
+    pub(super) fn extension_ops(&self, uid: u32) -> impl Iterator<Item = &extension_op::Op> {
+        self.operations.iter().filter_map(move |(by, op)| match op {
+            Op::Extension(extension) if *by == uid => extension.op.as_ref(),
+            _ => None,
+        })
+    }
+}
+
+fn bodies<T: Message + Default>(items: &[proto::Item], kind: u32) -> impl Iterator<Item = T> {
+    items.iter().filter(move |item| item.kind == kind).map(|item| decode(&item.body))
+}
+
+/// The new evaluations in a cut without evidence, less those of validators that forfeit the epoch.
+fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32, Evaluation> {
+    let (mut found, mut open) = (BTreeMap::new(), before.commits.clone());
+    let mut reveals: Vec<proto::WeightReveal> = bodies(items, REVEAL).collect();
+    reveals.sort_by_key(|reveal| reveal.epoch);
+    for reveal in reveals {
+        let Some(uid) = before.uid_of(&reveal.signer) else { continue };
+        open.remove(&(uid, reveal.epoch));
+        if reveal.epoch < before.participants[&uid].last_update {
+            continue;
+        }
+        found.remove(&uid);
+        if reveal.score_root != wire::merkle(&[]) {
+            let weights = reveal.uids.into_iter().zip(reveal.values).collect();
+            found.insert(uid, Evaluation { made_in: reveal.epoch, weights });
+        }
+    }
+    let plain: Vec<proto::Weights> = bodies(items, WEIGHTS).collect();
+    for uid in plain.iter().filter_map(|one| before.uid_of(&one.signer)) {
+        found.insert(uid, Evaluation { made_in: epoch, weights: BTreeMap::new() });
+    }
+    let commits = bodies::<proto::WeightCommit>(items, COMMIT).map(|one| (one.signer, one.seq));
+    let statements = plain.into_iter().map(|one| (one.signer, one.seq)).chain(commits);
+    let mut seen = BTreeSet::new();
+    let repeated = statements.filter(|one| !seen.insert(one.clone()));
+    let repeated = repeated.filter_map(|(signer, _)| before.uid_of(&signer));
+    let grace = u64::from(before.rules.reveal_grace);
+    let expired = open.iter().filter(|(_, made)| made + grace < epoch).map(|(uid, _)| *uid);
+    for uid in repeated.chain(expired) {
+        found.remove(&uid);
+    }
+    found
+}

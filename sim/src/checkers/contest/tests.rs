@@ -1,0 +1,161 @@
+//! Each checker accepts the epochs of a real ledger, and objects once one of them is falsified.
+
+use ganglion_types::proto;
+use ganglion_types::{
+    Canonical as _, Competition, ExtensionOp, Extensions, Operation, PayoutRules,
+};
+
+use super::objections;
+use super::step::{LOST, ON_TRIAL, QUEUED, Step, View};
+use crate::host::Committed;
+use crate::leader::subnet::{Subnet, VALIDATORS, miner};
+
+/// The first leader, the miner that replaces it, and a weak one.
+const FIRST: u32 = 10;
+const SECOND: u32 = 11;
+const WEAK: u32 = 12;
+
+/// Sixteen epochs in which a better miner takes the lead, and the former leader leaves in the last.
+fn steps(is_competition: bool) -> Vec<Step> {
+    let (mut payout, mut competition) = (PayoutRules::LEADER, Competition::DEFAULT);
+    (payout.hold, payout.burn, payout.shares) = (3, 100_000, [600_000, 200_000, 0, 0]);
+    (competition.work, competition.fetch_epochs, competition.trials) = (1, 1, 2);
+    let mut extensions = Extensions::default();
+    (extensions.payout, extensions.records_per_uid) = (Some(payout), 1);
+    extensions.competition = is_competition.then_some(competition);
+    let mut subnet = Subnet::new(3, extensions).unwrap();
+    let record = ExtensionOp::SetRecord { name: "name".into(), value: vec![1] };
+    let step = |epoch| {
+        match epoch {
+            1 if is_competition => (0..3).for_each(|at| subnet.submit(miner(at), at as u8)),
+            2 => subnet.operate(miner(0), Operation::Extension(record.clone())),
+            16 => subnet.operate(miner(0), Operation::Deregister),
+            _ => {}
+        }
+        let (first, second) = if epoch < 6 { (u16::MAX, 50_000) } else { (50_000, u16::MAX) };
+        let row = (0..).map(|at| miner(at).get()).zip([first, second, 30_000]).collect();
+        let before = View::of(&subnet.state.rows());
+        let result = subnet.close(vec![row; VALIDATORS]).unwrap();
+        let committed = Committed {
+            epoch,
+            items: subnet.cut.iter().map(|item| item.to_bytes()).collect(),
+            header: result.header.to_bytes(),
+            results: result.rows.iter().map(|row| row.to_bytes()).collect(),
+            ..Committed::default()
+        };
+        Step::new(before, &committed, View::of(&subnet.state.rows()))
+    };
+    let steps: Vec<Step> = (1..=16).map(step).collect();
+    steps.iter().for_each(|step| assert_eq!(objections(step), []));
+    steps
+}
+
+/// The epoch in which the second miner takes the lead, and the one before it.
+fn takeover(steps: &[Step]) -> (&Step, &Step) {
+    let at = steps.iter().position(|step| step.winner() == Some(SECOND)).unwrap();
+    assert_eq!(steps[at].incumbent(), Some(FIRST));
+    (&steps[at], &steps[at - 1])
+}
+
+#[track_caller]
+fn objects(step: &Step, (checker, words): (&str, &str), falsify: impl FnOnce(&mut Step)) {
+    let mut step = step.clone();
+    falsify(&mut step);
+    let found = objections(&step);
+    assert!(found.iter().any(|one| one.0 == checker && one.1.contains(words)), "{found:?}");
+}
+
+fn payout(step: &mut Step) -> &mut proto::PayoutRules {
+    step.before.rules.extensions.as_mut().unwrap().payout.as_mut().unwrap()
+}
+
+fn submission(step: &mut Step, uid: u32) -> &mut proto::SubmissionRow {
+    step.after.submissions.get_mut(&uid).unwrap()
+}
+
+fn pay(step: &mut Step, uid: u32) -> &mut u64 {
+    &mut step.results.get_mut(&uid).unwrap().paid
+}
+
+#[test]
+fn pay_that_is_lost_or_goes_to_the_wrong_miner_is_found() {
+    let steps = steps(false);
+    let (step, _) = takeover(&steps);
+    objects(step, ("pay", "are paid and"), |step| *pay(step, SECOND) -= 1);
+    objects(step, ("pay", "the total grows"), |step| step.after.burned = step.before.burned);
+    for (from, to) in [(SECOND, WEAK), (FIRST, SECOND), (SECOND, 0)] {
+        objects(step, ("pay", "gets"), |step| {
+            *pay(step, from) -= 1_000_000;
+            *pay(step, to) += 1_000_000;
+        });
+    }
+    objects(step, ("pay", "gets"), |step| payout(step).burn += 1_000);
+    objects(step, ("pay", "gets"), |step| step.results.get_mut(&SECOND).unwrap().consensus = 0);
+}
+
+#[test]
+fn a_lead_without_a_streak_above_the_margin_is_found() {
+    let steps = steps(false);
+    let (step, earlier) = takeover(&steps);
+    objects(step, ("leader", "takes the lead"), |step| payout(step).hold += 1);
+    objects(step, ("leader", "takes the lead"), |step| payout(step).margin = 320_000);
+    objects(earlier, ("leader", "None takes the lead"), |step| payout(step).hold -= 1);
+    objects(earlier, ("leader", "the streaks are"), |step| step.after.lead.streaks[0].epochs += 1);
+    objects(step, ("leader", "counted is true"), |step| {
+        step.evaluations.as_mut().unwrap().retain(|validator, _| *validator < 5);
+    });
+    objects(step, ("leader", "then leads"), |step| step.after.lead = step.before.lead.clone());
+    objects(step, ("leader", "former leaders"), |step| step.after.lead.former.clear());
+    objects(earlier, ("leader", "is pruned"), |step| {
+        step.after.participants.remove(&FIRST);
+        step.after.lead.leader = None;
+        step.after.lead.streaks.clear();
+    });
+}
+
+#[test]
+fn a_wrong_verdict_and_a_change_of_a_frozen_submission_are_found() {
+    let steps = steps(true);
+    let (step, earlier) = takeover(&steps);
+    objects(step, ("trials", "the trials give None"), |step| payout(step).hold += 1);
+    objects(step, ("trials", "has status 3, not 5"), |step| payout(step).margin = 320_000);
+    objects(step, ("trials", "without having won"), |step| {
+        step.evaluations = None;
+        payout(step).hold += 1;
+    });
+    objects(earlier, ("trials", "ends early"), |step| submission(step, SECOND).status = LOST);
+    objects(earlier, ("trials", "has Count"), |step| submission(step, SECOND).tallies[0].sum += 1);
+    objects(step, ("trials", "has Count"), |step| submission(step, WEAK).epochs = 1);
+    for uid in [FIRST, SECOND] {
+        objects(earlier, ("trials", "frozen"), |step| submission(step, uid).commitment[0] ^= 1);
+    }
+}
+
+#[test]
+fn a_trial_out_of_order_or_beyond_the_limit_is_found() {
+    let steps = steps(true);
+    let (submitted, begun) = (&steps[0], &steps[1]);
+    objects(begun, ("queue", "at place 2"), |step| submission(step, WEAK).status = ON_TRIAL);
+    objects(begun, ("queue", "at place 0"), |step| submission(step, FIRST).status = QUEUED);
+    objects(submitted, ("queue", "starts in 2"), |step| submission(step, FIRST).starts = 2);
+    objects(submitted, ("queue", "back of the queue"), |step| step.operations.clear());
+    objects(begun, ("queue", "back of the queue"), |step| submission(step, WEAK).submitted_at = 0);
+    objects(begun, ("queue", "from status 1 to 5"), |step| submission(step, WEAK).status = LOST);
+    objects(begun, ("queue", "vanishes"), |step| step.after.submissions.clear());
+    objects(&steps[15], ("queue", "outlives"), |step| {
+        step.after.submissions = step.before.submissions.clone();
+    });
+}
+
+#[test]
+fn a_record_that_is_unsigned_too_many_or_outlives_its_owner_is_found() {
+    let steps = steps(false);
+    objects(&steps[1], ("records", "did not set"), |step| step.operations.clear());
+    objects(&steps[1], ("records", "exceed a limit"), |step| {
+        step.before.rules.extensions.as_mut().unwrap().records_per_uid = 0;
+    });
+    objects(&steps[2], ("records", "vanishes"), |step| step.after.records.clear());
+    objects(&steps[15], ("records", "outlives"), |step| {
+        step.after.records = step.before.records.clone();
+    });
+}

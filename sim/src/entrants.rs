@@ -1,0 +1,222 @@
+//! Simulated users of the optional rules: they publish records, submit, come and go, and revise the
+//! rules. A submission has no bytes; its score follows from its commitment.
+
+use ganglion_consensus::ledger::State;
+use ganglion_subnet::{Channel, Response};
+use ganglion_types::op::PowChallenge;
+use ganglion_types::{
+    Body, Canonical as _, Change, Digest, ExtensionOp, Hotkey, Item, Operation, Parameter, Payload,
+    Role, TaskBatch, Uid, sign,
+};
+
+use crate::byzantine::ALL;
+use crate::genesis::{hotkey, owner, tail};
+use crate::plan::contest::{Feature, draw_leader_rule};
+use crate::simulation::Simulation;
+
+/// Positions of the hotkeys that miners without a machine register or rotate to.
+const FRESH_KEYS: std::ops::Range<usize> = 60..100;
+/// More names than any simulated subnet allows for one uid.
+const NAMES: [&str; 4] = ["name", "address", "url", "about"];
+
+/// A miner's key positions and uid.
+#[derive(Clone, Copy, Debug)]
+struct Entrant {
+    hot: usize,
+    cold: usize,
+    uid: Uid,
+}
+
+type Operations = Vec<(usize, Operation)>;
+
+impl Simulation {
+    /// What the users of the optional rules do in a quarter of an epoch.
+    pub(crate) fn use_optional_rules(&mut self) {
+        let Some(contest) = self.contest else { return };
+        if self.random.permille(250) {
+            self.submit(Self::of_records);
+        }
+        if self.random.permille(150) {
+            self.submit(Self::of_membership);
+        }
+        if self.random.permille(if contest.feature == Feature::Switched { 500 } else { 80 }) {
+            self.submit(Self::of_optional_rules);
+        }
+        if contest.feature == Feature::Competition {
+            self.submit(Self::of_submission);
+            self.publish_stray_tasks();
+        } else if contest.has_live_leaders() && self.random.permille(200) {
+            let at = self.plan.validators.len() + self.random.index(self.plan.miners);
+            let skill = self.random.between(0, 100);
+            self.nodes.get_mut(at).into_iter().for_each(|node| node.skill = skill);
+        }
+    }
+
+    /// One of those that began as miners; the leader in about a third of the draws.
+    fn entrant(&mut self, state: &State) -> Option<Entrant> {
+        let first = self.plan.validators.len();
+        let initial = (first..first + self.plan.miners).map(|at| (at, at));
+        let keys = initial.chain(FRESH_KEYS.zip(self.client.fresh_owners.iter().copied()));
+        let seated = keys.filter_map(|(hot, cold)| {
+            Some(Entrant { hot, cold, uid: state.uid_of(&sign::hotkey_of(&hotkey(hot)))? })
+        });
+        let seated: Vec<Entrant> = seated.collect();
+        let leader = seated.iter().find(|one| Some(one.uid) == state.leader_uid());
+        let leader = leader.filter(|_| self.random.permille(150));
+        leader.or_else(|| self.random.pick(&seated)).copied()
+    }
+
+    /// The position of an unused hotkey, which belongs to this coldkey from now on.
+    fn fresh_key(&mut self, cold: usize) -> Option<usize> {
+        let hot = FRESH_KEYS.clone().nth(self.client.fresh_owners.len())?;
+        self.client.fresh_owners.push(cold);
+        Some(hot)
+    }
+
+    /// Up to four changes by one participant, some of them to the same record or beyond the limit.
+    fn of_records(&mut self, state: &State) -> Operations {
+        let validator = self.random.index(self.plan.validators.len());
+        let entrant = self.entrant(state).filter(|_| self.random.permille(800));
+        let signer = entrant.map_or(validator, |one| one.hot);
+        let change = |_| {
+            let name = NAMES[self.random.index(NAMES.len())].to_owned();
+            let length = [0, 1, 20, 512][self.random.index(4)];
+            let value = vec![self.random.next() as u8; length];
+            (signer, Operation::Extension(ExtensionOp::SetRecord { name, value }))
+        };
+        (0..1 + state.epoch().get() % 4).map(change).collect()
+    }
+
+    /// A submission whose quality, in percent, is the first byte of its commitment. Later ones tend to be better.
+    fn of_submission(&mut self, state: &State) -> Operations {
+        let Some(Entrant { hot, uid, .. }) = self.entrant(state) else { return Vec::new() };
+        // Miners that always submitted again would never reach the head of the queue.
+        let is_queued = state.queue().contains(&uid) && !state.contestants().contains(&uid);
+        let Some(seat) = state.participant(uid).filter(|_| !is_queued || self.random.permille(150))
+        else {
+            return Vec::new();
+        };
+        let quality = (4 * state.epoch().get() + self.random.between(1, 20)).min(95);
+        let mut bytes = [self.random.next() as u8; 32];
+        bytes[0] = if self.random.permille(200) { 0 } else { quality as u8 };
+        let (commitment, size) = (Digest::new(bytes), self.random.between(1, 1 << 20));
+        let work =
+            PowChallenge::for_submission(&self.subnet, &seat.hotkey, seat.nonce, &commitment, size);
+        // The queue may grow before a cut takes it.
+        let difficulty = 2 * state.submission_difficulty().unwrap_or(1);
+        let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
+        vec![(hot, Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }))]
+    }
+
+    fn of_membership(&mut self, state: &State) -> Operations {
+        let operation = match self.entrant(state) {
+            Some(entrant) if self.random.permille(500) => self.change_membership(state, entrant),
+            _ => self.register_miner(state),
+        };
+        operation.into_iter().collect()
+    }
+
+    fn change_membership(&mut self, state: &State, one: Entrant) -> Option<(usize, Operation)> {
+        let seat = state.participant(one.uid)?;
+        let serve = |role, seed_tail| Some((one.hot, Operation::Serve { role, seed_tail }));
+        match self.random.below(3) {
+            _ if seat.role == Role::Validator => serve(Role::Miner, None),
+            0 => serve(Role::Validator, tail(one.hot)),
+            1 => Some((one.hot, Operation::Deregister)),
+            _ => {
+                let to = self.fresh_key(one.cold)?;
+                let consent = self.consent(one.cold, to);
+                let (from, to) = (seat.hotkey, sign::hotkey_of(&hotkey(to)));
+                Some((one.cold, Operation::RotateHotkey { from, to, consent }))
+            }
+        }
+    }
+
+    fn register_miner(&mut self, state: &State) -> Option<(usize, Operation)> {
+        let cold = self.plan.validators.len();
+        let hot = self.fresh_key(cold)?;
+        let (key, coldkey) = (sign::hotkey_of(&hotkey(hot)), owner(cold));
+        let (role, prev) = (Role::Miner, state.head());
+        let work = PowChallenge::new(&self.subnet, &prev, &key, &coldkey, role, None);
+        let difficulty = 2 * state.chain().difficulty;
+        let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty))?;
+        Some((hot, Operation::Register { coldkey, role, seed_tail: None, prev, pow_nonce }))
+    }
+
+    /// A revision of the optional rules, or the approvals of a revision that waits.
+    fn of_optional_rules(&mut self, state: &State) -> Operations {
+        if let Some(approvals) = self.approvals(state) {
+            return approvals;
+        }
+        if !state.revisions().is_empty() {
+            return Vec::new();
+        }
+        let is_on = state.hyperparameters().extensions.leader_rule().is_some();
+        let switches = self.contest.is_some_and(|contest| contest.feature == Feature::Switched);
+        let rules = draw_leader_rule(&mut self.random);
+        let [first, second, third, fourth] = rules.shares.map(u64::from);
+        let leader_rule = [
+            ("payout.leader", u64::from(is_on != switches)),
+            ("payout.margin", rules.margin.into()),
+            ("payout.hold", rules.hold.into()),
+            ("payout.margin_decay", rules.margin_decay.into()),
+            ("payout.share_1", first),
+            ("payout.share_2", second),
+            ("payout.share_3", third),
+            ("payout.share_4", fourth),
+        ];
+        let changes = match self.random.below(4) {
+            // The rule stays on until it has had a leader.
+            _ if switches && is_on && state.leader().is_none() => return Vec::new(),
+            kind if switches || kind == 0 => leader_rule.to_vec(),
+            1 => vec![("payout.burn", self.random.below(1_000_000))],
+            2 if state.submission_difficulty().is_some() => {
+                vec![("competition.trials", self.random.between(1, 3))]
+            }
+            _ => vec![("records.per_uid", self.random.below(4))],
+        };
+        let changes = changes.into_iter().filter_map(|(name, value)| {
+            Some(Change { parameter: Parameter::named(name)?.number, value })
+        });
+        let revise =
+            Operation::Revise { effective: state.next_epoch(), changes: changes.collect() };
+        let owners = self.voters(state);
+        self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
+    }
+
+    /// A dishonest validator publishes tasks in a competition, where no miner answers any.
+    fn publish_stray_tasks(&mut self) {
+        let Some(at) = self.plan.validators.iter().position(|one| !one.is_honest()) else { return };
+        let Some(runner) = &self.nodes[at].runner else { return };
+        let epoch = runner.participant().state().next_epoch();
+        let batch = TaskBatch {
+            signer: self.nodes[at].hotkey,
+            mechid: 0,
+            epoch,
+            seq: (1 << 40) + epoch.get(),
+            round: 0,
+            task: self.manifest.task.task_type.clone(),
+            inputs: vec![Payload::Inline(vec![1]); 2],
+        };
+        let bytes = Item::sign(self.subnet, Body::TaskBatch(batch), &hotkey(at)).to_bytes();
+        self.spread(at, ALL, Channel::Tasks, bytes.into());
+    }
+
+    /// A validator's scores for the contestants: their quality with some noise. One round in 25 is void.
+    pub(crate) fn evaluate(
+        &mut self,
+        at: usize,
+        contestants: &[Response],
+    ) -> Vec<(Hotkey, Vec<Option<i64>>)> {
+        let runner = self.nodes[at].runner.as_ref().filter(|_| !self.random.permille(40));
+        let Some(state) = runner.map(|runner| runner.participant().state()) else {
+            return Vec::new();
+        };
+        let rows = contestants.iter().filter_map(|one| {
+            let quality = state.submissions().get(&one.uid)?.commitment.as_bytes()[0];
+            let score = |_| Some(i64::from(quality) * self.random.between(9_500, 10_500) as i64);
+            Some((one.hotkey, (0..self.manifest.task.batch_size).map(score).collect()))
+        });
+        rows.collect()
+    }
+}

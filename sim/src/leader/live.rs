@@ -1,0 +1,163 @@
+//! Live miners: a party's share of the miners' pay, beside models of 95, 93 and 62 % accuracy.
+
+use std::ops::Range;
+
+use ganglion_types::{Extensions, TaskSpec, Uid, average};
+
+use super::report::{Figures, Spread};
+use super::scores::{self, INCUMBENT, Model};
+use super::subnet::{Subnet, VALIDATORS, miner};
+use super::{Options, Scenario, Setting};
+use crate::random::Random;
+
+/// The accuracies of the first three miners. The first leads when the measurement begins.
+const FIELD: [f64; 3] = [INCUMBENT, 0.93, 0.62];
+/// The epochs of an outage, counted from the start of the measurement.
+const OUTAGE: Range<u64> = 20..23;
+
+/// The miners of a scenario.
+#[derive(Debug)]
+pub(super) struct Field {
+    /// The first three, and any others that answer by themselves.
+    models: Vec<Model>,
+    /// Further miners, which give the incumbent's answers.
+    relays: usize,
+    /// The miners whose pay is measured.
+    party: Vec<usize>,
+    /// The miners that a cartel weighs.
+    favoured: Vec<usize>,
+    has_outage: bool,
+}
+
+impl Field {
+    pub(super) fn of(scenario: Scenario) -> Option<Self> {
+        let (rivals, relays) = match scenario {
+            Scenario::Best => (Vec::new(), 0),
+            Scenario::BestCloned => (Vec::new(), 7),
+            Scenario::Relays => (Vec::new(), 8),
+            Scenario::EqualCloned => (vec![INCUMBENT; 32], 0),
+            Scenario::Improver => (vec![0.97], 0),
+            Scenario::Outage => (Vec::new(), 1),
+            _ => return None,
+        };
+        let models: Vec<Model> = FIELD.into_iter().chain(rivals).map(Model::new).collect();
+        let mut party: Vec<usize> = (FIELD.len()..models.len() + relays).collect();
+        if matches!(scenario, Scenario::Best | Scenario::BestCloned) {
+            party.push(0);
+        }
+        let favoured = match scenario {
+            Scenario::Best => vec![1],
+            Scenario::Improver => vec![0],
+            _ => party.clone(),
+        };
+        Some(Self { models, relays, party, favoured, has_outage: scenario == Scenario::Outage })
+    }
+
+    fn miners(&self) -> usize {
+        self.models.len() + self.relays
+    }
+
+    fn is_of_party(&self, uid: Uid) -> bool {
+        self.party.iter().any(|at| miner(*at) == uid)
+    }
+
+    /// One validator's scores in one epoch, by miner.
+    fn scores(&self, epoch: u64, random: &mut Random) -> Vec<u64> {
+        let mut scores: Vec<u64> = self.models.iter().map(|model| model.score(random)).collect();
+        let is_down = self.has_outage && OUTAGE.contains(&epoch);
+        scores.resize(self.miners(), scores[usize::from(is_down)]);
+        if is_down {
+            scores[0] = 0;
+        }
+        scores
+    }
+
+    /// The moving averages at the start. A model that is better than the incumbent has just improved.
+    fn averages(&self) -> Vec<u64> {
+        let accuracies = self.models.iter().map(|model| model.accuracy.min(INCUMBENT));
+        let accuracies = accuracies.chain(std::iter::repeat_n(INCUMBENT, self.relays));
+        accuracies.map(|accuracy| (accuracy * average::ONE as f64) as u64).collect()
+    }
+}
+
+/// Sums over all runs of a scenario: the party's, and that of all miners.
+#[derive(Debug, Default)]
+struct Sums {
+    /// What Yuma gives, which a subnet without the rule pays.
+    proportional: (f64, f64),
+    /// Burned pay counts toward the whole.
+    paid: (f64, f64),
+    changes: u64,
+    /// For each run in which the party took the lead, the epochs until it did.
+    took_lead: Vec<u64>,
+}
+
+pub(super) fn measure(
+    field: &Field,
+    setting: Setting,
+    options: &Options,
+) -> Result<Figures, String> {
+    let mut extensions = Extensions::default();
+    extensions.payout = Some(setting.rules());
+    let mut start = Subnet::new(field.miners(), extensions)?;
+    while start.state.leader().is_none() {
+        start.close(vec![scores::only([miner(0)].into_iter()); VALIDATORS])?;
+    }
+    let mut sums = Sums::default();
+    for seed in 0..options.seeds {
+        run(field, setting, start.clone(), (seed, options.epochs), &mut sums)?;
+    }
+    Ok(Figures::Pay {
+        without_rule: sums.proportional.0 / sums.proportional.1,
+        with_rule: sums.paid.0 / sums.paid.1,
+        runs: options.seeds,
+        took_lead: sums.took_lead.len() as u64,
+        epochs_to_lead: Spread::of(sums.took_lead),
+        changes: sums.changes,
+    })
+}
+
+fn run(
+    field: &Field,
+    setting: Setting,
+    mut subnet: Subnet,
+    (seed, epochs): (u64, u64),
+    sums: &mut Sums,
+) -> Result<(), String> {
+    let (mut random, alpha) = (Random::new(seed), TaskSpec::default().alpha);
+    let mut averages = vec![field.averages(); VALIDATORS - setting.cartel()];
+    let lie = scores::only(field.favoured.iter().copied().map(miner));
+    let mut has_led = field.is_of_party(miner(0));
+    for epoch in 0..=epochs {
+        let honest = averages.iter_mut().map(|averages| {
+            for (average, score) in averages.iter_mut().zip(field.scores(epoch, &mut random)) {
+                *average = average::fold(*average, score, alpha);
+            }
+            scores::weights((0..).map(miner).zip(averages.iter().copied()))
+        });
+        let weights = honest.chain(std::iter::repeat_n(lie.clone(), setting.cartel())).collect();
+        let before = subnet.state.leader_uid();
+        let result = subnet.close(weights)?;
+        // The first cut still reveals the weights of the warm-up.
+        if epoch == 0 {
+            continue;
+        }
+        sums.paid.1 += result.header.extensions.burned_pay.get() as f64;
+        for row in result.rows.iter().skip(VALIDATORS) {
+            let own = f64::from(u8::from(field.is_of_party(row.uid)));
+            let amounts =
+                [(&mut sums.proportional, row.server_emission), (&mut sums.paid, row.paid.get())];
+            for ((party, all), amount) in amounts {
+                *party += own * amount as f64;
+                *all += amount as f64;
+            }
+        }
+        let leader = subnet.state.leader_uid();
+        sums.changes += u64::from(leader != before);
+        if !has_led && leader.is_some_and(|uid| field.is_of_party(uid)) {
+            has_led = true;
+            sums.took_lead.push(epoch);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,165 @@
+//! Measures who is paid under the leader rule, and how long submissions wait for their trials.
+//!
+//! The production ledger executes real commits, reveals and submissions. There is no network and no
+//! signature, and scores are drawn at random (`docs/TESTING.md`, "Leader rule").
+
+mod live;
+mod queue;
+mod report;
+mod scores;
+pub(crate) mod subnet;
+mod trials;
+
+use std::num::NonZero;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use clap::ValueEnum;
+use ganglion_types::PayoutRules;
+
+pub use self::report::{Figures, Outcome, Report, Spread};
+
+/// Who competes with an incumbent of 95 % accuracy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Scenario {
+    /// Live miners: the incumbent itself, on one hotkey
+    Best,
+    /// Live miners: the incumbent on 8 hotkeys
+    BestCloned,
+    /// Live miners: 8 relay the incumbent's answers
+    Relays,
+    /// Live miners: an equal model on 32 hotkeys
+    EqualCloned,
+    /// Live miners: a rival improves from 95 to 97 %
+    Improver,
+    /// Live miners: a relay falls back on the 93 % model while the incumbent is down for 3 epochs
+    Outage,
+    /// A submission of 95 %
+    Equal,
+    /// A submission of 96.5 %
+    SlightlyBetter,
+    /// A submission of 97 %
+    Better,
+    /// A submission of 97 %, and one epoch later a copy with the same answers
+    ExactCopy,
+    /// The same, but the copy's errors are independent
+    NoisyCopy,
+    /// The leader submits the bytes of a 97 % challenger with its own hotkey
+    AdoptOwn,
+    /// It does so with a second hotkey
+    AdoptSecond,
+    /// It does so with a second hotkey that was queued before the challenger
+    AdoptWaiting,
+    /// The leader deregisters one epoch before the verdict on a 97 % challenger
+    LeaderLeaves,
+    /// A queue of submissions that equal the leader's
+    QueueEqual,
+    /// A queue of submissions that score 0
+    QueueBroken,
+    /// A queue behind a leader of 62 %, in which every tenth submission is better
+    QueueImproving,
+}
+
+/// The margin, and whether some validators lie.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Setting {
+    /// The default rule and honest validators
+    Default,
+    /// The margin at its floor of 1 %
+    Floor,
+    /// 30 % of the stake weigh only the attacker, or the rivals of an honest party
+    Cartel,
+    /// Both
+    FloorCartel,
+}
+
+impl Setting {
+    fn rules(self) -> PayoutRules {
+        let mut rules = PayoutRules::LEADER;
+        if matches!(self, Self::Floor | Self::FloorCartel) {
+            rules.margin = rules.margin_floor;
+        }
+        rules
+    }
+
+    /// The number of validators in the cartel.
+    const fn cartel(self) -> usize {
+        if matches!(self, Self::Cartel | Self::FloorCartel) { 3 } else { 0 }
+    }
+}
+
+/// The runs to make: each scenario in each setting.
+#[derive(Clone, Debug, clap::Parser, serde::Serialize)]
+#[non_exhaustive]
+pub struct Options {
+    /// Scenarios to run [default: all]
+    #[arg(long, value_enum, value_delimiter = ',')]
+    pub scenario: Vec<Scenario>,
+    /// Settings to run them in
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "default,floor-cartel")]
+    pub setting: Vec<Setting>,
+    /// Epochs of a run with live miners
+    #[arg(long, value_name = "N", default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(100..=10_000))]
+    pub epochs: u64,
+    /// Runs of each scenario with live miners
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    pub seeds: u64,
+    /// Runs of each scenario with one challenging submission
+    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+    pub attempts: u64,
+    /// Submissions in a queue
+    #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=200))]
+    pub queued: u16,
+}
+
+fn run(options: &Options, scenario: Scenario, setting: Setting) -> Result<Figures, String> {
+    if let Some(field) = live::Field::of(scenario) {
+        live::measure(&field, setting, options)
+    } else if let Some(models) = queue::models(scenario, options.queued) {
+        queue::measure(&models, setting)
+    } else {
+        trials::measure(scenario, setting, options.attempts)
+    }
+}
+
+/// Makes all runs on `threads` threads, and calls `progress` with the numbers of finished and all scenarios.
+///
+/// # Errors
+/// The ledger refused a cut, or a run did not end.
+pub fn measure(
+    options: &Options,
+    threads: NonZero<usize>,
+    progress: impl Fn(usize, usize) + Sync,
+) -> Result<Report, String> {
+    let is_chosen = |one: &&Scenario| options.scenario.is_empty() || options.scenario.contains(one);
+    let scenarios = Scenario::value_variants().iter().filter(is_chosen);
+    let cases: Vec<(Scenario, Setting)> = scenarios
+        .flat_map(|scenario| options.setting.iter().map(|setting| (*scenario, *setting)))
+        .collect();
+    let (started, finished) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let work = || {
+        let mut outcomes = Vec::new();
+        loop {
+            let at = started.fetch_add(1, Ordering::Relaxed);
+            let Some(&(scenario, setting)) = cases.get(at) else { return Ok(outcomes) };
+            let figures = run(options, scenario, setting)
+                .map_err(|error| format!("{scenario:?}, {setting:?}: {error}"))?;
+            outcomes.push((at, Outcome { scenario, setting, figures }));
+            progress(finished.fetch_add(1, Ordering::Relaxed) + 1, cases.len());
+        }
+    };
+    let mut outcomes = Vec::new();
+    std::thread::scope(|scope| {
+        let handles: Vec<_> = (0..threads.get()).map(|_| scope.spawn(work)).collect();
+        handles.into_iter().try_for_each(|handle| {
+            let done: Result<_, String> = handle.join().map_err(|_| "a run panicked")?;
+            outcomes.extend(done?);
+            Ok::<_, String>(())
+        })
+    })?;
+    outcomes.sort_by_key(|(at, _)| *at);
+    Ok(Report::new(options, outcomes.into_iter().map(|(_, outcome)| outcome).collect()))
+}

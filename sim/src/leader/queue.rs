@@ -1,0 +1,46 @@
+//! A long queue: how long each submission waits for its trial, beside the bound of the specification.
+
+use ganglion_consensus::ledger::SubmissionStatus;
+use ganglion_types::Competition;
+
+use super::report::Figures;
+use super::scores::{INCUMBENT, Model};
+use super::subnet::miner;
+use super::trials::Arena;
+use super::{Scenario, Setting};
+
+/// The leader's model, followed by those of the queue in order.
+pub(super) fn models(scenario: Scenario, queued: u16) -> Option<Vec<Model>> {
+    let accuracy: fn(u16) -> f64 = match scenario {
+        Scenario::QueueEqual => |_| INCUMBENT,
+        Scenario::QueueBroken => |place| if place == 0 { INCUMBENT } else { 0.0 },
+        // The nine after each improvement equal it, so that their trials take the full time.
+        Scenario::QueueImproving => |place| (0.62 + 0.04 * f64::from(place / 10)).min(1.0),
+        _ => return None,
+    };
+    Some((0..=queued).map(accuracy).map(Model::new).collect())
+}
+
+pub(super) fn measure(models: &[Model], setting: Setting) -> Result<Figures, String> {
+    let mut arena = Arena::new(models.len(), models, setting)?;
+    for place in 1..models.len() {
+        arena.subnet.submit(miner(place), place as u8);
+    }
+    let (mut tried, mut late, mut changes) = (0, 0, 0);
+    let (mut longest_wait, mut bound) = (0, 0);
+    while tried + 1 < models.len() {
+        let leader = arena.subnet.state.leader_uid();
+        arena.close(|uid| Some(uid) != leader)?;
+        let state = &arena.subnet.state;
+        changes += u64::from(state.leader_uid() != leader);
+        // Trials begin in order, so one that is passed over makes the run fail.
+        let next = |tried: usize| state.submissions().get(&miner(tried + 1));
+        while let Some(one) = next(tried).filter(|one| one.status == SubmissionStatus::OnTrial) {
+            longest_wait = state.next_epoch().get() - one.submitted_at.get();
+            bound = Competition::DEFAULT.longest_wait(setting.rules().hold, tried as u64, changes);
+            late += u64::from(longest_wait > bound);
+            tried += 1;
+        }
+    }
+    Ok(Figures::Queue { tried: tried as u64, longest_wait, bound, late, changes })
+}

@@ -1,0 +1,130 @@
+//! A ledger with ten validators of equal stake, driven one cut at a time.
+
+use std::sync::{Arc, LazyLock};
+
+use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
+use ganglion_types::op::PowChallenge;
+use ganglion_types::{
+    Body, CutId, Digest, ExtensionOp, Extensions, GenesisParticipant, Hyperparameters, Item,
+    Manifest, Operation, Phases, Rao, RegistryOp, Role, TaskSpec, Uid, WeightCommit, WeightReveal,
+    seed,
+};
+
+use super::scores::TASKS;
+use crate::harness::participant;
+use crate::simulation::GENESIS;
+
+pub(crate) const VALIDATORS: usize = 10;
+/// No run has more epochs.
+const EPOCHS_MAX: usize = 16_000;
+
+/// The elements of the task-seed chain by epoch. The ledger lets all validators share one.
+static SEEDS: LazyLock<Vec<Digest>> = LazyLock::new(|| {
+    let chain = std::iter::successors(Some(Digest::new([1; 32])), |one| Some(seed::step(one)));
+    let mut elements: Vec<Digest> = chain.take(EPOCHS_MAX).collect();
+    elements.reverse();
+    elements
+});
+
+/// The uid of a miner, counted from 0.
+pub(crate) const fn miner(number: usize) -> Uid {
+    Uid::new((VALIDATORS + number) as u16)
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Subnet {
+    pub(crate) state: State,
+    /// The items of the last cut.
+    pub(crate) cut: Vec<Item>,
+    /// Operations that have failed so far.
+    pub(crate) refused: u64,
+    /// The items of the next cut: reveals and operations.
+    pending: Vec<Item>,
+}
+
+impl Subnet {
+    pub(crate) fn new(miners: usize, extensions: Extensions) -> Result<Self, String> {
+        let validators = (0..VALIDATORS).map(|at| GenesisParticipant {
+            role: Role::Validator,
+            stake: Rao::new(100 * Rao::PER_UNIT),
+            seed_tail: SEEDS.first().copied(),
+            ..participant(at, Rao::ZERO)
+        });
+        let miners = (0..miners).map(|at| participant(miner(at).index(), Rao::ZERO));
+        let manifest = Manifest {
+            name: "leader".into(),
+            salt: [0; 16],
+            genesis_time: GENESIS,
+            epoch_ms: 120_000,
+            phases: Phases::default(),
+            task: TaskSpec { batch_size: TASKS, ..TaskSpec::default() },
+            hyperparameters: Hyperparameters { extensions, ..Hyperparameters::default() },
+            participants: validators.chain(miners).collect(),
+            accounts: Vec::new(),
+            owner: None,
+            parent: None,
+            registry: None,
+        };
+        let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;
+        Ok(Self { state, cut: Vec::new(), refused: 0, pending: Vec::new() })
+    }
+
+    /// Puts an operation of a uid's hotkey in the next cut.
+    pub(crate) fn operate(&mut self, uid: Uid, operation: Operation) {
+        let Some(one) = self.state.participant(uid) else { return };
+        let (signer, valid_until) = (*one.hotkey.as_bytes(), self.state.next_epoch());
+        let op = RegistryOp { signer, nonce: one.nonce, valid_until, operation };
+        self.pending.push(Item::unsigned(*self.state.subnet(), Body::RegistryOp(op)));
+    }
+
+    /// Puts a submission in the next cut. The first byte of its commitment is `content`.
+    pub(crate) fn submit(&mut self, uid: Uid, content: u8) {
+        let Some(one) = self.state.participant(uid) else { return };
+        let (commitment, size) = (Digest::new([content; 32]), 1);
+        let subnet = self.state.subnet();
+        let work = PowChallenge::for_submission(subnet, &one.hotkey, one.nonce, &commitment, size);
+        let difficulty = self.state.submission_difficulty().unwrap_or(1);
+        let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
+        self.operate(
+            uid,
+            Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }),
+        );
+    }
+
+    /// Executes the next cut. Each validator commits to its weights, unless they are empty, and
+    /// reveals them in the cut after it.
+    pub(crate) fn close(&mut self, weights: Vec<Vec<(u16, u16)>>) -> Result<EpochResult, String> {
+        let (subnet, epoch) = (*self.state.subnet(), self.state.next_epoch());
+        let task_preimage = *SEEDS.get(epoch.get() as usize).ok_or("the run does not end")?;
+        self.cut = std::mem::take(&mut self.pending);
+        let rows = self.state.participants().zip(weights).filter(|(_, row)| !row.is_empty());
+        for ((_, validator), entries) in rows {
+            let (signer, seq) = (validator.hotkey, 2 * epoch.get());
+            let reveal = WeightReveal {
+                signer,
+                mechid: 0,
+                epoch,
+                seq: seq + 1,
+                committer: signer,
+                entries,
+                // Any root but the empty one marks a new evaluation.
+                score_root: task_preimage,
+                salt: Digest::ZERO,
+                task_preimage,
+                sheet: Vec::new(),
+            };
+            let commitment = reveal.commitment(&subnet);
+            let commit = WeightCommit { signer, mechid: 0, epoch, seq, commitment };
+            self.cut.push(Item::unsigned(subnet, Body::WeightCommit(commit)));
+            self.pending.push(Item::unsigned(subnet, Body::WeightReveal(reveal)));
+        }
+        let executed =
+            execute(&self.state, GENESIS, &self.cut).map_err(|error| error.to_string())?;
+        let failed =
+            executed.receipts.iter().filter(|one| matches!(one.outcome, Outcome::Failed(_)));
+        self.refused += failed.count() as u64;
+        let (result, head) = (executed.result.clone(), *executed.roots.state_root.as_bytes());
+        self.state = executed.into_state(CutId::new(head));
+        Ok(result)
+    }
+}

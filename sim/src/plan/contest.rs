@@ -1,0 +1,144 @@
+//! The optional rules of a plan: records, burn, the leader rule and competitions. They are drawn from
+//! a generator of their own, so a seed without them has the plan that it would have if they did not exist.
+
+use std::fmt;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{Competition, Extensions, PayoutRules};
+
+use super::{Mode, Plan};
+use crate::random::Random;
+
+/// Separates this generator from the others. With this value, no seed that is known to find an
+/// injected bug has optional rules.
+const SALT: u64 = 0x3_5b5d_0000_0000;
+/// Of a thousand seeds below the fault bound, those with optional rules.
+const SHARE: u64 = 400;
+/// Epochs of a run with the leader rule, so that several leads fit in.
+const EPOCHS: u64 = 28;
+
+/// The main feature of a run with optional rules. Any of them may also have records and a burn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Feature {
+    Records,
+    Burn,
+    /// The leader rule for live miners, from genesis on.
+    Leader,
+    /// Revisions switch that rule on and off.
+    Switched,
+    Competition,
+}
+
+impl Feature {
+    /// Its line in reports.
+    pub(crate) const fn runs(self) -> &'static str {
+        match self {
+            Self::Records => "runs with records",
+            Self::Burn => "runs with a burn",
+            Self::Leader => "runs with live leaders",
+            Self::Switched => "runs that switch the rule",
+            Self::Competition => "runs with a competition",
+        }
+    }
+}
+
+/// The optional rules of a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Contest {
+    pub(crate) feature: Feature,
+    /// The tables of the manifest.
+    pub(crate) extensions: Extensions,
+    /// Whether there are so few uids that registrations prune.
+    pub(crate) is_crowded: bool,
+}
+
+impl Contest {
+    /// Whether miners answer tasks under the leader rule, at least for a time.
+    pub(crate) const fn has_live_leaders(&self) -> bool {
+        matches!(self.feature, Feature::Leader | Feature::Switched)
+    }
+
+    fn draw(random: &mut Random) -> Self {
+        let feature = match random.below(10) {
+            0 => Feature::Records,
+            1 => Feature::Burn,
+            2..4 => Feature::Leader,
+            4..6 => Feature::Switched,
+            _ => Feature::Competition,
+        };
+        let mut extensions = Extensions::default();
+        if feature == Feature::Records || random.permille(600) {
+            extensions.records_per_uid = random.between(1, 3) as u16;
+        }
+        let mut payout = draw_leader_rule(random);
+        if feature == Feature::Burn || random.permille(400) {
+            payout.burn = random.between(1, 1_200_000).min(MILLION.into()) as u32;
+        }
+        payout.leader = feature != Feature::Burn;
+        let has_table = match feature {
+            Feature::Records => false,
+            Feature::Switched => random.permille(400),
+            _ => true,
+        };
+        extensions.payout = has_table.then_some(payout);
+        if feature == Feature::Competition {
+            let mut rules = Competition::DEFAULT;
+            (rules.work, rules.time_limit_ms) = (2, 100);
+            rules.trials = random.between(1, 3) as u16;
+            rules.fetch_epochs = random.between(1, 2) as u16;
+            extensions.competition = Some(rules);
+        }
+        Self { feature, extensions, is_crowded: random.permille(600) }
+    }
+}
+
+/// A leader rule whose `hold` is so short that leaders change within a run.
+pub(crate) fn draw_leader_rule(random: &mut Random) -> PayoutRules {
+    const SHARES: [[u32; 4]; 4] = [
+        [MILLION, 0, 0, 0],
+        [800_000, 150_000, 50_000, 0],
+        [600_000, 0, 0, 0],
+        [400_000, 200_000, 100_000, 100_000],
+    ];
+    let mut rules = PayoutRules::LEADER;
+    // Only a trial of more than four epochs can be lost early.
+    rules.hold = if random.permille(150) { 5 } else { random.between(1, 3) as u16 };
+    rules.margin = random.between(10_000, 200_000) as u32;
+    rules.margin_decay = if random.permille(500) { random.between(1, 10) as u32 } else { 0 };
+    rules.shares = SHARES[random.index(SHARES.len())];
+    rules
+}
+
+impl fmt::Display for Contest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let uids = if self.is_crowded { "few" } else { "many" };
+        write!(f, "{:?} with {uids} uids and {:?}", self.feature, self.extensions)
+    }
+}
+
+impl Plan {
+    /// The optional rules that follow from the seed.
+    pub(crate) fn contest(&self) -> Option<Contest> {
+        let mut random = Random::new(self.seed ^ SALT);
+        (random.permille(SHARE) && self.mode == Mode::Bounded).then(|| Contest::draw(&mut random))
+    }
+
+    /// Whether the subnet has records, a burn, the leader rule or a competition.
+    #[must_use]
+    pub fn has_optional_rules(&self) -> bool {
+        self.contest().is_some()
+    }
+
+    /// Adds the miners and epochs that the optional rules need.
+    pub(super) fn fitted_to_contest(mut self) -> Self {
+        let Some(contest) = self.contest() else { return self };
+        let is_competition = contest.feature == Feature::Competition;
+        self.miners = self.miners.max(if is_competition { 5 } else { 3 });
+        self.working |= contest.has_live_leaders();
+        self.hidden |= is_competition;
+        if is_competition || contest.has_live_leaders() {
+            self.epochs = self.epochs.max(EPOCHS);
+        }
+        self
+    }
+}

@@ -1,0 +1,45 @@
+//! The measurement of the leader rule, with few epochs.
+
+use std::num::NonZero;
+
+use clap::Parser as _;
+use ganglion_sim::leader::{Figures, Options, Report, measure};
+
+fn run(flags: &str) -> Report {
+    let line = format!("leader --setting default --epochs 100 --attempts 1 {flags}");
+    let options = Options::parse_from(line.split_whitespace());
+    let report = measure(&options, NonZero::<usize>::MIN, |_, _| ()).unwrap();
+    assert!(report.missed.is_empty(), "{report}");
+    report
+}
+
+#[test]
+fn only_a_better_live_miner_takes_the_pay_that_copies_get_without_the_rule() {
+    let report = run("--scenario best,best-cloned,relays,equal-cloned,improver,outage");
+    let proportional = [0.42, 0.85, 0.77, 0.93, 0.305, 0.3];
+    assert_eq!(report.outcomes.len(), proportional.len());
+    for (outcome, expected) in report.outcomes.iter().zip(proportional) {
+        let Figures::Pay { without_rule, .. } = outcome.figures else { panic!("{report}") };
+        assert!((without_rule - expected).abs() < 0.02, "{report}");
+    }
+}
+
+#[test]
+fn neither_a_copy_nor_the_leader_takes_the_win_of_a_challenger() {
+    let report = run("--scenario equal,exact-copy,noisy-copy,adopt-own,adopt-waiting");
+    let results = report.outcomes.iter().map(|outcome| match outcome.figures {
+        Figures::Trials { won, refused, .. } => (won, refused),
+        _ => panic!("{report}"),
+    });
+    assert_eq!(results.collect::<Vec<_>>(), [(0, 0), (1, 0), (1, 0), (1, 1), (1, 0)], "{report}");
+}
+
+#[test]
+fn the_bound_on_waiting_is_reached_and_not_exceeded() {
+    let report = run("--scenario queue-equal,queue-broken --queued 7");
+    let waits = report.outcomes.iter().map(|outcome| match outcome.figures {
+        Figures::Queue { tried: 7, longest_wait, bound: 109, .. } => longest_wait,
+        _ => panic!("{report}"),
+    });
+    assert!(matches!(waits.collect::<Vec<_>>()[..], [109, 0..40]), "{report}");
+}
