@@ -160,6 +160,8 @@ impl Submissions {
                 }
                 // This node's own limit says nothing about the miner.
                 Miss::Request(RequestError::Busy) => {}
+                // The miner's node may get the certificate a moment later.
+                Miss::NotHeld if pause < URGENT_PAUSE_MAX => {}
                 _ if disk_failed.is_some_and(|at| at.elapsed() < DISK_BLAMED) => {}
                 _ if choice.peer == miner => {
                     let problem = format!("cannot fetch it from the miner's node: {miss}");
