@@ -13,27 +13,42 @@ const text = (scope, label) => figure(scope, label).textContent();
 const rao = async (scope, label) => BigInt(await figure(scope, label).locator("data").getAttribute("value"));
 
 describe("the leader rule", () => {
-  let net, node, epoch, leader, rival;
+  let net, node, answers, epoch, leader, rival;
 
   before(async () => {
     net = await startLeaderRule();
     node = net.nodes.bootnode;
-    const state = await node.until(
-      "a challenged leader",
-      "v1/competition",
-      (one) => one.leader && one.challengers[0],
-    );
-    ({ epoch, leader } = state);
-    [rival] = state.challengers;
+    const isChallenged = (one) => one.leader && one.challengers.length > 0;
+    answers = await net.waitFor("a challenged leader", async () => {
+      const competition = await node.until("a leader", "v1/competition", isChallenged);
+      const metagraph = await node.get("v1/metagraph");
+      const hasIncentive = ({ uid, incentive }) => uid === competition.challengers[0].uid && incentive > 0;
+      return (
+        metagraph.epoch === competition.epoch &&
+        metagraph.rows.some(hasIncentive) && { competition, metagraph }
+      );
+    });
+    ({
+      epoch,
+      leader,
+      challengers: [rival],
+    } = answers.competition);
   });
   after(() => net?.stop());
 
   test("the leaderboard, the metagraph and a miner's page name the leader", async (t) => {
-    const page = await openPage(t, node, "/");
+    const { context, open } = await visit(t, node);
+    // The subnet goes on, so the pages get the answers of one epoch.
+    for (const [route, json] of Object.entries(answers))
+      await context.route(`**/v1/${route}`, (request) => request.fulfill({ json }));
+    const page = await open("/");
     await page.getByRole("navigation").getByRole("link", { name: "Leaderboard" }).click();
     await page.getByRole("heading", { name: `Uid ${leader.uid}` }).waitFor();
     assert.equal(await text(page, "Leads since"), `epoch ${leader.since}`);
-    await page.locator(`.challenger[data-uid="${rival.uid}"]`).getByText("0 of 2 epochs").waitFor();
+    await page
+      .locator(`.challenger[data-uid="${rival.uid}"]`)
+      .getByText(`${rival.epochs} of 2 epochs`)
+      .waitFor();
 
     await go(page, "/metagraph");
     const rows = await readTable(page, "Participants");

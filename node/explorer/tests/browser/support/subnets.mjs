@@ -53,20 +53,6 @@ export function startMarking() {
   return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(3));
 }
 
-/** The leader rule with a burn. `miner` is far ahead of `weak`, and leads after two scored epochs. */
-export function startLeaderRule() {
-  const tables = [
-    ...schedule(2),
-    ["[manifest.task]", { batch_size: 16, score_power: 1 }],
-    ["[manifest.hyperparameters]", { commit_reveal_weights_enabled: false }],
-    ["[payout]", { leader: true, hold: 2, burn: 0.25 }],
-    node("validator", "validator"),
-    node("miner", "miner", { worker: "digits-centroid" }),
-    node("weak", "miner", { worker: "digits-majority" }),
-  ];
-  return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(1));
-}
-
 const echoTables = [
   ...schedule(2.5),
   ["[manifest.task]", { type: "echo", scorer: "echo", batch_size: 2 }],
@@ -85,6 +71,16 @@ export function startEcho() {
 /** The same, an hour before its first epoch. */
 export function startBeforeGenesis() {
   return Testnet.start(echoTables, (net) => net.nodes.miner.untilEpoch(0), "1h");
+}
+
+/** The same task with two equal miners, under the leader rule and with a burn. */
+export function startLeaderRule() {
+  const tables = [
+    ...echoTables.filter(([, { behaviour }]) => behaviour !== "offline"),
+    node("rival", "miner", { command: ECHO }),
+    ["[payout]", { leader: true, hold: 2, burn: 0.25 }],
+  ];
+  return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(1));
 }
 
 async function answersChat(gateway) {
