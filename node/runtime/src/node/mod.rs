@@ -241,8 +241,7 @@ async fn assemble(
     };
     let Some((state, connected)) = begun else { return Ok(None) };
     let view = View::new(me, state.clone());
-    let submissions = parts::submissions(&config, &view, &network);
-    let workers = parts::workers(&config, &manifest, &view)?.with_submissions(submissions);
+    let workers = parts::workers(&config, &manifest, &view, &network)?;
     let (driver, mail) = Driver::channel();
     let (jobs_in, jobs) = mpsc::channel(jobs::JOBS_MAX);
     let library = SharedReader::new(store.reader().clone());

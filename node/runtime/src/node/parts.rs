@@ -169,6 +169,7 @@ pub(super) fn workers(
     config: &Config,
     manifest: &Manifest,
     view: &View,
+    network: &p2p::Handle,
 ) -> Result<Workers, NodeError> {
     let now = view.now();
     let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
@@ -195,7 +196,7 @@ pub(super) fn workers(
     {
         tokio::spawn(check_sandbox(sandbox, conditions));
     }
-    Ok(workers.with_sandbox(sandbox))
+    Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
 
 /// Reports a broken sandbox or runner at the start, before a submission depends on them.
@@ -216,11 +217,7 @@ fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
 }
 
 /// The store of submissions, in a competition.
-pub(super) fn submissions(
-    config: &Config,
-    view: &View,
-    network: &p2p::Handle,
-) -> Option<Submissions> {
+fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Submissions> {
     view.state().hyperparameters().extensions.competition?;
     let settings = config.competition();
     let options = submissions::Options {
