@@ -43,14 +43,13 @@ def progress(message: str) -> None:
 def wait_for_verdicts(net: Testnet, entries: list[Entry]) -> dict[str, Any]:
     """Returns the leaderboard once every submission is decided, or after the last epoch."""
     names = {entry.hotkey: entry.name for entry in entries}
-    for epoch in range(1, EPOCHS_MAX + 1):
-        net.wait_for_epoch(epoch)
-        board = net.client(HOST).competition()
+    board: dict[str, Any] = {"epoch": 0, "decided": []}
+    while board["epoch"] < EPOCHS_MAX and len(board["decided"]) < len(entries):
+        net.wait_for_epoch(board["epoch"] + 1)
+        board = net.client().competition()
         leader = names[board["leader"]["hotkey"]] if board["leader"] else "none"
         trials = ", ".join(names[row["hotkey"]] for row in board["challengers"]) or "none"
         progress(f"epoch {board['epoch']}: leader {leader}; on trial: {trials}")
-        if len(board["decided"]) == len(entries):
-            break
     return board
 
 
@@ -127,7 +126,7 @@ def check(example: Path, keep: Path | None) -> list[str]:
         ]
         expected = {entry.expect: entry for entry in entries}
         board, host = wait_for_verdicts(net, entries), net.client(HOST)
-        problems = [*outcome_problems(host, board, entries), *offline_problems(net, entries)]
+        problems = [*outcome_problems(net.client(), board, entries), *offline_problems(net, entries)]
         return problems or [
             *answer_problems(host, example, expected["leading"], expected["replaced"]),
             *download_problems(net, expected["leading"]),

@@ -165,6 +165,8 @@ class Testnet:
         nodes.sort(key=lambda node: node["record"]["role"] not in ("observer", "bootnode"))
         self.hotkeys = {node["record"]["name"]: node["record"]["hotkey"] for node in nodes}
         online = [node for node in nodes if node["record"]["behaviour"]["is"] != "offline"]
+        # A miner with `stop_when_fetched` may be stopped before the others are ready.
+        online = [node for node in online if node["life"]["is"] != "stopped" or not node["starts"]]
         return bool(online) and all(
             node["status"] and node["status"]["worker"] in ("ready", "none") for node in online
         )
