@@ -143,7 +143,6 @@ impl State {
     }
 
     fn take_lead(&mut self, uid: Uid, lead: i32) {
-        let lead = if self.lead.leader.is_some() { lead } else { 0 };
         self.end_lead();
         self.lead.leader = self.participant(uid).map(|one| Reign {
             uid: Some(uid),

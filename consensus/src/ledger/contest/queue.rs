@@ -25,7 +25,7 @@ pub struct Submission {
     pub starts: Option<Epoch>,
     /// Counted epochs of its trial.
     pub epochs: u16,
-    /// Its lead over the leader so far, or at the verdict, in millionths.
+    /// Its lead over the leader so far, or at the verdict, in millionths; 0 for a first leader.
     pub lead: i32,
     /// The epoch in which it won or lost.
     pub decided_at: Option<Epoch>,

@@ -23,23 +23,25 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
     let mut is_first = true;
     for uid in trials {
         let Some(trial) = state.submissions.get(&uid) else { continue };
-        let is_due = is_first && trial.epochs >= rules.hold;
-        let (has_won, lead) = (is_due && trial.lead > margin, trial.lead);
+        let epochs = trial.epochs;
+        let is_due = is_first && epochs >= rules.hold;
         if !is_due && !is_behind(state, trial, cap) {
             is_first = false;
             continue;
         }
-        let set_status = |state: &mut State, status| {
-            if let Some(trial) = state.submissions.get_mut(&uid) {
-                (trial.status, trial.decided_at) = (status, Some(epoch));
-                trial.tallies.clear();
-            }
-        };
-        // Off trial first, so that a change of leader does not restart it.
-        set_status(state, SubmissionStatus::Lost);
+        let has_won = is_due && trial.lead > margin;
+        // A first leader has beaten nobody.
+        let lead = if has_won && state.leader().is_none() { 0 } else { trial.lead };
         if has_won {
             state.take_lead(uid, lead);
-            return set_status(state, SubmissionStatus::Leading);
+        }
+        if let Some(trial) = state.submissions.get_mut(&uid) {
+            trial.status = if has_won { SubmissionStatus::Leading } else { SubmissionStatus::Lost };
+            (trial.epochs, trial.lead, trial.decided_at) = (epochs, lead, Some(epoch));
+            trial.tallies.clear();
+        }
+        if has_won {
+            return;
         }
     }
 }

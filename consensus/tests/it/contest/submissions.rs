@@ -42,7 +42,7 @@ fn a_trial_starts_after_the_fetch_and_is_decided_after_hold() {
     }
     // The weights of the trial's first epoch are revealed in the next.
     assert_eq!(statuses, [[Queued; 3].as_slice(), &[OnTrial; 7], &[Leading]].concat());
-    assert_eq!(contest.paid(A), 50);
+    assert_eq!((contest.paid(A), contest.state.submissions()[&Uid::new(A)].lead), (50, 0));
     assert_eq!(contest.state.leader().unwrap().submission, Some(Digest::new([1; 32])));
 }
 
