@@ -128,6 +128,12 @@ step_install() {
     limited 900 env --chdir "$scratch" bin/ganglion testnet up --epochs 3 || testnet_failed "$scratch/testnet"
 }
 
+# With cross-marking, a copier is paid at most a quarter, and honest validators lose nothing.
+step_marking() {
+    need_binary
+    testnet marking examples/marking.toml --epochs 12
+}
+
 # In its own environment, which shows that the example's requirements are complete.
 step_text() {
     venv "$OUT/python-text"

@@ -84,12 +84,6 @@ step_release() {
     run "$binary" --version
 }
 
-# With cross-marking, a copier is paid at most a quarter, and honest validators lose nothing.
-step_marking() {
-    need_binary
-    testnet marking examples/marking.toml --epochs 12
-}
-
 step_sandbox() {
     need_binary
     need bwrap bubblewrap
