@@ -138,6 +138,11 @@ test("a miner of a competition gets the state of its submission, and no advice a
   );
 });
 
+test("a submission that is run and has no weight is referred to the reports", () => {
+  const { advice } = assess(2, COMPETITION, undefined, { consensus: 0 });
+  assert.deepEqual([advice[0].title, advice[0].urgent], ["Find out why it scores 0", true]);
+});
+
 test("replacement spares the contest's uids, and ranks the others by incentive", () => {
   const member = (uid) => ({
     uid,

@@ -38,7 +38,7 @@ function leaderHint(leader: Contender | null): string {
 function challengerHint({ leader, challenger, margin_ppm }: Standings): string | null {
   if (!leader) return null;
   const margin = formatPpm(margin_ppm);
-  return challenger
+  return challenger && (challenger.epochs > 0 || challenger.lead_ppm !== 0)
     ? `Lead ${formatLead(challenger.lead_ppm)}; needs over ${margin}`
     : `Needs over ${margin}`;
 }

@@ -22,7 +22,7 @@ import { Command, Lead, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
 
-const queueColumns = (epochMs: number): Column<QueueRow>[] => [
+const queueColumns = (next: number, epochMs: number): Column<QueueRow>[] => [
   { key: "place", label: "Place", render: ({ place }) => formatCount(place) },
   { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
   { key: "size", label: "Size", numeric: true, hide: "phone", render: ({ size }) => formatBytes(size) },
@@ -32,7 +32,7 @@ const queueColumns = (epochMs: number): Column<QueueRow>[] => [
     help: "Set once the submission nears the head of the queue",
     numeric: true,
     hide: "phone",
-    render: ({ starts }) => starts ?? <None />,
+    render: ({ starts }) => (starts === null ? <None /> : Math.max(starts, next)),
   },
   {
     key: "wait",
@@ -60,7 +60,7 @@ export function QueueCard({ board }: { board: Leaderboard }) {
       ) : (
         <Table
           label="Queue"
-          columns={queueColumns(epoch_ms)}
+          columns={queueColumns(board.epoch + 1, epoch_ms)}
           rows={shown}
           rowKey={({ uid }) => uid}
           highlight={({ uid }) => uid === ownUid}

@@ -13,7 +13,7 @@ import {
 import { burnedPay, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
-import { entryOf, paidByLeaderRule, streakAdvice } from "./payout-rules.ts";
+import { entryOf, paidByLeaderRule, streakAdvice, zeroScore } from "./payout-rules.ts";
 
 type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal">;
 
@@ -152,7 +152,7 @@ function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): As
   const isWeighed = standing.result.consensus > 0 && standing.detail.items_kept;
   return {
     reasons: present([status, isWeighed && agreed(standing, rules), paid(standing)]),
-    advice: [advice],
+    advice: present([zeroScore(standing, board), advice]),
   };
 }
 

@@ -68,6 +68,18 @@ export function streakAdvice({ result, detail }: Standing, board: Leaderboard, s
   };
 }
 
+/** For a submission that validators run, and that most of the stake gives no weight. */
+export function zeroScore({ result: { uid, consensus } }: Standing, board: Leaderboard): Finding | undefined {
+  const isRun =
+    board.leader?.uid === uid || board.challengers.some((row) => row.uid === uid && row.epochs > 0);
+  if (!isRun || consensus > 0) return undefined;
+  return {
+    title: "Find out why it scores 0",
+    text: "The validators’ reports below say whether it did not arrive, failed or exceeded a limit.",
+    urgent: true,
+  };
+}
+
 export interface Entry {
   status: Finding;
   advice: Finding;

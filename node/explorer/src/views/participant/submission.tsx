@@ -115,7 +115,9 @@ function Details(submission: SubmissionDetail) {
       </Fact>
       {status === "queued" ? (
         <Fact label="Trial">
-          {starts === null ? "Not scheduled yet" : `From epoch ${starts} at the earliest`}
+          {starts === null
+            ? "Not scheduled yet"
+            : `From epoch ${Math.max(starts, submission.epoch + 1)} at the earliest`}
         </Fact>
       ) : (
         <Fact label="Trial">{formatProgress(epochs, hold)} counted</Fact>

@@ -82,7 +82,7 @@ function Statement({ receipt, title }: { receipt: Receipt; title: string }) {
           <Fact label="Task or route">
             <Text>{receipt.service}</Text>
           </Fact>
-          <Fact label="Signed" hint="By the miner's clock">
+          <Fact label="Signed" hint="By the signer's clock">
             {formatTime(receipt.time)}
           </Fact>
           <Fact label="Subnet">
