@@ -258,6 +258,7 @@ pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
     text(&mut seeds);
     recorded(&mut seeds);
     chain(&mut seeds);
+    put(&mut seeds, "submission_archive", crate::targets::submission::seed());
     for target in [
         "agreement_records",
         "archive_edited",

@@ -12,6 +12,7 @@ mod ledger;
 mod life;
 mod lists;
 pub(crate) mod sheet;
+pub(crate) mod submission;
 mod text;
 mod whole;
 mod wire;
@@ -113,6 +114,7 @@ pub const TARGETS: &[Target] = &[
     target!("epoch_dump", "dumps for `ganglion epoch diff`", text::epoch_dump, 16 * MIB),
     target!("yuma_file", "vectors for `ganglion yuma`", text::yuma_file, 64 * MIB),
     target!("digits_data", "gzipped rows, saved lessons", text::digits_data, 128 * MIB),
+    target!("submission_archive", "a miner's submission", submission::submission_archive, DECODER),
     // Anchors.
     target!("anchor_payload", "what stands on a chain", anchor::anchor_payload, MIB),
     target!("anchor_entry", "logs of witnesses", anchor::anchor_entry, MIB),
