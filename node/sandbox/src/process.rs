@@ -113,6 +113,18 @@ impl Process {
         Ok(process)
     }
 
+    /// The next line, unless the process ends first: a child that it left may keep the pipe open.
+    #[cfg(target_os = "linux")]
+    pub(crate) async fn line_before_exit(
+        &mut self,
+        bytes_max: usize,
+    ) -> Option<crate::pipes::Line> {
+        tokio::select! {
+            line = self.pipes.next_line(bytes_max) => line,
+            _ = self.child.wait() => None,
+        }
+    }
+
     /// How the process ended, once its output has.
     pub(crate) async fn exit(&mut self) -> String {
         let status = tokio::time::timeout(EXIT_TIME, self.child.wait()).await;

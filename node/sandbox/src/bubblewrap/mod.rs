@@ -196,7 +196,7 @@ fn resource_limits(limits: &Limits) -> String {
 async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
     let mut init = None;
     loop {
-        let Some(line) = process.pipes.next_line(SETUP_LINE_BYTES).await else {
+        let Some(line) = process.line_before_exit(SETUP_LINE_BYTES).await else {
             let how = process.exit().await;
             return Err(process.pipes.noise.last_line().unwrap_or(how));
         };

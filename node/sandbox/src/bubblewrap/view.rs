@@ -149,3 +149,40 @@ fn scorer_files(command: &[String]) -> impl Iterator<Item = PathBuf> {
         [file.with_file_name("__pycache__").canonicalize().ok(), Some(file)].into_iter().flatten()
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn private_files_are_covered_and_the_runners_own_show_through() {
+        let dir = tempfile::tempdir().expect("dir");
+        let root = dir.path().canonicalize().expect("real path");
+        std::fs::create_dir_all(root.join("project/data")).expect("creates");
+        for file in ["project/scorer.py", "project/shared.json", "project/data/runner.py", "key"] {
+            std::fs::write(root.join(file), "").expect("writes");
+        }
+        std::os::unix::fs::symlink("project", root.join("link")).expect("links");
+        let text = |name: &str| root.join(name).to_string_lossy().into_owned();
+        let settings = Settings {
+            runner_paths: vec![root.join("link")],
+            private: vec![root.join("link/data"), root.join("key")],
+            scorer: vec![text("link/scorer.py"), format!("--with={}", text("link/shared.json"))],
+            ..Settings::default()
+        };
+        let files = vec![root.join("project/data/runner.py"), root.join("project/shared.json")];
+        let runner = Runner { files, program: "/bin/sh".into(), ..Runner::default() };
+        let mut all = Arguments::default();
+        View::of(&settings, &runner).expect("plans").mount(&mut all);
+        let line = all.0.join(" ".as_ref()).to_string_lossy().replace(&text(""), "");
+        for mount in [
+            "--symlink project link --ro-bind project project --tmpfs project/data",
+            "--ro-bind project/data/runner.py project/data/runner.py",
+            "--ro-bind /dev/null project/scorer.py",
+            "--remount-ro project/data",
+        ] {
+            assert!(line.contains(mount), "{mount} is not in {line}");
+        }
+        assert!(!line.contains("shared.json") && !line.contains(" key"), "{line}");
+    }
+}

@@ -52,6 +52,8 @@ struct Watched {
 struct History {
     peak: Usage,
     over_since: Option<Instant>,
+    /// The highest plain sum at which shared pages were divided.
+    rough_peak: u64,
 }
 
 impl Watcher {
@@ -129,12 +131,14 @@ impl Watched {
         let sockets = field(&text(&self.proc().join("1/net/sockstat")), "sockets: used");
         let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
         let total = |members: &[Member]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
-        if total(&members) > memory_bytes && members.len() > 1 {
+        let rough = total(&members);
+        let is_rough = members.len() > 1 && !self.history().deserves_care(rough, memory_bytes);
+        if members.len() > 1 && !is_rough {
             members.iter_mut().for_each(Member::divide_shared_pages);
         }
         let largest = members.iter().map(|member| member.bytes).max().unwrap_or(0);
         let now = Usage {
-            memory_bytes: total(&members),
+            memory_bytes: if is_rough { largest + buffers } else { total(&members) },
             processes: members.iter().map(|member| member.threads).sum(),
             scratch_bytes: used_bytes(&self.scratch)
                 .map_or(0, |used| used.saturating_sub(self.scratch_at_start)),
@@ -156,6 +160,15 @@ impl Watched {
 }
 
 impl History {
+    /// Whether a plain sum over processes could be an excess or a new peak.
+    fn deserves_care(&mut self, rough: u64, limit: u64) -> bool {
+        let has_grown = rough > self.rough_peak + self.rough_peak / 16;
+        if has_grown {
+            self.rough_peak = rough;
+        }
+        has_grown || rough > limit
+    }
+
     /// Returns the memory to charge. `certain` is the use if one process was counted twice.
     fn record(&mut self, now: Usage, certain: u64, limit: u64) -> u64 {
         let is_over = now.memory_bytes > limit;
