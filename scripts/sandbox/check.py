@@ -27,6 +27,7 @@ ORDINARY_USER = 61234
 MIB = 1 << 20
 LIMITS = {"memory": 128 * MIB, "processes": 12, "scratch": 4 * MIB}
 TASKS = 4
+DOCTOR_CODES = ("sandbox", "runner")
 # What follows the output of `subnet new`. The keys are the development accounts Alice and Bob.
 MANIFEST_END = """
 [[validator]]
@@ -159,6 +160,21 @@ class Machine:
             return "a process outlived its evaluation"
         return None
 
+    def doctor(self, runner: str) -> str:
+        """What `doctor` says of the sandbox of a node that was created with this runner."""
+        manifest = self.root / "subnet.toml"
+        manifest.write_text(self.manifest + MANIFEST_END.format(seconds=30, **LIMITS))
+        node = [self.binary, "--home", tempfile.mkdtemp(dir=self.root)]
+        new_key = ["keys", "new", "--role", "hotkey", "--name", "default", "--no-password"]
+        command = f"env PYTHONPATH={self.root} python3 {runner}"
+        for words in (new_key, ["init", "--manifest", str(manifest), "--runner-command", command]):
+            subprocess.run([*node, *words], cwd=self.project, check=True, capture_output=True)
+        examine = ["doctor", "--offline", "--json", "--api", "127.0.0.1:0"]
+        examine += ["--listen", "/ip4/127.0.0.1/tcp/0"]
+        report = subprocess.run([*node, *examine], cwd="/", capture_output=True).stdout
+        found = (one for one in json.loads(report)["findings"] if one["code"] in DOCTOR_CODES)
+        return "".join(f"{one['level']}: {one['sentence']}" for one in found)
+
 
 def judge(done: subprocess.CompletedProcess[str]) -> tuple[str, str]:
     """The outcome of a check, and what it told the author."""
@@ -197,6 +213,12 @@ def main(binary: str, *names: str) -> int:
                 verdict = f"FAILED: {problem}" if problem else case.outcome
                 print(f"uid {user or os.geteuid():<6} {case.name:<26} {verdict}", flush=True)
                 failures += problem is not None
+    with contextlib.ExitStack() as stack:
+        machine = Machine(binary, stack)
+        for runner, expected in (("runner.py", "good: "), ("broken.py", "a_missing_library")):
+            said = machine.doctor(runner)
+            print(f"doctor     {runner:<26} {'' if expected in said else 'FAILED: '}{said}")
+            failures += expected not in said
     return 1 if failures else 0
 
 

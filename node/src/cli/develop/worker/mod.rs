@@ -79,13 +79,14 @@ of the built-in type.
 
 With --submission it evaluates a competition's submission as validators will: packed, unpacked,
 and loaded by the runner in the sandbox, for one round unless --rounds is given. The limits are
-those of --manifest or --testnet, or else the defaults. The exit code is 1 if the evaluation fails,
-a task gets no answer, or every answer scores 0.
+those of --manifest or --testnet, or else the defaults; a testnet file also names the validator and
+the runner. The exit code is 1 if the evaluation fails, a task gets no answer, or all score 0.
 
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
   ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
   ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
+  ganglion worker check --submission better.py --testnet testnet.toml
   ganglion worker check --submission model.onnx --validator ./validator --runner ./runner
   ganglion worker check digits-knn")]
     Check(Box<CheckArgs>),

@@ -62,6 +62,8 @@ pub(super) struct Plan {
     pub(super) startup_ms: Option<u64>,
     /// Limits on a submission.
     pub(super) competition: Competition,
+    /// The runner's command, if a testnet file names it.
+    pub(super) runner: Vec<String>,
 }
 
 impl Plan {
@@ -79,6 +81,7 @@ impl Plan {
             enforced: false,
             startup_ms: None,
             competition: Competition::DEFAULT,
+            runner: Vec::new(),
         };
         let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
         if let Some(manifest) = plan.read_file(args)? {
@@ -124,6 +127,11 @@ impl Plan {
                 Some(spec::Model::Builtin(name)) => vec![name],
                 Some(spec::Model::Url { .. }) | None => Vec::new(),
             };
+        }
+        let runner = spec.settings.iter().find(|(key, _)| *key == "runner_command");
+        let runner = runner.and_then(|(_, line)| config::split_words(line)).unwrap_or_default();
+        if let spec::Model::Command(words) = spec.resolve(&spec::Model::Command(runner)) {
+            self.runner = words;
         }
         self.startup_ms = spec.worker_startup_ms;
         Ok(Some(setup::base_manifest(&spec)?))

@@ -85,7 +85,8 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
 
 fn missing(flag: &str) -> Failure {
     Failure::input(Code::USAGE, format!("--submission needs {flag}")).with_hint(
-        "Give both commands, such as --validator 'python3 validator.py' --runner 'python3 runner.py'.",
+        "Give --validator 'python3 validator.py' --runner 'python3 runner.py', or a --testnet file \
+         that names both.",
     )
 }
 
@@ -93,7 +94,8 @@ fn settings(global: &Global, args: &CheckArgs, plan: &Plan) -> Result<Settings, 
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
     let mut settings = Settings::default();
-    settings.runner = expand_home(runner.as_ref().unwrap_or(&args.command))?;
+    let otherwise = if args.command.is_empty() { &plan.runner } else { &args.command };
+    settings.runner = expand_home(runner.as_ref().unwrap_or(otherwise))?;
     settings.runner_paths.clone_from(runner_paths);
     if let Some(line) = sandbox_command {
         settings.sandbox_command = expand_home(&command_words("sandbox-command", line)?)?;
