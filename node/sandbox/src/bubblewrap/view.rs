@@ -174,7 +174,7 @@ mod tests {
         let runner = Runner { files, program: "/bin/sh".into(), ..Runner::default() };
         let mut all = Arguments::default();
         View::of(&settings, &runner).expect("plans").mount(&mut all);
-        let line = all.0.join(" ".as_ref()).to_string_lossy().replace(&text(""), "");
+        let line = all.0.join(std::ffi::OsStr::new(" ")).to_string_lossy().replace(&text(""), "");
         for mount in [
             "--symlink project link --ro-bind project project --tmpfs project/data",
             "--ro-bind project/data/runner.py project/data/runner.py",
