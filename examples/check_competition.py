@@ -125,8 +125,8 @@ def check(example: Path, keep: Path | None) -> list[str]:
             if "submission" in row
         ]
         expected = {entry.expect: entry for entry in entries}
-        board, host = wait_for_verdicts(net, entries), net.client(HOST)
-        problems = [*outcome_problems(net.client(), board, entries), *offline_problems(net, entries)]
+        board, client, host = wait_for_verdicts(net, entries), net.client(), net.client(HOST)
+        problems = [*outcome_problems(client, board, entries), *offline_problems(net, entries)]
         return problems or [
             *answer_problems(host, example, expected["leading"], expected["replaced"]),
             *download_problems(net, expected["leading"]),
