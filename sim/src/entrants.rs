@@ -52,7 +52,7 @@ impl Simulation {
         }
     }
 
-    /// One of those that began as miners; the leader in about a third of the draws.
+    /// One of those that began as miners; the leader more often than the others.
     fn entrant(&mut self, state: &State) -> Option<Entrant> {
         let first = self.plan.validators.len();
         let initial = (first..first + self.plan.miners).map(|at| (at, at));

@@ -34,18 +34,12 @@ fn in_round_format_2_bundles_are_fetched_or_fail_and_task_params_are_revised() {
     assert!(counts.rounds.0 > 0 && counts.params_revised > 0, "{counts:?}");
 }
 
-fn contests_of(plan: Plan) -> Contests {
+pub(crate) fn contests_of(plan: Plan) -> Contests {
     remember();
     let mut contests = Contests::default();
     let (plan, outcome, same) = run_plan_twice_counting(plan, &mut contests);
     assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
     contests
-}
-
-#[test]
-fn live_miners_take_the_lead_from_each_other() {
-    let contests = contests_of(Plan::draw(10, Mode::Bounded, EPOCHS));
-    assert!(contests.get("leads won by a streak") > 0, "{contests}");
 }
 
 /// The dishonest validator publishes tasks, which no miner answers in a competition.

@@ -3,5 +3,12 @@
 #[path = "../it/seeds.rs"]
 mod seeds;
 
+#[test]
+fn live_miners_take_the_lead_from_each_other() {
+    use ganglion_sim::plan::{EPOCHS, Mode, Plan};
+    let contests = seeds::contests_of(Plan::draw(66, Mode::Bounded, EPOCHS));
+    assert!(contests.get("leads won by a streak") > 0, "{contests}");
+}
+
 /// Whether this is the binary that takes minutes.
 const SLOW: bool = true;

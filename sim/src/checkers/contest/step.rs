@@ -224,9 +224,13 @@ impl Step {
         self.stays(uid) && self.after.is_miner(uid)
     }
 
-    /// Whether a uid lost its holder, who neither deregistered nor can have been slashed.
+    /// Whether a uid lost its holder, who did not leave, give up mining or risk being slashed in this cut.
     pub(super) fn is_pruned(&self, uid: u32) -> bool {
-        let asked = |(by, op): &(u32, Op)| *by == uid && matches!(op, Op::Deregister(_));
+        let asked = |(by, op): &(u32, Op)| match op {
+            Op::Deregister(_) => *by == uid,
+            Op::Serve(serve) => *by == uid && serve.role == VALIDATOR,
+            _ => false,
+        };
         !self.stays(uid) && self.evaluations.is_some() && !self.operations.iter().any(asked)
     }
 

@@ -104,7 +104,9 @@ fn a_lead_without_a_streak_above_the_margin_is_found() {
     objects(step, ("leader", "counted is true"), |step| {
         step.evaluations.as_mut().unwrap().retain(|validator, _| *validator < 5);
     });
-    objects(step, ("leader", "then leads"), |step| step.after.lead = step.before.lead.clone());
+    objects(step, ("leader", "then leads"), |step| {
+        step.after.lead.leader = step.before.lead.leader.clone();
+    });
     objects(step, ("leader", "former leaders"), |step| step.after.lead.former.clear());
     objects(earlier, ("leader", "is pruned"), |step| {
         step.after.participants.remove(&FIRST);
@@ -129,6 +131,18 @@ fn a_wrong_verdict_and_a_change_of_a_frozen_submission_are_found() {
     for uid in [FIRST, SECOND] {
         objects(earlier, ("trials", "frozen"), |step| submission(step, uid).commitment[0] ^= 1);
     }
+}
+
+#[test]
+fn a_miner_on_trial_is_pruned_only_after_it_gives_up_mining() {
+    let steps = steps(true);
+    let mut step = takeover(&steps).1.clone();
+    step.after.participants.remove(&WEAK);
+    step.after.submissions.remove(&WEAK);
+    objects(&step, ("trials", "pruned during"), |_| {});
+    let serve = proto::Serve { role: 1, ..Default::default() };
+    step.operations.push((WEAK, proto::registry_op::Op::Serve(serve)));
+    assert_eq!(objections(&step), []);
 }
 
 #[test]
