@@ -243,13 +243,13 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     );
     assert!(gauges(&world).contains(&"queue_length 3".into()));
 
-    // Uid 3 is a tenth worse than uid 2.
+    // Uid 2 is a sixteenth better than uid 3.
     let mut reveals = Vec::new();
     let mut advance_until = |is_reached: fn(&Leaderboard) -> bool| {
         for _ in 0..10 {
             reveals.drain(..).for_each(|reveal| world.submit(reveal));
             for number in 0..2 {
-                let [commit, reveal] = sealed(&world, number, vec![(2, 55_000), (3, 50_000)]);
+                let [commit, reveal] = sealed(&world, number, vec![(2, 65_535), (3, 61_680)]);
                 world.submit(commit);
                 reveals.push(reveal);
             }
@@ -265,9 +265,9 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     });
     assert_eq!(board.leader.unwrap().size, Some(2_048));
     let means = board.challengers[0].validators.iter().map(|one| (one.uid, one.lead_ppm));
-    assert_eq!(means.collect::<Vec<_>>(), [(0, -100_000), (1, -100_000)]);
+    assert_eq!(means.collect::<Vec<_>>(), [(0, -62_500), (1, -62_500)]);
     let text = screen(&world, &["leaderboard", "--long"]);
-    assert_shows(&text, &["2.0 KiB -10.00 % 1 of 2 uid 0 -10.00 %, uid 1 -10.00 %", "Queue:"]);
+    assert_shows(&text, &["2.0 KiB -6.25 % 1 of 2 uid 0 -6.25 %, uid 1 -6.25 %", "Queue:"]);
     assert_shows(
         &explanation(&world, board.epoch).rows[4].text,
         &["Validators run only the leader"],

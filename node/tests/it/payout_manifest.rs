@@ -61,6 +61,7 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
     }
     let file = write(&ganglion, &plain(), "[payout]\nshares = [0.7]\n[competition]");
     let text = ganglion.ok(&["subnet", "show", &file]);
+    assert!(!text.contains("miners answer") && !text.contains("a miner receives"), "{text}");
     assert_shows(
         &text,
         &["The leader gets 70 %", "on average over 48", "256MiB", "WARNING: payout"],

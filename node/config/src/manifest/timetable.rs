@@ -21,10 +21,22 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     let moment = |name, at_ms, what: &str| Moment { name, at_ms, what: what.into() };
     let outputs = phases.commit_deadline.saturating_add(phases.margin);
     let silent = phases.propose.saturating_add(phases.vote);
+    let [open, deadline, scoring] = match manifest.hyperparameters.extensions.competition {
+        Some(_) => [
+            "the window opens: validators run the leader and the submissions on trial",
+            "the time limits of all those submissions fit before this",
+            "validators score the answers, as soon as all submissions have run",
+        ],
+        None => [
+            "the window opens: validators publish tasks, miners answer",
+            "miners' output commitments close",
+            "miners reveal their outputs, validators score them",
+        ],
+    };
     vec![
-        moment("open", 0, "the window opens: validators publish tasks, miners answer"),
-        moment("commit_deadline", ms(phases.commit_deadline), "miners' output commitments close"),
-        moment("outputs", ms(outputs), "miners reveal their outputs, validators score them"),
+        moment("open", 0, open),
+        moment("commit_deadline", ms(phases.commit_deadline), deadline),
+        moment("outputs", ms(outputs), scoring),
         moment("weights", ms(phases.weights), "validators publish their weights"),
         moment("least_window", ms(phases.least_window), "earliest close, after a late epoch"),
         moment(

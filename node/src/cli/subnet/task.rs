@@ -124,6 +124,21 @@ const fn round_format(task: &TaskSpec) -> u8 {
 /// Adds the round format, limits, parameters, times and traffic.
 pub(super) fn show(text: &mut String, manifest: &Manifest) {
     let task = &manifest.task;
+    if manifest.hyperparameters.extensions.competition.is_some() {
+        let [input, output] =
+            [task.input_limit(), task.output_limit()].map(|bytes| units::show_bytes(bytes.into()));
+        let _ = writeln!(
+            text,
+            "\nTasks stay on their validator: {input} per input, {output} per answer."
+        );
+    } else {
+        show_round(text, manifest);
+    }
+    show_params(text, task);
+}
+
+fn show_round(text: &mut String, manifest: &Manifest) {
+    let task = &manifest.task;
     let bytes = |bytes: u32| units::show_bytes(bytes.into());
     let (input, output) = (bytes(task.input_limit()), bytes(task.output_limit()));
     let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
@@ -157,6 +172,9 @@ pub(super) fn show(text: &mut String, manifest: &Manifest) {
             );
         }
     }
+}
+
+fn show_params(text: &mut String, task: &TaskSpec) {
     match &task.params {
         None => {}
         Some(values) if values.0.is_empty() => {
