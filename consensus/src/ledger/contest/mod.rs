@@ -126,24 +126,22 @@ impl State {
         }
     }
 
-    /// Ends the current lead, if any. All challenges begin again.
+    /// Ends the current lead, if any. Challenges go on, or a leader could set them back by leaving.
     fn end_lead(&mut self) {
-        if let Some(reign) = self.lead.leader.take() {
-            self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
-            self.lead.former.truncate(FORMER_LEADERS_MAX);
-        }
-        self.lead.streaks.clear();
-        for submission in self.submissions.values_mut() {
-            match submission.status {
-                SubmissionStatus::Leading => submission.status = SubmissionStatus::Replaced,
-                SubmissionStatus::OnTrial => submission.restart(),
-                _ => {}
-            }
+        let Some(reign) = self.lead.leader.take() else { return };
+        self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
+        self.lead.former.truncate(FORMER_LEADERS_MAX);
+        if let Some(submission) = reign.uid.and_then(|uid| self.submissions.get_mut(&uid)) {
+            submission.status = SubmissionStatus::Replaced;
         }
     }
 
+    /// All other challenges begin again.
     fn take_lead(&mut self, uid: Uid, lead: i32) {
         self.end_lead();
+        self.lead.streaks.clear();
+        let trials = self.submissions.values_mut();
+        trials.filter(|one| one.status == SubmissionStatus::OnTrial).for_each(Submission::restart);
         self.lead.leader = self.participant(uid).map(|one| Reign {
             uid: Some(uid),
             hotkey: one.hotkey,
@@ -183,6 +181,7 @@ pub(super) fn advance(
     };
     let Some(rules) = extensions.leader_rule() else {
         state.end_lead();
+        state.lead.streaks.clear();
         return None;
     };
     let counted = state.is_majority(evaluations.keys().copied());

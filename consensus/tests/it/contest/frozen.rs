@@ -4,10 +4,11 @@ use super::{A, B, C, Contest, payout};
 use crate::vectors::Line;
 
 /// The headers and roots of each epoch in which B overtakes A, and the last rows.
-fn run(name: &str, mut contest: Contest, epochs: u64) -> Vec<Line> {
+fn run(name: &str, mut contest: Contest, ahead_from: u64) -> Vec<Line> {
     let mut lines = Vec::new();
-    for epoch in 1..=epochs {
-        contest.run(1, &[(A, 1_000), (B, if epoch > 4 { 1_070 } else { 900 }), (C, 1_000)]);
+    for epoch in 1..=8 {
+        contest
+            .run(1, &[(A, 1_000), (B, if epoch >= ahead_from { 1_070 } else { 900 }), (C, 1_000)]);
         let last = contest.last.as_ref().unwrap();
         let (header, roots) = (last.result.header.to_bytes(), last.roots);
         let name = |part| format!("{name}/{epoch:02}/{part}");
@@ -33,7 +34,7 @@ pub(crate) fn lines() -> Vec<Line> {
     let mut items = [A, B, C].map(|miner| trials.submit(miner, 1)).to_vec();
     items.extend(super::records::set(&trials, 0, &[("name", "first")]));
     trials.run_with(&[], &items);
-    [run("leader", Contest::live(3, rules), 8), run("competition", trials, 8)]
+    [run("leader", Contest::live(3, rules), 5), run("competition", trials, 1)]
         .into_iter()
         .flatten()
         .collect()

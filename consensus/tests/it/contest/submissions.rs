@@ -120,15 +120,18 @@ fn a_few_failures_of_the_leader_do_not_hand_the_lead_to_a_copy() {
 }
 
 #[test]
-fn trials_start_again_when_the_leader_leaves() {
-    let mut contest = led_by_a(3, |_| {});
-    let scores = [(A, 1_000), (B, 990), (C, 990)];
-    contest.enter(&scores, &[B, C]);
-    contest.run(3, &scores);
-    contest.run_with(&scores, &[contest.of_hotkey(A, Operation::Deregister)]);
-    assert!(contest.state.submissions().values().all(|one| one.epochs == 0));
-    contest.run(12, &scores);
-    assert_eq!((contest.status(B), contest.status(C)), (Leading, Lost));
+fn a_leader_that_leaves_does_not_delay_its_challenger() {
+    let verdict = |leaves: bool| {
+        let mut contest = led_by_a(3, |_| {});
+        contest.enter(&SCORES, &[B, C]);
+        contest.run(4, &SCORES);
+        let leaving = leaves.then(|| contest.of_hotkey(A, Operation::Deregister));
+        contest.run_with(&SCORES, leaving.as_slice());
+        contest.run(12, &SCORES);
+        assert_eq!((contest.status(B), contest.status(C)), (Leading, Lost));
+        contest.state.leader().unwrap().since
+    };
+    assert_eq!(verdict(true), verdict(false));
 }
 
 #[test]

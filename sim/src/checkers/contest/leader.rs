@@ -34,9 +34,6 @@ fn streaks_of(view: &View) -> BTreeMap<u32, u32> {
 fn streaks(step: &Step, counted: bool) -> Check {
     let weight = |uid: u32| step.results.get(&uid).map_or(0, |row| i64::from(row.consensus));
     let mut streaks = streaks_of(&step.before);
-    if step.incumbent() != step.before.leader() {
-        streaks.clear();
-    }
     let mut winner = None;
     if counted {
         let bar = step.incumbent().map_or(0, weight) * (MILLION + step.margin());
@@ -51,8 +48,7 @@ fn streaks(step: &Step, counted: bool) -> Check {
     require(step.winner() == winner, || {
         format!("{:?} takes the lead, but the streaks are {streaks:?}", step.winner())
     })?;
-    let has_left = step.paid_leader() != step.after.leader();
-    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none() && !has_left);
+    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none());
     let stored = streaks_of(&step.after);
     require(stored == streaks, || format!("the streaks are {stored:?}, not {streaks:?}"))
 }

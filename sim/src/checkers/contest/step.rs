@@ -198,11 +198,6 @@ impl Step {
         reigns.map(|one| one.uid.filter(|uid| self.results.contains_key(uid))).collect()
     }
 
-    /// Whether the leader is another one after the epoch than before it.
-    pub(super) fn has_lead_ended(&self) -> bool {
-        self.winner().is_some() || self.before.leader() != self.after.leader()
-    }
-
     /// The margin against the incumbent, in millionths.
     pub(super) fn margin(&self) -> i64 {
         let rules = self.before.payout();

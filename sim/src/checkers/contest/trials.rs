@@ -131,7 +131,7 @@ fn continues(step: &Step, uid: u32, mut count: Count) -> Check {
     require(after.status <= ON_TRIAL, || format!("the trial of uid {uid} ends early"))?;
     count.tallies.retain(|validator, _| step.stays(*validator));
     // A revision of `trials` can send it back to the queue.
-    if step.has_lead_ended() || after.status != ON_TRIAL {
+    if step.winner().is_some() || after.status != ON_TRIAL {
         count = Count::default();
     }
     let stored = Count::of(after);
