@@ -130,7 +130,8 @@ fn places(text: &str) -> BTreeSet<String> {
             found.insert(full(kind, function));
         }
     }
-    found
+    // A type that a macro defines has no name here.
+    found.into_iter().map(|name| if name.is_empty() { "macro".into() } else { name }).collect()
 }
 
 type Table = BTreeMap<(String, String), Vec<String>>;

@@ -154,6 +154,9 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<ganglion::api::submissions::Records>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionReports>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionTerms>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::competition::Leaderboard>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::competition::EpochReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::LeaderAnswer>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
     let _ = serde_json::from_slice::<about::SubnetInfo>(bytes);

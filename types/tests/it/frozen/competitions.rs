@@ -1,9 +1,11 @@
 //! The optional tables of a manifest, and their operations.
 
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Competition, Digest, ExtensionOp, PayoutRules, SubnetId};
+use ganglion_types::{
+    Body, Competition, Digest, ExtensionOp, Operation, PayoutRules, RegistryOp, SubnetId,
+};
 
-use super::{digest, hotkey, line, manifest};
+use super::{EPOCH, digest, hotkey, item_line, line, manifest, signed};
 use crate::vectors::Line;
 
 pub(super) fn lines() -> Vec<Line> {
@@ -18,7 +20,10 @@ pub(super) fn lines() -> Vec<Line> {
     let challenge =
         PowChallenge::for_submission(&SubnetId::new([1; 32]), &hotkey(1), 3, &commitment, size);
     let submit = ExtensionOp::Submit { commitment, size, pow_nonce };
+    let (signer, operation) = (*hotkey(1).as_bytes(), Operation::Extension(submit.clone()));
+    let op = RegistryOp { signer, nonce: 3, valid_until: EPOCH, operation };
     vec![
+        item_line("item/registry_op/submit", &signed(Body::RegistryOp(op))),
         line("manifest/competition", &manifest, Some(id)),
         line("extension/set_record", &record, None),
         line("extension/submit", &submit, Some(challenge.digest(pow_nonce))),
