@@ -18,13 +18,15 @@ pub struct ApiError {
     status: StatusCode,
     /// The rule of the ledger that says no, with its code.
     rule: Option<(&'static str, Code)>,
+    /// The code whose hint replaces that of the status.
+    cause: Option<Code>,
     message: String,
 }
 
 impl ApiError {
     /// A status with the code that belongs to it.
     pub(super) fn new(status: StatusCode, message: impl Into<String>) -> Self {
-        Self { status, rule: None, message: message.into() }
+        Self { status, rule: None, cause: None, message: message.into() }
     }
 
     pub(super) fn bad_request(message: impl Into<String>) -> Self {
@@ -63,6 +65,13 @@ impl ApiError {
 
     pub(super) fn busy(message: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
+    }
+
+    /// Unavailable, and trying again does not help.
+    pub(super) fn not_hosted() -> Self {
+        let message =
+            "the miners of a competition are offline, and this node does not host the leader";
+        Self { cause: Some(Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
     }
 
     pub(super) fn timeout(message: impl Into<String>) -> Self {
@@ -104,7 +113,7 @@ const fn code_of(status: StatusCode) -> Code {
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let code = code_of(self.status);
+        let code = self.cause.unwrap_or(code_of(self.status));
         let body = ErrorBody {
             code: word_of(self.status),
             message: self.message,
@@ -112,7 +121,7 @@ impl IntoResponse for ApiError {
             cure: Some(self.rule.map_or(code, |(_, code)| code).hint().into()),
         };
         let mut response = (self.status, Json(body)).into_response();
-        if self.status == StatusCode::SERVICE_UNAVAILABLE {
+        if self.status == StatusCode::SERVICE_UNAVAILABLE && self.cause.is_none() {
             response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
         }
         response

@@ -56,7 +56,7 @@ fn every_code_is_one_of_some_error() {
     read(&node.join("src"), &mut sources);
     for name in [
         "base", "config", "api", "gateway", "services", "http", "runtime", "testnet", "packs",
-        "worker",
+        "worker", "sandbox",
     ] {
         read(&node.join(name).join("src"), &mut sources);
     }

@@ -115,10 +115,7 @@ async fn ask_leader(
     let (began, timeout) = (Instant::now(), Duration::from_millis(timeout_ms));
     let Some(asked) = tasks.ask_leader(input, timeout) else {
         task_ended(Task::NoMiners, began.elapsed());
-        return Err(ApiError::busy(
-            "the miners of a competition are offline, and this node does not host the leader; set \
-             host_leader and runner_command, or use a node that has them",
-        ));
+        return Err(ApiError::not_hosted());
     };
     let answer = asked.await;
     task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());

@@ -43,6 +43,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
         &[
             "status",
             "metagraph",
+            "leaderboard",
             "epoch",
             "weights",
             "peers",

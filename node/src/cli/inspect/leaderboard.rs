@@ -21,9 +21,9 @@ const ROWS_SHOWN: usize = 10;
 /// Show the leader, its challengers and the queue of submissions.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-LEAD is how far a miner's weight exceeds the leader's, and EPOCHS the counted epochs of its streak or
-trial. A NAME is the miner's own record `name`; anyone can choose any. LONGEST WAIT is in epochs, if
-every epoch counts and the leader does not change.
+LEAD is how far a miner's weight exceeds the leader's; in a trial it is capped, normally at 25 %.
+EPOCHS are the counted epochs of its streak or trial. A NAME is the miner's own record `name`;
+anyone can choose any. LONGEST WAIT is in epochs, if every epoch counts and the leader stays.
 
 Examples:
   ganglion leaderboard

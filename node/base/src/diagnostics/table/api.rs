@@ -42,6 +42,8 @@ area! { API "API"
         "Read the node's log; `ganglion db verify` checks all its data once it is stopped.";
     UNAVAILABLE "unavailable" "The node is busy or stopping."
         "Try again in a moment.";
+    LEADER_NOT_HOSTED "leader-not-hosted" "The node does not run the leading submission of its competition."
+        "Set host_leader and runner_command on this node, or use a node that has them.";
     TIMEOUT "timeout" "The request timed out."
         "Try again, with a longer timeout if the request accepts one.";
 }

@@ -32,7 +32,7 @@ area! { OPERATIONS "Operations"
     NONCES_TAKEN "nonces-taken" "The account has the maximum number of pending operations."
         "Try again after the next epoch, or replace a pending operation by giving its nonce with --nonce.";
     NO_SUBMISSION "no-submission" "The miner has no submission, or the competition has no leader yet."
-        "Enter one with `ganglion submit PATH`, or name another miner; `ganglion metagraph` lists them.";
+        "Run `ganglion submit PATH` to enter one, or name another miner; `ganglion metagraph` lists them.";
     SUBMISSION_ARCHIVE "submission-archive" "The submission contains something that validators refuse."
         "Use only regular files and directories with plain names; docs/spec/sandbox.md has the rules.";
     SUBMISSION_FILES "submission-files" "The files of a submission cannot be read or written."
@@ -161,7 +161,7 @@ area! { RULES "Ledger rules"
     RULE_NO_TASK_PARAMS "rule-no-task-params" "The subnet was created without task params, so they cannot be revised."
         "Create a subnet with `ganglion subnet new --param KEY=VALUE`, or with [task.params] in its manifest.";
     RULE_NO_RECORDS "rule-no-records" "The subnet does not have records."
-        "The committee can enable them with `ganglion subnet revise records.per_uid=4`.";
+        "Ask the committee to enable them with `ganglion subnet revise records.per_uid=4`.";
     RULE_RECORD_LIMIT "rule-record-limit" "The participant has the maximum number of records."
         "List them with `ganglion record list`, and delete one.";
     RULE_RECORD_RATE "rule-record-rate" "The record was already set in this epoch."
