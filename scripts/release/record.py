@@ -273,6 +273,8 @@ def record_group(home: Home, group: str, checkpoint: str) -> list[dict[str, Any]
             sys.exit(f"ganglion {line} exited with {ended.returncode}: {ended.stderr}")
         text = (ended.stdout or ended.stderr).strip()
         output = json.loads(text) if text.startswith(("{", "[", '"')) else text
+        if group == "testnet" and isinstance(output, dict):
+            output |= {key: [] for key in ("failures", "problems") if key in output}
         output = values(output) if keep == "values" else fields(output)
         steps.append({"command": line, "exit": code, "output": output})
     return steps

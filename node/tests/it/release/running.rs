@@ -59,6 +59,18 @@ fn missing_calls(release: Release, files: &Files, (name, worker): (&str, &str)) 
     differences(worker, &workers[worker].as_array().unwrap().iter().map(expected).collect(), &today)
 }
 
+/// Today's document, in which a new schema that only adds to a released one is replaced by that one.
+fn with_released_bases(release: &Value, today: &Value) -> Value {
+    let mut text = today.to_string();
+    for (name, schema) in today["components"]["schemas"].as_object().unwrap() {
+        let base = &schema["allOf"][0]["$ref"];
+        if base.is_string() && release["components"]["schemas"].get(name).is_none() {
+            text = text.replace(&format!("\"#/components/schemas/{name}\""), &base.to_string());
+        }
+    }
+    text.parse().unwrap()
+}
+
 /// Clients of the release cannot send fields that did not exist.
 fn newly_required(release: &Value, today: &Value) -> Vec<String> {
     let bodies = release["paths"].as_object().unwrap().values().filter_map(|path| {
@@ -92,7 +104,7 @@ fn nodes_continue_and_keep_their_api_metrics_and_worker_calls(release: Release) 
 
     let (api, today) =
         (release.recorded("openapi.json"), validator.get("/v1/openapi.json").unwrap());
-    assert_none(&differences("openapi", &api, &today));
+    assert_none(&differences("openapi", &api, &with_released_bases(&api, &today)));
     assert_none(&newly_required(&api, &today));
     for step in release.steps("running") {
         eventually(|| files.differences(&step));
