@@ -19,7 +19,7 @@ pub struct ApiError {
     /// The rule of the ledger that says no, with its code.
     rule: Option<(&'static str, Code)>,
     /// The code whose hint replaces that of the status.
-    cause: Option<Code>,
+    cause: Option<&'static Code>,
     message: String,
 }
 
@@ -71,7 +71,7 @@ impl ApiError {
     pub(super) fn not_hosted() -> Self {
         let message =
             "the miners of a competition are offline, and this node does not host the leader";
-        Self { cause: Some(Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
+        Self { cause: Some(&Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
     }
 
     pub(super) fn timeout(message: impl Into<String>) -> Self {
@@ -113,7 +113,7 @@ const fn code_of(status: StatusCode) -> Code {
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let code = self.cause.unwrap_or(code_of(self.status));
+        let code = self.cause.copied().unwrap_or(code_of(self.status));
         let body = ErrorBody {
             code: word_of(self.status),
             message: self.message,

@@ -146,7 +146,7 @@ pub async fn examine(
     env: &dyn Fn(&str) -> Option<String>,
     online: bool,
 ) -> Report {
-    examine_config(config::resolve(args, home, env), online).await
+    Box::pin(examine_config(config::resolve(args, home, env), online)).await
 }
 
 /// As [`examine`], for settings that were already read.

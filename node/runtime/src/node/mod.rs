@@ -254,13 +254,8 @@ async fn assemble(
     let drive =
         Drive { dir, manifest, me, who, library: library.clone(), mail, checked, history_epochs };
     let calls = Calls::new(&config, &server, &network)?;
-    let mut context = parts::context(
-        (&config, &server, &calls),
-        library,
-        driver.clone(),
-        network.clone(),
-        exporter,
-    );
+    let served = (&config, &server, &calls);
+    let mut context = parts::context(served, library, driver.clone(), network.clone(), exporter);
     (context.token, context.hosts) = (Some(token), config.serving.api_hosts.clone());
     let beside = parts::beside(
         &config,

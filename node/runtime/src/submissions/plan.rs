@@ -201,7 +201,7 @@ impl Submissions {
             if !is_admitted {
                 job.steps.fetch_from = None;
             }
-            if !is_admitted && !(stays && archive == size) {
+            if !(is_admitted || (stays && archive == size)) {
                 self.set_machine_problem(&job.row, Some(&full));
             } else if self.machine_problem(&job.row).is_some_and(|old| old.starts_with(NO_ROOM)) {
                 self.set_machine_problem(&job.row, None);

@@ -83,8 +83,9 @@ fn pack_writes_nothing_for_a_submission_that_breaks_a_rule() {
 #[test]
 fn hostile_archives_are_refused_with_a_reason() {
     use EntryType::{Char, Directory, GNULongName, GNUSparse, Link, Regular, Symlink, XHeader};
+    type Entries<'a> = &'a [(&'a str, EntryType, u64)];
     let deep = ["d"; DEPTH_MAX + 1].join("/");
-    let cases: [(&[(&str, EntryType, u64)], &str); 15] = [
+    let cases: [(Entries<'_>, &str); 15] = [
         (&[("a", Symlink, 0)], "a link: a"),
         (&[("a", Regular, 0), ("b", Link, 0)], "a link: b"),
         (&[("a", Char, 0)], "a device"),

@@ -59,10 +59,11 @@ struct History {
 impl Watcher {
     pub(super) fn attach(init: i32, limits: &Limits, verdict: Verdict) -> io::Result<Self> {
         let pid = Pid::from_raw(init).ok_or(io::ErrorKind::InvalidInput)?;
-        let scratch = File::open(format!("/proc/{init}/root/tmp"))?;
+        let root = PathBuf::from(format!("/proc/{init}/root"));
+        let scratch = File::open(root.join("tmp"))?;
         let watched = Arc::new(Watched {
             init: pidfd_open(pid, PidfdFlags::empty())?,
-            proc: File::open(format!("/proc/{init}/root/proc"))?,
+            proc: File::open(root.join("proc"))?,
             scratch_at_start: used_bytes(&scratch)?,
             scratch,
             limits: *limits,

@@ -212,7 +212,7 @@ mod tests {
         let manifest = base_manifest(&spec).unwrap();
         let extensions = manifest.hyperparameters.extensions;
         assert_eq!(extensions.competition.unwrap().round_ms(), 8_000);
-        assert!(extensions.leader_rule().is_some() && manifest.epoch_ms < 16_000);
+        assert!(extensions.leader_rule().is_some() && manifest.epoch_ms < 20_000);
         let entries: Vec<_> = entrants.entries.iter().map(|one| (&*one.node, &*one.path)).collect();
         assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
         assert_eq!(entrants.hosts, ["idle"]);

@@ -20,8 +20,9 @@ use crate::report::Contests;
 
 /// What is wrong, if anything.
 type Check = Result<(), String>;
+type Checker = fn(&Step) -> Check;
 
-const CHECKERS: [(&str, fn(&Step) -> Check); 5] = [
+const CHECKERS: [(&str, Checker); 5] = [
     ("pay", pay::check),
     ("leader", leader::check),
     ("trials", trials::check),

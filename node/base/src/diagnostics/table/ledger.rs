@@ -167,7 +167,7 @@ area! { RULES "Ledger rules"
     RULE_RECORD_RATE "rule-record-rate" "The record was already set in this epoch."
         "Set it again in the next epoch.";
     RULE_NO_COMPETITION "rule-no-competition" "The subnet is not a competition, so it takes no submissions."
-        "Mine with a running worker, or create a subnet with `ganglion subnet new --competition`.";
+        "Run a worker to mine, or create a subnet with `ganglion subnet new --competition`.";
     RULE_SUBMISSION_SIZE "rule-submission-size" "The submission is larger than the competition allows."
         "Make it smaller; `ganglion subnet parameters` shows competition.max_bytes.";
     RULE_NOT_MINER "rule-not-miner" "Only miners can submit."
