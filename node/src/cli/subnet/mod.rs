@@ -90,9 +90,9 @@ revision_delay epochs later at the earliest, and each node then passes the param
 marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
 before you propose any marking parameter.
 
-payout.leader=true switches the leader rule on; from then on the owner decides nothing alone. Upgrade
-every node before you propose the first payout or records parameter. [competition] can be changed,
-but not added.
+payout.leader=true switches the leader rule on; from then on the owner decides nothing alone.
+Upgrade every node before you propose the first payout or records parameter. [competition] can be
+changed, but not added.
 
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner

@@ -111,7 +111,6 @@ fn a_lead_without_a_streak_above_the_margin_is_found() {
     objects(earlier, ("leader", "is pruned"), |step| {
         step.after.participants.remove(&FIRST);
         step.after.lead.leader = None;
-        step.after.lead.streaks.clear();
     });
 }
 
