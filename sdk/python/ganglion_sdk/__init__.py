@@ -4,9 +4,9 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from . import _stdio
-from ._decorators import configure, feedback, health, make_task, miner, runner, score, setup
+from ._decorators import configure, feedback, health, make_task, miner, runner, score, setup, weigh
 from ._server import serve
-from .context import Caller, Context, Feedback, Participant
+from .context import Caller, Context, Feedback, Participant, RegisteredMiner
 from .errors import (
     ApiError,
     GanglionError,
@@ -14,6 +14,7 @@ from .errors import (
     NoAnswer,
     ReceiptError,
     Refused,
+    StoreError,
     TestnetError,
 )
 
@@ -21,12 +22,14 @@ if TYPE_CHECKING:
     from .client import Answer, Client, Failure, TaskResult
     from .gateway import verify_gateway_receipt
     from .receipt import Receipt, verify_receipt
+    from .store import AnswerStore, StoredAnswer
     from .testnet import Testnet
 
 __version__ = "0.1.0"
 
 __all__ = [
     "Answer",
+    "AnswerStore",
     "ApiError",
     "Caller",
     "Client",
@@ -40,6 +43,9 @@ __all__ = [
     "Receipt",
     "ReceiptError",
     "Refused",
+    "RegisteredMiner",
+    "StoreError",
+    "StoredAnswer",
     "TaskResult",
     "Testnet",
     "TestnetError",
@@ -54,9 +60,10 @@ __all__ = [
     "setup",
     "verify_gateway_receipt",
     "verify_receipt",
+    "weigh",
 ]
 
-# Workers use none of these, so their modules are imported on first use.
+# Most workers use none of these, so their modules are imported on first use.
 _LAZY = {
     "Answer": "client",
     "Client": "client",
@@ -65,6 +72,8 @@ _LAZY = {
     "verify_gateway_receipt": "gateway",
     "Receipt": "receipt",
     "verify_receipt": "receipt",
+    "AnswerStore": "store",
+    "StoredAnswer": "store",
     "Testnet": "testnet",
 }
 

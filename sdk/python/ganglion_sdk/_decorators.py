@@ -23,6 +23,7 @@ class Mark:
     batch: int | None = None
     batch_wait: float = 0.0
     cancellable: bool | None = None
+    live_data: bool = False
 
 
 Marked = dict[str, tuple[Callable[..., Any], Mark]]
@@ -104,17 +105,35 @@ def runner(function: F, /) -> F:
     return _mark(function, Mark("runner"))
 
 
-def make_task(function: F, /) -> F:
+@overload
+def make_task(function: F, /) -> F: ...
+@overload
+def make_task(*, live_data: bool = False) -> Callable[[F], F]: ...
+def make_task(function: F | None = None, /, *, live_data: bool = False) -> F | Callable[[F], F]:
     """Marks `(rng) -> (input, secret)` as the function that draws one task.
 
-    `rng` is a seeded `random.Random`, and must be the only source of randomness.
+    `rng` is a seeded `random.Random`, and must be the only source of randomness. `live_data`
+    declares that tasks also depend on an outside source, and so may differ between draws.
     """
-    return _mark(function, Mark("make_task"))
+    mark = Mark("make_task", live_data=live_data)
+    return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 
 def score(function: F, /) -> F:
-    """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1."""
+    """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1.
+
+    In a worker with `weigh`, it may return None while the truth is pending.
+    """
     return _mark(function, Mark("score"))
+
+
+def weigh(function: F, /) -> F:
+    """Marks `(miners: list[RegisteredMiner]) -> dict[str, float] | None` to run after each round.
+
+    It returns a weight per hotkey, at least 0 and in any scale, which replaces the node's moving
+    average of the scores. None keeps the last weights, and an empty dict publishes none.
+    """
+    return _mark(function, Mark("weigh"))
 
 
 def setup(function: F, /) -> F:

@@ -25,6 +25,7 @@ _SIGNATURES = {
     "runner": (1, 1, "path"),
     "make_task": (1, 1, "rng"),
     "score": (1, 3, "answer, secret[, input]"),
+    "weigh": (1, 1, "miners"),
     "setup": (0, 1, "[params]"),
     "configure": (0, 1, "[params]"),
     "feedback": (1, 1, "report"),

@@ -27,6 +27,7 @@ class _Params:
     caller: Caller | None = None
     deadline_ms: float = math.inf
     stream: bool = False
+    epoch: int | None = None
 
 
 @dataclass
@@ -36,6 +37,7 @@ class _Task:
     caller: Caller | None
     deadline: float
     stream: bool
+    epoch: int | None
     streamed_bytes: int = 0
 
 
@@ -83,7 +85,7 @@ class Miner:
             params = self._read_params(call.params)
             deadline = call.received + params.deadline_ms / 1000
             input = self._read_input(params.input)
-            return _Task(call, input, params.caller, deadline, params.stream)
+            return _Task(call, input, params.caller, deadline, params.stream, params.epoch)
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
 
@@ -116,7 +118,8 @@ class Miner:
         self._run(live[middle:], context)
 
     def _outputs(self, tasks: list[_Task], context: Context) -> list[Any]:
-        context = replace(context, deadline=min(task.deadline for task in tasks))
+        epoch = max((task.epoch for task in tasks if task.epoch is not None), default=None)
+        context = replace(context, deadline=min(task.deadline for task in tasks), epoch=epoch)
         if not self._batched:
             return [self._output(tasks[0], context)]
         outputs = self._function(context, [task.input for task in tasks])

@@ -78,8 +78,8 @@ class TaskMaker:
 class Scorer:
     """Answers `score` calls."""
 
-    def __init__(self, function: Function) -> None:
-        self._function = function
+    def __init__(self, function: Function, *, may_defer: bool) -> None:
+        self._function, self._may_defer = function, may_defer
         hints = [*function.hints, Any, Any]
         self._read_params = converter(_Answers, "params")
         self._read_answer = function.converter(hints[0], "answer")
@@ -93,7 +93,7 @@ class Scorer:
             task = self._read_secret(answers.secret), self._read_input(answers.input)
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
-        scores = [0.0] * len(answers.responses)
+        scores: list[float | None] = [0.0] * len(answers.responses)
         notes: list[str] = []
         first_failure, scored = None, 0
         for position, response in enumerate(answers.responses):
@@ -125,7 +125,7 @@ class Scorer:
 
     def _score_one(
         self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
-    ) -> float:
+    ) -> float | None:
         context = replace(
             context,
             miner_uid=response.uid,
@@ -133,6 +133,8 @@ class Scorer:
             latency_ms=response.latency_ms,
         )
         result = self._function(context, answer, *task)
+        if result is None and self._may_defer:
+            return None
         if not hasattr(result, "__float__"):
             kind = type(result).__name__
             raise TypeError(f"{self._function.name} must return a number, not {kind}")

@@ -13,6 +13,7 @@ from ._miner import Miner
 from ._runner import load_submission
 from ._text import describe, log_traceback, printable
 from ._validator import Scorer, TaskMaker
+from ._weigher import Weigher
 from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
 from .errors import DefinitionError, InvalidInput, InvalidRequest, NoAnswer, UnknownMethod
 
@@ -52,12 +53,18 @@ def _read(hint: Any, value: Any, name: str = "params") -> Any:
         raise InvalidInput(f"invalid {mismatch}") from None
 
 
+def _in_round(context: Context, call: Call) -> Context:
+    return replace(context, epoch=_read(int | None, call.params.get("epoch"), "epoch"))
+
+
 class Worker:
     """Replies to the node's calls."""
 
     def __init__(self, marked: Marked, scope: dict[str, Any], options: Options) -> None:
         if ("make_task" in marked) != ("score" in marked):
             raise DefinitionError("a validator needs both a @make_task and a @score function")
+        if "weigh" in marked and "score" not in marked:
+            raise DefinitionError("a @weigh function needs a @make_task and a @score function")
         if "runner" in marked and marked.keys() & {"miner", "score"}:
             raise DefinitionError(
                 "a @runner needs its own script, without @miner or @score: submissions can read it"
@@ -72,7 +79,10 @@ class Worker:
         self._functions = functions
         self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
         self._maker = TaskMaker(functions["make_task"]) if "score" in marked else None
-        self._scorer = Scorer(functions["score"]) if "score" in marked else None
+        weighs = "weigh" in marked
+        self._scorer = Scorer(functions["score"], may_defer=weighs) if "score" in marked else None
+        self._weigher = Weigher(functions["weigh"]) if weighs else None
+        self._live_data = "make_task" in marked and marked["make_task"][1].live_data
         self.runner = functions.get("runner")
         self.context: Context | None = None
         """None until `hello` has succeeded. Replaced as a whole, so calls see one version."""
@@ -101,9 +111,11 @@ class Worker:
         if context is None:
             raise InvalidRequest("the first call must be hello")
         if call.method == "make_task" and self._maker:
-            return self._maker.make_task(call.params, context)
+            return self._maker.make_task(call.params, _in_round(context, call))
         if call.method == "score" and self._scorer:
-            return self._scorer.score(call.params, context)
+            return self._scorer.score(call.params, _in_round(context, call))
+        if call.method == "weigh" and self._weigher:
+            return self._weigher.weigh(call.params, _in_round(context, call))
         if call.method == "forward" and self.runner:
             raise NoAnswer("the runner was started without a submission")
         if call.method == "health":
@@ -147,6 +159,8 @@ class Worker:
         offered = {
             "configure": "configure" in self._functions,
             "task_ranges": self._maker,
+            "weigh": hello.role == "validator" and self._weigher,
+            "live_data": hello.role == "validator" and self._live_data,
             "stream": miner and miner.streams,
             "cancel": miner and miner.cancellable,
         }

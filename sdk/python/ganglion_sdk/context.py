@@ -57,6 +57,10 @@ class Context:
         default_factory=threading.Event, repr=False, compare=False
     )
     """In a miner that is not batched: set when the node cancels the call."""
+    epoch: int | None = None
+    """In `make_task`, `score`, `weigh` and a miner: the round's epoch; None outside a round."""
+    burn_hotkey: str | None = None
+    """In `weigh`: the hotkey whose weight is burned, if the subnet has a burn uid."""
 
     @property
     def cancelled(self) -> bool:
@@ -66,6 +70,18 @@ class Context:
     def time_left(self) -> float:
         """Returns the seconds until the deadline; infinity if there is none."""
         return max(0.0, self.deadline - time.monotonic())
+
+
+@dataclass(frozen=True)
+class RegisteredMiner:
+    """A miner that `weigh` may give a weight."""
+
+    uid: int
+    hotkey: str
+    registered_at: int = 0
+    """The epoch in which it got the uid. Its first round is in the next one."""
+    score: float | None = None
+    """Its mean score in this round; None if none of its answers has a score."""
 
 
 @dataclass(frozen=True)

@@ -75,6 +75,10 @@ class ReceiptError(GanglionError):
     """A receipt does not prove that the miner gave this answer to this request."""
 
 
+class StoreError(GanglionError):
+    """An AnswerStore cannot be opened, or refuses an answer."""
+
+
 class TestnetError(GanglionError):
     """A testnet failed to start, stopped, or did not reach an epoch in time."""
 
