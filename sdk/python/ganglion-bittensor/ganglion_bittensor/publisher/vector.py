@@ -1,0 +1,117 @@
+"""Turns certified shares into the weight vector for the chain's current uids."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from .problems import Problem
+from .shares import Shares
+
+U16_MAX = 65535
+
+
+@dataclass(frozen=True)
+class Subnet:
+    """A subnet on the chain at one block. Sequences are indexed by uid."""
+
+    block: int
+    hotkeys: Sequence[str]
+    coldkeys: Sequence[str]
+    permits: Sequence[bool]
+    last_update: Sequence[int]
+    owner_hotkey: str
+    owner_coldkey: str
+    tempo: int
+    rate_limit: int
+    version_key: int
+    min_weights: int
+    max_weight: int
+    commit_reveal: bool
+    reveal_period: int
+
+    def uid(self, hotkey: str) -> int | None:
+        return self.hotkeys.index(hotkey) if hotkey in self.hotkeys else None
+
+
+@dataclass(frozen=True)
+class Entry:
+    uid: int
+    hotkey: str
+    value: int
+
+
+@dataclass(frozen=True)
+class Vector:
+    """The weights for one certified epoch, ascending by uid. The largest is `U16_MAX`."""
+
+    epoch: int
+    cut: str
+    entries: tuple[Entry, ...]
+    #: Certified hotkeys that have no uid on the chain. Their shares are burned.
+    departed: tuple[str, ...]
+
+    def reassigned(self, subnet: Subnet) -> set[int]:
+        """The vector's uids that have changed hands since it was built."""
+        holders = dict(enumerate(subnet.hotkeys))
+        return {entry.uid for entry in self.entries if holders.get(entry.uid) != entry.hotkey}
+
+    def is_stored(self, row: Mapping[int, int], subnet: Subnet) -> bool:
+        """Whether the chain's `row` is this vector. The chain may clear reassigned uids."""
+        ignored = self.reassigned(subnet)
+        ours = {e.uid: e.value for e in self.entries if e.value and e.uid not in ignored}
+        return ours == {uid: value for uid, value in row.items() if value and uid not in ignored}
+
+
+def build(shares: Shares, subnet: Subnet) -> Vector:
+    """Matches shares to uids by hotkey. Raises `Problem` where a limit would change a share."""
+    uids = {hotkey: uid for uid, hotkey in enumerate(subnet.hotkeys)}
+    parts = {uids[hotkey]: ppb for hotkey, ppb in shares.by_hotkey.items() if hotkey in uids}
+    departed = tuple(hotkey for hotkey in shares.by_hotkey if hotkey not in uids)
+    if burned := shares.burned_ppb + sum(shares.by_hotkey[hotkey] for hotkey in departed):
+        uid = _burn_uid(shares, subnet)
+        parts[uid] = parts.get(uid, 0) + burned
+    if not parts:
+        raise Problem(
+            "no-shares",
+            f"epoch {shares.epoch} pays no miner, so there is nothing to publish. "
+            "Check that validators report weights to their nodes",
+        )
+
+    largest = max(parts.values())
+    rounded = {uid: (2 * ppb * U16_MAX + largest) // (2 * largest) for uid, ppb in parts.items()}
+    values = {uid: value for uid, value in rounded.items() if value}
+    total = sum(values.values())
+    if subnet.max_weight * total < U16_MAX * U16_MAX:
+        raise Problem(
+            "max-weight",
+            f"epoch {shares.epoch} gives one uid {U16_MAX / total:.2%}, but the subnet's "
+            f"max_weight_limit is {subnet.max_weight / U16_MAX:.2%}. Clipping would change the "
+            "certified shares; ask the subnet's owner to raise the limit",
+        )
+
+    # The chain counts zero entries toward min_allowed_weights, and never needs more than all uids.
+    unused = [uid for uid in range(len(subnet.hotkeys)) if uid not in values]
+    values |= dict.fromkeys(unused[: max(0, subnet.min_weights - len(values))], 0)
+    entries = tuple(Entry(uid, subnet.hotkeys[uid], values[uid]) for uid in sorted(values))
+    return Vector(shares.epoch, shares.cut, entries, departed)
+
+
+def _burn_uid(shares: Shares, subnet: Subnet) -> int:
+    """A uid whose incentive the chain withholds, which it does only for the owner's hotkeys."""
+    uid = shares.burn_uid
+    if uid is None:
+        uid = subnet.uid(subnet.owner_hotkey)
+        if uid is None:
+            raise Problem(
+                "no-burn-uid",
+                f"cannot burn a share of epoch {shares.epoch}: the manifest has no "
+                "payout.burn_uid, and the subnet owner's hotkey has no uid. Register that hotkey",
+            )
+    elif uid >= len(subnet.hotkeys) or (
+        subnet.hotkeys[uid] != subnet.owner_hotkey and subnet.coldkeys[uid] != subnet.owner_coldkey
+    ):
+        raise Problem(
+            "no-burn-uid",
+            f"cannot burn a share of epoch {shares.epoch}: payout.burn_uid is {uid}, which the "
+            "subnet's owner does not hold, so the chain would not burn it. Revise payout.burn_uid",
+        )
+    return uid
