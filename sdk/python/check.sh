@@ -21,7 +21,11 @@ fi
 for step; do
   case $step in
     lint) (cd "$sdk/../.." && "$bin/ruff" check . && "$bin/ruff" format --check sdk/python node/template) ;;
-    types) (cd "$sdk" && "$bin/mypy" --strict ganglion_sdk ganglion-node/hatch_build.py ../../node/template) ;;
+    types)
+      (cd "$sdk" && "$bin/mypy" --strict --exclude template/neurons \
+        ganglion_sdk ganglion-node/hatch_build.py ../../node/template)
+      (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor)
+      ;;
     test) "$bin/python" -m pytest -q "$sdk" ;;
     *) echo "unknown step $step: expected lint, types or test" >&2; exit 2 ;;
   esac
