@@ -1,17 +1,19 @@
 #!/bin/sh
-# Builds the wheels ganglion-sdk and ganglion-node.
+# Builds the wheels ganglion-sdk, ganglion-node and ganglion-bittensor.
 set -eu
 
 usage() {
   cat <<'END'
 Usage: scripts/wheels.sh [OUT]
 
-Builds the wheels ganglion-sdk and ganglion-node into OUT (default: dist).
-Runs `cargo build --release --locked --bin ganglion`, which compiles nothing if that build is
-up to date.
+Builds the wheels ganglion-sdk and ganglion-node into OUT (default: dist), and
+ganglion-bittensor into OUT/bittensor: installing it also installs Bittensor's SDK.
+Runs `cargo build --release --locked --bin ganglion --features chains`, which compiles nothing
+if that build is up to date.
 
 Environment:
   GANGLION_BINARY   pack this executable and do not run cargo
+  GANGLION_FEATURES cargo features (default: chains); empty for a build without chain support
   CARGO_TARGET_DIR  cargo's target directory
   PYTHON            Python 3.10 or later, with pip (default: python3)
 END
@@ -35,7 +37,7 @@ if [ -n "${GANGLION_BINARY:-}" ]; then
   binary=$(absolute "$PWD" "$GANGLION_BINARY")
 else
   command -v cargo >/dev/null || fail "cargo not found: install Rust, or set GANGLION_BINARY"
-  (cd "$root" && cargo build --release --locked --bin ganglion)
+  (cd "$root" && cargo build --release --locked --bin ganglion --features "${GANGLION_FEATURES-chains}")
   binary=$(absolute "$root" "${CARGO_TARGET_DIR:-target}")/release/ganglion
 fi
 if [ ! -f "$binary" ] || [ ! -x "$binary" ]; then
@@ -44,14 +46,18 @@ fi
 
 built=$(mktemp -d)
 trap 'rm -rf "$built"' EXIT
-echo "packing $binary and the SDK" >&2
+echo "packing $binary and the Python packages" >&2
 GANGLION_BINARY=$binary "$python" -m pip wheel --quiet --disable-pip-version-check --no-deps \
-  --wheel-dir "$built" "$root/sdk/python" "$root/sdk/python/ganglion-node"
+  --wheel-dir "$built" "$root/sdk/python" "$root/sdk/python/ganglion-node" \
+  "$root/sdk/python/ganglion-bittensor"
 
 [ -d "$out" ] || { mkdir -p "$out" && echo '*' >"$out/.gitignore"; }
 # Wheels of earlier builds would make `pip install OUT/*.whl` ambiguous.
-rm -f "$out"/ganglion_sdk-*.whl "$out"/ganglion_node-*.whl
+rm -f "$out"/ganglion_sdk-*.whl "$out"/ganglion_node-*.whl "$out"/bittensor/ganglion_bittensor-*.whl
+mkdir -p "$out/bittensor"
 for wheel in "$built"/*.whl; do
-  mv "$wheel" "$out/"
-  echo "$out/${wheel##*/}"
+  # In a directory of its own, so that `pip install OUT/*.whl` does not need Bittensor's SDK.
+  case ${wheel##*/} in ganglion_bittensor-*) to=$out/bittensor ;; *) to=$out ;; esac
+  mv "$wheel" "$to/"
+  echo "$to/${wheel##*/}"
 done
