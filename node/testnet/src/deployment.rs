@@ -184,7 +184,8 @@ pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
 /// Commands are written as the file has them: paths of this machine mean nothing on another, so the
 /// node is started in a copy of the file's directory.
 fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
-    for node in &spec.nodes {
+    // A neuron is not a worker, and a bundle leaves it out.
+    for node in spec.nodes.iter().filter(|node| spec.neuron(node).is_none()) {
         let (variable, command) = match &node.model {
             Some(command @ Model::Command(_)) => ("COMMAND", command),
             Some(url @ Model::Url { .. }) => ("URL", url),

@@ -316,6 +316,13 @@ impl Fleet {
                 "Pass a command, for example --command 'python3 miner.py'.",
             ));
         }
+        let rules = manifest::parse("the testnet's manifest", &self.manifest);
+        if rules.is_ok_and(|rules| rules.hyperparameters.extensions.external_weights) {
+            return Err(refused(
+                "a subnet with external weights has no workers",
+                "Add a [[node]] with a neuron to the testnet file, and start the testnet again.",
+            ));
+        }
         self.free_name(name.clone())?;
         let model = Model::Command(command);
         // Loading may take minutes, so the lock is taken afterwards.

@@ -7,7 +7,8 @@
 //! ├── control.sock     where it takes orders
 //! ├── subnet.toml      the manifest
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
-//! └── nodes/NAME/      node.toml, subnet.toml, log, and the node's own data
+//! ├── wallets/NAME/    a neuron's Bittensor wallet
+//! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; neuron.log, neuron/
 //! ```
 
 use std::io;
@@ -76,6 +77,18 @@ impl Layout {
         self.node(name).join("log")
     }
 
+    /// The log of a node's neuron.
+    #[must_use]
+    pub fn neuron_log(&self, name: &str) -> PathBuf {
+        self.node(name).join("neuron.log")
+    }
+
+    /// Where the Bittensor wallets of neurons are.
+    #[must_use]
+    pub fn wallets(&self) -> PathBuf {
+        self.0.join("wallets")
+    }
+
     /// Where the logs of services are.
     #[must_use]
     pub fn logs(&self) -> PathBuf {
@@ -110,7 +123,7 @@ impl Layout {
     /// # Errors
     /// When something cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys", "logs"] {
+        for name in ["nodes", "keys", "logs", "wallets"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {

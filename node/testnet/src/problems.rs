@@ -18,6 +18,9 @@ const REPORTED_BY_VALIDATOR: &str = "reported_by_validator";
 /// The cause of a zero score for answers that did arrive.
 const SCORED_ZERO: &str = "scored_zero";
 
+/// Marks a node whose neuron has exited. It has no epochs, so only the table shows it.
+pub(crate) const NEURON_EXITED: &str = "neuron_exited";
+
 /// One cause of lost score at one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProblem {
@@ -92,6 +95,18 @@ fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
         let name = node.record.name.clone();
         node.problems.push(NodeProblem { node: name, cause, message, epochs: [epoch].into() });
     }
+}
+
+/// Records how a node's neuron exited, or with `None` that it runs again.
+pub(crate) fn set_neuron_exit(seen: &mut Observation, name: &str, message: Option<&str>) {
+    let Some(node) = seen.node_mut(name) else { return };
+    node.problems.retain(|problem| problem.cause != NEURON_EXITED);
+    node.problems.extend(message.map(|message| NodeProblem {
+        node: name.into(),
+        cause: NEURON_EXITED.into(),
+        message: message.into(),
+        epochs: BTreeSet::new(),
+    }));
 }
 
 /// The problems of all nodes up to an epoch. What validators say about a miner is left out for epochs

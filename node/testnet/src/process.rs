@@ -125,9 +125,28 @@ pub fn tail(path: &Path, lines: usize) -> Vec<String> {
     all.into_iter().skip(from).map(str::to_owned).collect()
 }
 
+/// A line without the sequences that select colours, which Bittensor's SDK also writes to files.
+#[must_use]
+pub fn uncoloured(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        match part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
+            Some(rest) => text.push_str(rest),
+            None => text.extend(["\x1b[", part]),
+        }
+    }
+    text
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_colours_are_removed() {
+        assert_eq!(uncoloured("a \x1b[1;34mINFO\x1b[m \x1b[2Jm"), "a INFO \x1b[2Jm");
+    }
 
     #[test]
     fn the_tail_is_the_last_lines() {

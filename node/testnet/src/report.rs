@@ -234,7 +234,14 @@ impl Report {
     pub fn text(&self) -> String {
         let mut text = String::new();
         let measured = self.metagraph.iter().any(|row| row.accuracy.is_some());
-        let quality = if measured { "accuracy" } else { "score" };
+        let is_scored = self.metagraph.iter().any(|row| row.score.is_some());
+        let quality = if measured {
+            "accuracy"
+        } else if is_scored {
+            "score"
+        } else {
+            ""
+        };
         let rows = self.metagraph.iter().filter(|row| row.name.is_some());
         text.push_str(&table::plain(
             &["uid", "name", "model", quality, "incentive", "dividends", "paid, units"],

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow};
+use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 
 use super::observe::{Life, NodeView, Observation};
 use super::spec::Role;
@@ -52,7 +52,11 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     ];
     let mut table = comfy_table::Table::new();
     table.load_style(comfy_table::presets::NOTHING);
-    table.set_header(header);
+    table.set_header(header.map(|name| match name {
+        "model" if has_no_workers(seen) => "neuron",
+        "stake/score" if has_no_workers(seen) => "stake",
+        name => name,
+    }));
     for column in [0, 4, 5, 6, 7, 8, 9] {
         if let Some(column) = table.column_mut(column) {
             column.set_cell_alignment(comfy_table::CellAlignment::Right);
@@ -125,6 +129,17 @@ pub fn plain(header: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String
     text
 }
 
+fn validator_statuses(seen: &Observation) -> impl Iterator<Item = &Status> {
+    let validators = seen.nodes.iter().filter(|node| node.record.role == Role::Validator);
+    validators.filter_map(|node| node.status.as_ref())
+}
+
+/// Whether the validators run without a scorer, as they do with external weights.
+fn has_no_workers(seen: &Observation) -> bool {
+    let mut statuses = validator_statuses(seen).peekable();
+    statuses.peek().is_some() && statuses.all(|status| status.worker == "none")
+}
+
 fn head(seen: &Observation, now_ms: u64) -> String {
     let subnet = seen.subnet.get(..8).unwrap_or(&seen.subnet);
     if let Some(ahead) = seen.genesis_ms.checked_sub(now_ms) {
@@ -132,9 +147,7 @@ fn head(seen: &Observation, now_ms: u64) -> String {
         return format!("subnet {subnet}  genesis in {seconds} s  {ready}\n");
     }
     // The validator that is furthest speaks for all.
-    let validators = seen.nodes.iter().filter(|node| node.record.role == Role::Validator);
-    let statuses = validators.filter_map(|node| node.status.as_ref());
-    let Some(status) = statuses.max_by_key(|status| status.closing) else {
+    let Some(status) = validator_statuses(seen).max_by_key(|status| status.closing) else {
         return format!("subnet {subnet}  no validator responds\n");
     };
     let deadline = match status.deadline_in_ms {
@@ -157,6 +170,9 @@ fn head(seen: &Observation, now_ms: u64) -> String {
 fn ready(seen: &Observation) -> String {
     let all = seen.nodes.len();
     let up = seen.nodes.iter().filter(|node| node.status.is_some()).count();
+    if has_no_workers(seen) || validator_statuses(seen).next().is_none() {
+        return format!("{up}/{all} nodes respond");
+    }
     let has_worker = |node: &&NodeView| node.record.has_worker();
     let workers = seen.nodes.iter().filter(has_worker);
     let is_ready = |node: &&NodeView| node.worker_is("ready");
@@ -174,9 +190,11 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         Role::Bootnode | Role::Observer => String::new(),
     };
     let total = seen.paid(&record.hotkey, u64::MAX);
+    let has_exited = node.problems.iter().any(|one| one.cause == problems::NEURON_EXITED);
     let state = match (&node.life, &node.status) {
         (Life::Running, None) => "starting".to_owned(),
         (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
+        (Life::Running, _) if has_exited => "neuron ENDED".into(),
         (Life::Running, Some(status)) if status.worker == "failing" => "worker failing".into(),
         (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
         (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
@@ -320,7 +338,7 @@ fn list(names: &[String]) -> String {
 
 #[cfg(test)]
 pub(super) mod tests {
-    use ganglion_api::types::{Amount, EpochSummary, Metagraph, Status};
+    use ganglion_api::types::{Amount, EpochSummary, Metagraph};
 
     use super::*;
     use crate::setup::NodeRecord;
@@ -502,6 +520,18 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
             first,
             "subnet 01234567  genesis in 4 s  3/3 nodes respond, 2/2 workers are ready"
         );
+    }
+
+    #[test]
+    fn without_workers_it_shows_neurons_and_which_of_them_exited() {
+        let mut seen = observation();
+        seen.genesis_ms = 5_000;
+        seen.nodes[0].status.as_mut().unwrap().worker = "none".into();
+        problems::set_neuron_exit(&mut seen, "m1", Some("exit code 1"));
+        let text = render(&seen, 1, 120);
+        assert!(text.contains("3/3 nodes respond\n uid  name      role       neuron"), "{text}");
+        assert!(text.contains("50.000  neuron ENDED\n"), "{text}");
+        assert_eq!(problems::up_to(&seen, 1), []);
     }
 
     #[test]

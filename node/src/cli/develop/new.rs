@@ -43,6 +43,24 @@ const COMPETITION_SUMMARY: &str = "  \
     testnet.toml  the nodes and rules of a local competition\n  \
     README.md     from here to a deployment on several hosts\n";
 
+/// A subnet that is written against Bittensor's SDK.
+const BITTENSOR: [(&str, &str); 6] = [
+    ("protocol.py", include_str!("../../../template/neurons/protocol.py")),
+    ("validator.py", include_str!("../../../template/neurons/validator.py")),
+    ("miner.py", include_str!("../../../template/neurons/miner.py")),
+    ("testnet.toml", include_str!("../../../template/neurons/testnet.toml")),
+    ("requirements.txt", include_str!("../../../template/neurons/requirements.txt")),
+    ("README.md", include_str!("../../../template/neurons/README.md")),
+];
+
+const BITTENSOR_SUMMARY: &str = "  \
+    protocol.py       the Synapse that validators send to miners\n  \
+    validator.py      asks the miners' axons and sets weights\n  \
+    miner.py          serves an axon: put your model here\n  \
+    testnet.toml      the neurons of a local subnet\n  \
+    requirements.txt  Bittensor's SDK, all that the scripts import\n  \
+    README.md         how to run, inspect and test it\n";
+
 /// Names have at most 64 characters, and the scorer's ends in `-scorer`.
 const NAME_CHARS_MAX: usize = 57;
 
@@ -54,9 +72,13 @@ type is named after the directory. The workers need Python 3.10 and the package 
 With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
 bubblewrap.
 
+With --bittensor, the miner and the validator use only Bittensor's SDK: an axon, a dendrite and
+set_weights. The testnet needs the package ganglion-bittensor to run them without a chain.
+
 Examples:
   ganglion new demo
   ganglion new --competition demo
+  ganglion new --bittensor demo
   ganglion testnet up demo/testnet.toml")]
 pub(crate) struct NewArgs {
     /// Directory of the project; created if it is missing
@@ -65,12 +87,17 @@ pub(crate) struct NewArgs {
     /// Create a competition: miners submit a program or model, and the best one is paid
     #[arg(long)]
     competition: bool,
+    /// Create a Bittensor subnet, whose neurons run on a testnet without a chain
+    #[arg(long, conflicts_with = "competition")]
+    bittensor: bool,
 }
 
 pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let dir = &args.dir;
     let (template, summary) = if args.competition {
         (COMPETITION.as_slice(), COMPETITION_SUMMARY)
+    } else if args.bittensor {
+        (BITTENSOR.as_slice(), BITTENSOR_SUMMARY)
     } else {
         (TEMPLATE.as_slice(), SUMMARY)
     };
@@ -100,6 +127,10 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     }
     let word = |name: &str| files::shell_word(&dir.join(name).display().to_string());
     let mut next = format!("  ganglion testnet up {}\n", word("testnet.toml"));
+    let package = if args.bittensor { "ganglion-bittensor" } else { "ganglion-sdk" };
+    if args.bittensor {
+        next.insert_str(0, &format!("  pip install -r {}\n", word("requirements.txt")));
+    }
     if args.competition {
         next.push_str("Then enter the competition from another terminal:\n  ganglion submit ");
         next.push_str(&word("better.py"));
@@ -107,7 +138,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     }
     output::print(&format!(
         "Created the subnet project {task} in {shown}:\n{summary}\n\
-         Next, with the Python package ganglion-sdk installed:\n{next}"
+         Next, with the Python package {package} installed:\n{next}"
     ))
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod competition;
 mod error;
 mod load;
 pub(crate) mod marking;
+mod neuron;
 mod node;
 mod service;
 mod settings;
@@ -23,6 +24,7 @@ pub use node::NodeSpec;
 pub use service::ServiceSpec;
 use toml_edit::Value;
 
+use self::neuron::Weights;
 use self::timing::Timing;
 use super::assertions::{self, Assertion};
 use super::behaviour::Behaviour;
@@ -89,7 +91,7 @@ impl Role {
 pub enum Model {
     /// A worker that comes with the node.
     Builtin(String),
-    /// A program and its arguments.
+    /// A program and its arguments. With external weights, a neuron's script and its arguments.
     Command(Vec<String>),
     /// A server: a miner's model, or a validator's reference.
     Url {
@@ -255,11 +257,13 @@ impl Spec {
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
         general.finish(&mut notes);
         let services = service::read_all(&mut notes, &mut root);
-        let (mut overrides, task) = read_manifest(&mut notes, &mut root);
+        let weights = Weights::of(&document);
+        let (mut overrides, task) = read_manifest(&mut notes, &mut root, weights);
         let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
         let contest = competition::read_tables(&mut notes, &mut root, &mut overrides);
-        let tables = (marking_line.is_some(), contest.is_some());
+        let tables = (marking_line.is_some(), contest.is_some(), weights);
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
+        neuron::settle_tables(&mut notes, &document, &mut overrides);
         entrants.locate(Path::new(file));
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
@@ -288,8 +292,8 @@ impl Spec {
         }
         let validators = flags.validators.or(validators).unwrap_or(4);
         let miners = flags.miners.or(miners).unwrap_or(5);
-        // The miners of a competition run no model.
-        let pack = models::pack(&task.task_type).filter(|_| contest.is_none());
+        let has_models = contest.is_none() && !weights.is_external();
+        let pack = models::pack(&task.task_type).filter(|_| has_models);
         node::fill(&mut nodes, validators, miners, flags.learner, pack);
         assertions::check(&mut notes, &assertions, &nodes);
         if !notes.is_clean() {
@@ -382,6 +386,9 @@ impl Spec {
     /// # Errors
     /// The first node that does not.
     pub fn check_workers(&self) -> Result<(), SpecError> {
+        if self.has_external_weights() {
+            return Ok(());
+        }
         let task = &self.task.task_type;
         let has_scorer = self.pack().is_some_and(|pack| !pack.needs_reference());
         let lacks_worker = |node: &&NodeSpec| match (&node.model, node.role) {
@@ -410,7 +417,11 @@ pub(super) fn startup_setting(ms: Option<u64>) -> Option<(&'static str, String)>
 }
 
 /// Reads `[manifest]`: its single values, and the defaults of its task with its parameters.
-fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, TaskSpec) {
+fn read_manifest(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    weights: Weights,
+) -> (Vec<Override>, TaskSpec) {
     let mut overrides = Vec::new();
     let mut given: Option<TaskParams> = None;
     let mut parent = root.table(notes, "manifest");
@@ -429,10 +440,8 @@ fn read_manifest(notes: &mut Notes, root: &mut Section<'_>) -> (Vec<Override>, T
     parent.finish(notes);
     let named =
         |key| overrides.iter().find(|one| (one.table, one.key) == ("task", key))?.value.as_str();
-    let mut task = models::default_task_with(
-        named("type").unwrap_or_else(|| models::DEFAULT_PACK.task()),
-        named("scorer"),
-    );
+    let default = if weights.is_external() { neuron::TASK } else { models::DEFAULT_PACK.task() };
+    let mut task = models::default_task_with(named("type").unwrap_or(default), named("scorer"));
     if let Some(given) = given {
         if let Some(rule) = given.violation() {
             let hint = "Keep large data in the workers, and name it here.".into();

@@ -9,6 +9,7 @@ use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
 use super::competition::{Entrants, Part};
+use super::neuron::{self, Weights};
 use super::service::{ServiceSpec, take_command, take_url};
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
@@ -82,6 +83,7 @@ struct Draft {
     stake: Option<Rao>,
     worker: Option<String>,
     command: Option<Vec<String>>,
+    neuron: Option<Vec<String>>,
     url: Option<String>,
     cheap_url: Option<String>,
     behaviour: Behaviour,
@@ -103,6 +105,7 @@ impl Draft {
             stake: table.read(notes, &STAKE, take::amount),
             worker: table.read(notes, &WORKER, take_worker),
             command: table.read(notes, &COMMAND, take_command),
+            neuron: neuron::read(notes, table),
             url: table.read(notes, &URL, |found| take_url(found, services)),
             cheap_url: table.read(notes, &CHEAP_URL, |found| take_url(found, services)),
             behaviour: table.read(notes, &BEHAVIOUR, behaviour).unwrap_or_default(),
@@ -121,14 +124,14 @@ pub(super) fn read_all(
     notes: &mut Notes,
     root: &mut Section<'_>,
     services: &[ServiceSpec],
-    (has_marking, is_competition): (bool, bool),
+    (has_marking, is_competition, weights): (bool, bool, Weights),
 ) -> (Vec<NodeSpec>, Entrants) {
     let mut entrants = Entrants::default();
     let tables = root.tables(notes, "node").into_iter().enumerate();
     let mut groups = Vec::new();
     for (index, (_, mut table)) in tables {
         let part = Part::read(notes, &mut table);
-        let group = read(notes, table, index, services, is_competition);
+        let group = read(notes, table, index, services, (is_competition, weights));
         if let Some(node) = group.first() {
             part.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
@@ -147,7 +150,7 @@ fn read(
     mut table: Section<'_>,
     index: usize,
     services: &[ServiceSpec],
-    is_competition: bool,
+    (is_competition, weights): (bool, Weights),
 ) -> Vec<NodeSpec> {
     let at = |key: &str| format!("node[{index}].{key}");
     let draft = Draft::read(notes, &mut table, services);
@@ -155,17 +158,30 @@ fn read(
     let Some((name, role)) = draft.name.clone().zip(draft.role) else { return Vec::new() };
     let behaviour = settle_behaviour(notes, &at, role, &draft);
     check_role(notes, &at, role, &draft);
-    check_urls(notes, &at, role, &draft);
+    if weights.is_external() {
+        let workers = [
+            ("worker", draft.worker.is_some()),
+            ("command", draft.command.is_some()),
+            ("url", draft.url.is_some()),
+            ("cheap_url", draft.cheap_url.is_some()),
+        ];
+        let workers = workers.into_iter().filter_map(|(key, is_given)| is_given.then_some(key));
+        neuron::check_node(notes, &at, (role, behaviour), draft.neuron.is_some(), workers);
+    } else {
+        check_urls(notes, &at, role, &draft);
+    }
     let url = draft.url.map(|url| Model::Url { url, cheap_url: draft.cheap_url });
-    let model = draft.command.map(Model::Command).or(draft.worker.map(Model::Builtin)).or(url);
-    if !is_competition {
+    let command = draft.neuron.or(draft.command).map(Model::Command);
+    let model = command.or(draft.worker.map(Model::Builtin)).or(url);
+    if !is_competition && !weights.is_external() {
         check_model(notes, &at, (role, behaviour), model.is_some());
-    } else if role == Role::Miner && model.is_some() {
+    } else if !weights.is_external() && role == Role::Miner && model.is_some() {
         let hint = "Replace its worker, command or url by `submission = \"PATH\"`.".to_owned();
         let rule = "a miner of a competition runs no model".to_owned();
         notes.broken(at("").trim_end_matches('.'), rule, hint);
     }
-    let given = Rao::new(100 * Rao::PER_UNIT);
+    let given =
+        if weights == Weights::Neurons { neuron::STAKE } else { Rao::new(100 * Rao::PER_UNIT) };
     let stake = if role == Role::Validator { draft.stake.unwrap_or(given) } else { Rao::ZERO };
     let one = NodeSpec { name, role, stake, model, behaviour };
     let Some(count) = draft.count else { return vec![one] };

@@ -8,6 +8,7 @@ use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
+use super::neurons::NeuronFault;
 use crate::layout::Layout;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
@@ -114,7 +115,9 @@ impl Diagnose for UpError {
             Self::Silent { .. } => Code::TESTNET_NODE_SILENT,
             Self::System { source, .. } => {
                 let fault = source.get_ref().and_then(|inner| inner.downcast_ref::<MachineFault>());
-                fault.map_or(Code::TESTNET_SYSTEM, MachineFault::code)
+                let neuron = source.get_ref().and_then(|inner| inner.downcast_ref::<NeuronFault>());
+                let code = fault.map(MachineFault::code).or(neuron.map(|fault| fault.code));
+                code.unwrap_or(Code::TESTNET_SYSTEM)
             }
         }
     }
@@ -123,6 +126,7 @@ impl Diagnose for UpError {
         match self {
             Self::Setup(error) => error.fault(),
             Self::Spec(error) => error.fault(),
+            Self::System { .. } if self.code() == Code::TESTNET_SCRIPT => Fault::Input,
             Self::Running { .. } | Self::System { .. } => Fault::Environment,
             Self::Foreign { .. }
             | Self::Model { .. }

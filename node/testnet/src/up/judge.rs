@@ -7,6 +7,7 @@ use ganglion_base::units;
 use ganglion_worker as worker;
 use tokio::time::Instant;
 
+use super::neurons::Neurons;
 use super::{End, Run, UpError};
 use crate::measure::Outcome;
 use crate::observe::{Life, NodeView, Observation};
@@ -73,6 +74,26 @@ impl Run {
         }
     }
 
+    /// Makes the run longer by every epoch before the first external weights.
+    pub(super) fn wait_for_weights(&mut self, screen: &mut Screen) {
+        let first = self.first_weights.as_mut().filter(|first| !first.has_come());
+        let (Some(first), Some(wanted)) = (first, &mut self.epochs) else { return };
+        *wanted += first.advance(&self.fleet.seen());
+        self.first_done = None;
+        if first.has_come() {
+            screen.note(&format!(
+                "the first weights are certified: the run ends with epoch {wanted}"
+            ));
+        }
+    }
+
+    /// Why the first external weights are not waited for any longer.
+    fn gives_up_on_weights(&self, seen: &Observation) -> Option<String> {
+        let first = self.first_weights.as_ref().filter(|first| !first.has_come())?;
+        let exit = self.neurons.iter().flat_map(Neurons::failures).next();
+        exit.or_else(|| first.overdue(seen, &self.fleet.layout, units::now_ms()))
+    }
+
     /// Whether it is over.
     pub(super) fn end(&mut self) -> Option<End> {
         let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
@@ -88,6 +109,9 @@ impl Run {
         let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
         if everywhere && known && self.loading.is_over() {
             return Some(End::Epochs);
+        }
+        if let Some(sentence) = self.gives_up_on_weights(&seen) {
+            return Some(End::Late(sentence));
         }
         let epoch = Duration::from_millis(seen.epoch_ms);
         if seen.newest() >= wanted {
@@ -125,6 +149,15 @@ impl Run {
     ) -> Result<Option<Report>, UpError> {
         self.measure_learners(&mut seen, screen).await;
         let Some(wanted) = self.epochs else { return Ok(None) };
+        let (wanted, assertions) = match &self.first_weights {
+            None => (wanted, self.assertions.clone()),
+            Some(first) if first.has_come() => (wanted, first.shift(&self.assertions, wanted)),
+            // The run never began to count, so only the epochs that all nodes have are judged.
+            Some(_) => {
+                let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
+                (running.map(NodeView::certified).min().unwrap_or(0), Vec::new())
+            }
+        };
         let evidence = Evidence::of(&seen, wanted, self.batch_size, self.fleet.digits);
         let mut failures = evidence.failures();
         match end {
@@ -139,11 +172,16 @@ impl Run {
             ),
             End::Alone => failures.insert(0, "all nodes exited before the run ended".into()),
         }
-        if !self.fleet.digits && *end == End::Epochs {
+        for exit in self.neurons.iter().flat_map(Neurons::failures) {
+            if !failures.contains(&exit) {
+                failures.push(exit);
+            }
+        }
+        if !self.fleet.digits && self.first_weights.is_none() && *end == End::Epochs {
             failures.extend(problems::nobody_scored(&seen, wanted));
         }
         failures.extend(self.contest.iter().flat_map(|contest| contest.failures(&seen)));
-        let outcomes = measure::judge(&seen, &self.assertions, wanted);
+        let outcomes = measure::judge(&seen, &assertions, wanted);
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
         let load = self.loading.report();
         failures.extend(load.as_ref().err().map(|why| format!("the load did not complete: {why}")));

@@ -3,9 +3,11 @@
 
 mod contest;
 mod error;
+mod external;
 mod judge;
 mod loading;
 mod narrate;
+mod neurons;
 mod preflight;
 mod prepare;
 mod start;
@@ -24,9 +26,11 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use self::contest::Contest;
 pub use self::error::UpError;
 use self::error::running;
+use self::external::FirstWeights;
 use self::judge::WarmUp;
 use self::loading::Loading;
 use self::narrate::Narrator;
+use self::neurons::{Launch, Neurons};
 use self::start::Start;
 use super::assertions::Assertion;
 use super::control::{self, Orderer};
@@ -103,6 +107,11 @@ pub async fn up_with_entrants(
 ) -> Result<Option<Report>, UpError> {
     options.spec.check_workers()?;
     let base = setup::base_manifest(&options.spec)?;
+    let ganglion = std::env::current_exe().map_err(|source| UpError::System {
+        what: "find the ganglion executable".into(),
+        source,
+    })?;
+    let launch = Launch::find(&options.spec, &ganglion)?;
     let layout = &options.layout;
     let foreign = || -> Result<(), UpError> {
         match layout.is_foreign()? {
@@ -117,10 +126,6 @@ pub async fn up_with_entrants(
     let Some(lock) = Lock::take(layout)? else { return Err(running(layout)?) };
     foreign()?;
     let mut screen = Screen::new(options.show);
-    let ganglion = std::env::current_exe().map_err(|source| UpError::System {
-        what: "find the ganglion executable".into(),
-        source,
-    })?;
     if State::read(layout)?.is_some() {
         screen.note(&format!(
             "replacing the stopped testnet in {}; use another --dir to keep an earlier testnet",
@@ -137,7 +142,7 @@ pub async fn up_with_entrants(
     let mut stop = std::pin::pin!(stop);
     let has_end = options.epochs.is_some();
     let mut run = tokio::select! {
-        run = Box::pin(Run::prepare(options, entrants, ganglion, base, &mut screen)) => run?,
+        run = Box::pin(Run::prepare(options, (entrants, launch), ganglion, base, &mut screen)) => run?,
         how = &mut stop => {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
@@ -148,6 +153,9 @@ pub async fn up_with_entrants(
     })?;
     let ended = run.live(&listener, stop, &mut screen).await;
     screen.leave();
+    if let Some(neurons) = &mut run.neurons {
+        neurons.stop(&run.fleet, &mut screen);
+    }
     let seen = run.fleet.seen().clone();
     let killed = run.fleet.stop_all().await;
     for name in killed {
@@ -175,6 +183,9 @@ struct Run {
     narrator: Narrator,
     /// `None` if the run is never extended for workers that load.
     warm_up: Option<WarmUp>,
+    /// With external weights.
+    first_weights: Option<FirstWeights>,
+    neurons: Option<Neurons>,
     /// When the first node had all epochs asked for.
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,
@@ -213,7 +224,11 @@ impl Run {
                     if let Some(contest) = &mut self.contest {
                         contest.advance(&fleet, screen);
                     }
+                    if let Some(neurons) = &mut self.neurons {
+                        neurons.advance(&fleet, screen)?;
+                    }
                     self.wait_for_workers(screen);
+                    self.wait_for_weights(screen);
                     if let Some(end) = self.end() {
                         return Ok(end);
                     }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use ganglion_base::units;
 
 use super::contest::{self, Contest};
+use super::external;
 use crate::observe::{Life, NodeView, Observation};
 use crate::screen::Screen;
 use crate::setup::explorer_url;
@@ -13,6 +14,7 @@ use crate::{problems, screen, table};
 /// Remembers what was printed already.
 #[derive(Debug, Default)]
 pub(super) struct Narrator {
+    has_external_weights: bool,
     /// The last epoch that has its sentence.
     epoch: u64,
     genesis_noted: bool,
@@ -21,6 +23,10 @@ pub(super) struct Narrator {
 }
 
 impl Narrator {
+    pub(super) fn new(has_external_weights: bool) -> Self {
+        Self { has_external_weights, ..Self::default() }
+    }
+
     pub(super) fn tell(
         &mut self,
         seen: &Observation,
@@ -31,13 +37,19 @@ impl Narrator {
         for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
             screen.sentence(&match contest {
                 Some(_) => table::sentence_with(seen, detail, &contest::earned(seen, detail)),
+                None if self.has_external_weights => {
+                    table::sentence_with(seen, detail, &external::earned(seen, detail))
+                }
                 None => table::sentence(seen, detail),
             });
             self.epoch = *epoch;
         }
         if !self.genesis_noted && now >= seen.genesis_ms {
             self.genesis_noted = true;
-            note_genesis(seen, screen);
+            screen.note("genesis: the first window is open");
+            if !self.has_external_weights {
+                note_unready(seen, screen);
+            }
         }
         for node in seen.nodes.iter().filter(|node| node.worker_is("failing")) {
             let name = &node.record.name;
@@ -67,8 +79,7 @@ impl Narrator {
     }
 }
 
-fn note_genesis(seen: &Observation, screen: &mut Screen) {
-    screen.note("genesis: the first window is open");
+fn note_unready(seen: &Observation, screen: &mut Screen) {
     let is_unready = |node: &&NodeView| {
         node.record.has_worker() && node.life == Life::Running && !node.worker_is("ready")
     };

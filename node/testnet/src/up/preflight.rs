@@ -19,7 +19,7 @@ use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial;
 use crate::trial::{Launcher, Trial};
 
-/// Least time from the start of the nodes to genesis.
+/// Least time from the start of the nodes to genesis, if they have workers.
 const GENESIS_LEAST: Duration = Duration::from_secs(15);
 /// With `--genesis-in` the start-up time is not needed, and only quick failures are waited for.
 const QUICK: Duration = Duration::from_secs(5);
@@ -35,6 +35,8 @@ pub(super) struct Preflight {
     slowest: Duration,
     /// Processor time that the workers of all nodes need to start.
     work: Duration,
+    /// Whether the subnet has no workers at all.
+    is_idle: bool,
 }
 
 impl Preflight {
@@ -45,6 +47,9 @@ impl Preflight {
         quick: bool,
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
+        if spec.has_external_weights() {
+            return Ok(Self { is_idle: true, ..Self::default() });
+        }
         let mut found = Self::default();
         found.measure_miners(launcher, spec, screen).await?;
         let is_untried = |node: &&NodeSpec| {
@@ -115,7 +120,8 @@ impl Preflight {
         let cores = count(std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
         let nodes = Duration::from_secs(1).saturating_mul(count(nodes)) / cores;
         let workers = (self.work.saturating_mul(2) / cores).max(self.slowest + self.slowest / 8);
-        (Duration::from_secs(5) + nodes + workers).max(GENESIS_LEAST)
+        let least = if self.is_idle { Duration::ZERO } else { GENESIS_LEAST };
+        (Duration::from_secs(5) + nodes + workers).max(least)
     }
 }
 

@@ -9,9 +9,11 @@ use ganglion_config::manifest;
 use tokio::task::JoinSet;
 
 use super::contest::Contest;
+use super::external::{self, FirstWeights};
 use super::judge::WarmUp;
 use super::loading::Loading;
 use super::narrate::Narrator;
+use super::neurons::{Launch, Neurons};
 use super::preflight::{self, Preflight};
 use super::{Options, Run, UpError};
 use crate::fleet::Fleet;
@@ -30,7 +32,7 @@ impl Run {
     /// Everything up to the first process.
     pub(super) async fn prepare(
         options: Options,
-        entrants: Entrants,
+        (entrants, launch): (Entrants, Option<Launch>),
         ganglion: PathBuf,
         mut base: ganglion_types::Manifest,
         screen: &mut Screen,
@@ -38,7 +40,8 @@ impl Run {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
         let services = Services::start(&mut spec, &layout, screen).await?;
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
-        let has_pack = launcher.pack().is_some() && !spec.is_competition();
+        let is_external = spec.has_external_weights();
+        let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
         let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
         let dir = layout.dir().display().to_string();
@@ -55,6 +58,8 @@ impl Run {
         }
         let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
+        let neurons = launch.map(|launch| Neurons::prepare(launch, &spec, &layout, &mut ports));
+        let neurons = neurons.transpose()?;
         base.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
         let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
@@ -65,19 +70,10 @@ impl Run {
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Free for the nodes only now: until here nobody else could take them.
         drop(ports);
-        let nodes = made.into_iter().map(|one| {
-            let model = one.record.model.as_ref().filter(|_| one.record.role == Role::Miner);
-            let accuracy = model.and_then(|model| preflight.accuracy.get(model).copied());
-            NodeView { accuracy, ..NodeView::new(one.record) }
-        });
-        let seen = Observation {
-            subnet: base.subnet_id().to_hex(),
-            genesis_ms: base.genesis_time,
-            epoch_ms: base.epoch_ms,
-            budget_rao: base.hyperparameters.emission.get(),
-            nodes: nodes.collect(),
-            ..Observation::default()
-        };
+        let seen = observation(&base, made, &preflight);
+        if is_external {
+            external::how_to_post(&seen, &layout).inspect(|note| screen.note(note));
+        }
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.save();
@@ -88,8 +84,11 @@ impl Run {
             replies: JoinSet::new(),
             asked: BTreeMap::new(),
             orders: JoinSet::new(),
-            narrator: Narrator::default(),
+            narrator: Narrator::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
+            first_weights: is_external
+                .then(|| FirstWeights::new(spec.worker_startup_ms, base.epoch_ms)),
+            neurons,
             first_done: None,
             loading: Loading::new(spec.load_of(epochs)),
             contest: base
@@ -105,11 +104,36 @@ impl Run {
     }
 }
 
+fn observation(
+    base: &ganglion_types::Manifest,
+    made: Vec<Made>,
+    preflight: &Preflight,
+) -> Observation {
+    let nodes = made.into_iter().map(|one| {
+        let model = one.record.model.as_ref().filter(|_| one.record.role == Role::Miner);
+        let accuracy = model.and_then(|model| preflight.accuracy.get(model).copied());
+        NodeView { accuracy, ..NodeView::new(one.record) }
+    });
+    Observation {
+        subnet: base.subnet_id().to_hex(),
+        genesis_ms: base.genesis_time,
+        epoch_ms: base.epoch_ms,
+        budget_rao: base.hyperparameters.emission.get(),
+        nodes: nodes.collect(),
+        ..Observation::default()
+    }
+}
+
 fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
     let times =
         manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
     let [epoch, answer, scoring] =
         [manifest.epoch_ms, times.answer_ms, times.scoring_ms].map(units::show_seconds);
+    if manifest.hyperparameters.extensions.external_weights {
+        return format!(
+            "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, validators publish the weights that were last posted to them"
+        );
+    }
     if let Some(rules) = manifest.hyperparameters.extensions.competition {
         let each = units::show_seconds(rules.time_limit_ms);
         return format!(
@@ -152,7 +176,8 @@ fn write(
     let has_probes = spec.pack().is_some_and(ganglion_packs::Pack::has_probes);
     let audit = has_probes.then(|| Audit::new(made.iter().map(|one| &one.record))).transpose()?;
     for one in made {
-        let model = one.record.model.as_ref().map(|model| spec.resolve(model));
+        let worker = one.record.model.as_ref().filter(|_| !spec.has_external_weights());
+        let model = worker.map(|model| spec.resolve(model));
         let record = NodeRecord { model, ..one.record.clone() };
         let mut settings = spec.node_settings();
         if entrants.hosts.contains(&record.name) {

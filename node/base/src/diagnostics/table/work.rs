@@ -18,6 +18,9 @@ area! { WORKERS "Workers and tasks"
          everything else to standard error; see docs/spec/worker.md.";
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
+    WORKER_FEATURE "worker-feature" "The worker has a feature that the subnet's rules exclude."
+        "A worker with `weigh` needs a subnet without [marking] and [competition], and one with `live_data` a subnet \
+         without [marking]; see docs/spec/worker.md.";
     WORKER_SCORE "worker-score" "The worker scores the correct answer no higher than a missing one."
         "Score the correct answer above 0 and above a missing answer.";
     WORKER_SLOW "worker-slow" "A worker does not finish its part of a round in time."
@@ -101,6 +104,13 @@ area! { TESTNETS "Testnets"
         "Give its [[node]] a command: built-in workers serve only built-in tasks.";
     TESTNET_WORKER "testnet-worker" "A testnet worker failed to start."
         "Run its command in a terminal to see all of its output.";
+    TESTNET_LAUNCHER "testnet-launcher" "The launcher of Bittensor neurons is not installed."
+        "Activate the Python environment of your neurons, and run `pip install dist/bittensor/*.whl` for \
+         Ganglion's wheels, or `pip install ./sdk/python/ganglion-bittensor` in its repository.";
+    TESTNET_SCRIPT "testnet-script" "The script of a testnet's neuron does not exist."
+        "Give its path from the directory of the testnet file, or write `-m MODULE`.";
+    TESTNET_LINK "testnet-link" "The wallet of a testnet's neuron could not be linked."
+        "Check that validators with over 2/3 of the stake run, and read `ganglion testnet logs`.";
     TESTNET_NODE_ENDED "testnet-node-ended" "A node exited while the testnet was starting."
         "Read its full log: `ganglion testnet logs NAME --lines 1000`.";
     TESTNET_NODE_SILENT "testnet-node-silent" "A testnet node does not respond."

@@ -21,6 +21,9 @@ use crate::testnet::{process, spec};
 pub(crate) struct LogsArgs {
     /// Name of the node; all nodes if omitted
     name: Option<String>,
+    /// Show the output of the node's Bittensor neuron instead
+    #[arg(long)]
+    neuron: bool,
     /// Keep printing new lines until Ctrl-C; with --json, one object per line
     #[arg(short, long)]
     follow: bool,
@@ -43,7 +46,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
     let mut lines = Vec::new();
     for log in &logs {
         let tail = process::tail(&log.path, args.lines);
-        lines.extend(tail.into_iter().map(|line| (log.node.clone(), line)));
+        lines.extend(tail.into_iter().map(|line| (log.node.clone(), process::uncoloured(&line))));
     }
     if global.json && !args.follow {
         let lines: Vec<_> = lines.iter().map(|(node, line)| entry(node, line)).collect();
@@ -64,7 +67,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
         }
         for log in &mut logs {
             let text = more(&log.path, &mut log.read).await.unwrap_or_default();
-            lines.extend(text.lines().map(|line| (log.node.clone(), line.to_owned())));
+            lines.extend(text.lines().map(|line| (log.node.clone(), process::uncoloured(line))));
         }
     }
 }
@@ -82,8 +85,13 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
                 .with_hint(hint));
         }
     };
+    let has_neuron = |name: &&str| layout.wallets().join(name).is_dir();
+    if args.neuron && !names.iter().any(has_neuron) {
+        let sentence = format!("{} has no neuron", args.name.as_deref().unwrap_or("the testnet"));
+        return Err(Failure::input(Code::TESTNET_NODE, sentence).with_hint("Omit --neuron."));
+    }
     let log = |name: &str| {
-        let path = layout.log(name);
+        let path = if args.neuron { layout.neuron_log(name) } else { layout.log(name) };
         let read = std::fs::metadata(&path).map_or(0, |meta| meta.len());
         Log { node: name.to_owned(), path, read }
     };

@@ -46,6 +46,9 @@ With FILE: your own task and workers; `ganglion new` writes such a file. Each di
 started once before the nodes, to find errors and to time genesis. For a built-in task, this also
 measures accuracy on held-out tasks.
 
+A [[node]] with a neuron runs an unmodified Bittensor script; `ganglion new --bittensor` writes such
+a file. Epochs before its first weights do not count towards --epochs.
+
 With --epochs N it stops after N certified epochs. The exit code is 0 only if no epoch was missed,
 all nodes have the same cuts and results, each epoch paid its budget, the supply is conserved,
 miners' rewards match the quality of their answers, and every [[assert]] in FILE passes.
@@ -82,7 +85,7 @@ Examples:
   ganglion testnet load                          50 operations in each of the next 10 epochs
   ganglion testnet load --operations 50 --epochs 100 --seed 7 --json")]
     Load(LoadArgs),
-    /// Show the log of a node, or of all
+    /// Show the log of a node or its neuron, or of all
     Logs(logs::LogsArgs),
     /// Stop a running testnet from another terminal
     Down(DownArgs),
