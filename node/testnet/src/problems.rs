@@ -133,14 +133,18 @@ pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
     all
 }
 
-/// The failure of a run in which miners worked and none was ever scored above zero.
+/// The failure of a run in which miners worked and none was ever scored above zero or paid. A scorer
+/// that sets its own weights need not give scores.
 #[must_use]
 pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
     let works = |node: &&NodeView| {
         node.record.role == Role::Miner && node.record.has_worker() && node.starts > 0
     };
     let miners: Vec<&NodeView> = seen.nodes.iter().filter(works).collect();
-    let scored = |node: &&NodeView| seen.score(&node.record.hotkey).is_some_and(|mean| mean > 0.0);
+    let scored = |node: &&NodeView| {
+        let hotkey = &node.record.hotkey;
+        seen.score(hotkey).is_some_and(|mean| mean > 0.0) || seen.paid(hotkey, last) > 0
+    };
     if miners.is_empty() || miners.iter().any(scored) {
         return None;
     }
@@ -182,6 +186,7 @@ mod tests {
             sentences,
             ["m1, epochs 1 to 2: too [2Jslow", "m1, epoch 3: v1 reports: no commit"]
         );
+        let paid = std::mem::take(&mut seen.epochs);
         assert_eq!(nobody_scored(&seen, 3), None);
         seen.nodes[0].averages.clear();
         let failure = nobody_scored(&seen, 3).unwrap();
@@ -190,5 +195,7 @@ mod tests {
                 "no miner scored above zero in 3 epochs (m1, epochs 1 to 2: too [2Jslow)"
             )
         );
+        seen.epochs = paid;
+        assert_eq!(nobody_scored(&seen, 3), None);
     }
 }
