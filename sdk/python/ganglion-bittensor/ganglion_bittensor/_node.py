@@ -34,7 +34,7 @@ class Node:
         try:
             return self._patiently(lambda: self._client.get(path, **query))
         except ApiError as error:
-            raise NodeError(printable(error)) from None
+            raise NodeError(_sentences(error)) from None
 
     def find(self, path: str) -> Any:
         """Returns the response of a GET route, or None if the node has no such thing."""
@@ -43,7 +43,7 @@ class Node:
         except ApiError as error:
             if error.status == 404:
                 return None
-            raise NodeError(printable(error)) from None
+            raise NodeError(_sentences(error)) from None
 
     def post(self, path: str, body: object) -> Any:
         """Sends `body` with the token. The route must be idempotent."""
@@ -52,7 +52,7 @@ class Node:
         try:
             return self._patiently(lambda: self._client.post(path, body))
         except ApiError as error:
-            raise Rejected(printable(error)) from None
+            raise Rejected(_sentences(error)) from None
         except NodeError:
             raise
         except (OSError, ValueError) as error:
@@ -74,6 +74,10 @@ class Node:
                     hint = error.hint or "Start it with `ganglion run`, or select one with --api."
                     raise NodeError(f"{error.message}. {hint}") from None
             time.sleep(_RETRY_SECONDS)
+
+
+def _sentences(error: ApiError) -> str:
+    return f"{error.message}. {error.hint}" if error.hint else error.message
 
 
 def find_binary() -> str | None:

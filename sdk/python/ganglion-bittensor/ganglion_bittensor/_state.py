@@ -60,7 +60,7 @@ class Snapshot:
         if address in self.by_hotkey:
             other = self.by_hotkey[address]
             problem = f"is linked to the key {other.key} of uid {other.uid}, not to {key}"
-            hint = "select that key's node with --node, or the key with --hotkey"
+            hint = "select that key's node with --node; for records, --hotkey is enough"
         elif one is None:
             problem = f"is not linked, and the key {key} holds no uid"
             hint = f"run `ganglion register` unless the subnet follows a chain, then {link}"
