@@ -84,7 +84,11 @@ export function App() {
       <a class="skip button primary" href="#main" onClick={skip}>
         Skip to content
       </a>
-      <Header path={path} hasPayout={basics.data?.board.payout != null} />
+      <Header
+        path={path}
+        hasPayout={basics.data?.board.payout != null}
+        hasRounds={!basics.data?.subnet.external_weights}
+      />
       <Banners />
       <main id="main" class="frame stack" ref={main} tabIndex={-1}>
         {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}

@@ -12,7 +12,7 @@ const SECTIONS = [
   { label: "Epochs", path: "/epochs", within: /^\/(epoch|operation)\// },
   { label: "Network", path: "/network" },
   { label: "Parameters", path: "/parameters" },
-  { label: "Playground", path: "/playground" },
+  { label: "Playground", path: "/playground", needsRounds: true },
   { label: "Verify", path: "/verify" },
 ];
 
@@ -59,8 +59,17 @@ function ThemeSwitch() {
   );
 }
 
-export function Header({ path, hasPayout }: { path: string; hasPayout: boolean }) {
+interface HeaderProps {
+  path: string;
+  hasPayout: boolean;
+  hasRounds: boolean;
+}
+
+export function Header({ path, hasPayout, hasRounds }: HeaderProps) {
   const { status } = useStore(live);
+  const sections = SECTIONS.filter(
+    ({ needsPayout, needsRounds }) => (hasPayout || !needsPayout) && (hasRounds || !needsRounds),
+  );
   return (
     <header class="header">
       <div class="frame header-grid">
@@ -73,7 +82,7 @@ export function Header({ path, hasPayout }: { path: string; hasPayout: boolean }
         <LiveIndicator />
         <ThemeSwitch />
         <nav aria-label="Sections">
-          {SECTIONS.filter(({ needsPayout }) => hasPayout || !needsPayout).map((section) => (
+          {sections.map((section) => (
             <a
               key={section.path}
               href={`#${section.path}`}

@@ -1,4 +1,5 @@
 // Turns the search box's text into places to go.
+import { withHotkey, type Participants } from "../api/links.ts";
 import type { MetagraphRow, OpStatus } from "../api/types.ts";
 import { plural, shorten } from "../ui/format.ts";
 import { parseAddress, parseHex } from "./address.ts";
@@ -19,8 +20,7 @@ export interface Matches {
   note?: string;
 }
 
-export interface Known {
-  rows: readonly MetagraphRow[];
+export interface Known extends Participants {
   /** The last certified epoch. */
   epoch: number;
   /** The node's answer, if the text could be an operation id. */
@@ -55,10 +55,15 @@ function byNumber(kind: string | undefined, number: number, { rows, epoch }: Kno
   };
 }
 
-function byKeyPrefix(prefix: string, { rows }: Known): Match[] {
+function byKeyPrefix(prefix: string, known: Known): Match[] {
+  const { rows } = known;
+  const found = (row: MetagraphRow): Match =>
+    row.hotkey.startsWith(prefix)
+      ? participant(row)
+      : { ...participant(row), detail: `${row.role}, by its linked hotkey` };
   const owners = new Set(rows.map(({ coldkey }) => coldkey).filter((coldkey) => coldkey.startsWith(prefix)));
   return [
-    ...rows.filter(({ hotkey }) => hotkey.startsWith(prefix)).map(participant),
+    ...withHotkey(known, (hotkey) => hotkey.startsWith(prefix)).map(found),
     ...[...owners].map((coldkey) => account(coldkey, "coldkey")),
   ].slice(0, MAX_MATCHES);
 }

@@ -18,3 +18,4 @@ import "./states.test.mjs";
 import "./figures.test.mjs";
 import "./marking.test.mjs";
 import "./leaderboard.test.mjs";
+import "./external.test.mjs";

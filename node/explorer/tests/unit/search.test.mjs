@@ -26,6 +26,13 @@ test("a key is found as SS58, in hexadecimal and by its start", () => {
     assert.deepEqual(found(text), [`#/account/${coldkey}`]);
 });
 
+test("a linked hotkey finds its participant, which is listed once", () => {
+  const links = [{ uid: 7, hotkey: other }];
+  for (const text of [other, OTHER_HEX, other.slice(0, 8), hotkey])
+    assert.deepEqual(found(text, { links }), ["#/uid/7"]);
+  assert.deepEqual(found(hotkey, { links: [{ uid: 7, hotkey }] }), ["#/uid/7"]);
+});
+
 test("other hexadecimal is an operation if the node knows it, and may be an account if not", () => {
   const operation = `#/operation/${OTHER_HEX}`;
   assert.deepEqual(found(OTHER_HEX, { operation: { state: "decided" } }), [operation]);

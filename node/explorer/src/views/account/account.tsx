@@ -1,5 +1,6 @@
 // A coldkey's balance, stake and amounts in transit.
-import { useApi } from "../../api/hooks.ts";
+import { useApi, useNode } from "../../api/hooks.ts";
+import { withHotkey } from "../../api/links.ts";
 import type { Account as Holdings, Metagraph } from "../../api/types.ts";
 import { links, parseIndex, useQuery, type ViewProps } from "../../app/router.ts";
 import {
@@ -14,6 +15,7 @@ import {
   sumRao,
   UidLink,
 } from "../../ui/index.ts";
+import { RecordNotice } from "./record-notice.tsx";
 import { ownStake, Parts } from "./tables.tsx";
 
 const ADDRESS = /^([1-9A-HJ-NP-Za-km-z]{46,50}|(0x)?[0-9a-fA-F]{64})$/;
@@ -26,7 +28,10 @@ function Headline({ account }: { account: Holdings }) {
       <Stat label="Total" hint={`After epoch ${account.epoch}`}>
         <Amount rao={account.total_rao} unit />
       </Stat>
-      <Stat label="Balance" hint="Free to transfer or stake">
+      <Stat
+        label="Balance"
+        hint={useNode().registry ? "Recorded, not on the chain" : "Free to transfer or stake"}
+      >
         <Amount rao={account.balance_rao} unit />
       </Stat>
       <Stat label="Staked" hint="Own stake and delegations">
@@ -43,6 +48,7 @@ function Found({ account, from }: { account: Holdings; from: number }) {
   const idle = account.participants.length === 0 && BigInt(account.total_rao) === BigInt(account.balance_rao);
   return (
     <>
+      <RecordNotice />
       <Headline account={account} />
       <Parts account={account} from={from} />
       {idle && (
@@ -56,16 +62,15 @@ function Found({ account, from }: { account: Holdings; from: number }) {
 
 /** An address without an account may be a participant's hotkey. */
 function NoAccount({ address }: { address: string }) {
-  const row = useApi<Metagraph>("v1/metagraph", { live: false }).data?.rows.find(
-    ({ hotkey }) => hotkey === address,
-  );
+  const { data } = useApi<Metagraph>("v1/metagraph", { live: false });
+  const row = data && withHotkey(data, (hotkey) => hotkey === address)[0];
   return (
     <Card>
       <Empty title="This address has no account">
         {row ? (
           <>
-            It is the hotkey of <UidLink uid={row.uid} />, whose rewards go to{" "}
-            <a href={links.account(row.coldkey)}>its coldkey’s account</a>.
+            It is the {row.hotkey !== address && "linked "}hotkey of <UidLink uid={row.uid} />, whose rewards
+            go to <a href={links.account(row.coldkey)}>its coldkey’s account</a>.
           </>
         ) : (
           "A transfer or a registration creates one, and an account that is emptied is removed."

@@ -8,6 +8,13 @@ export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submi
 
 export const INCENTIVE_IS_NOT_PAY = "Incentive is Yuma’s value; the leader rule decides who is paid.";
 
+/** The uid whose incentive is burned, if there is one. */
+export const burnUid = (board?: Leaderboard): number | null => board?.payout?.burn_uid ?? null;
+
+/** A sentence about it, after a space. */
+export const burnNote = (board: Leaderboard): string =>
+  burnUid(board) === null ? "" : ` Uid ${burnUid(board)} is the burn uid: its incentive is burned.`;
+
 /** Millionths as an exact percentage: "2%", "0.25%". */
 export const formatPpm = (ppm: number): string => `${ppm / 10_000}%`;
 
@@ -37,6 +44,7 @@ export const CHALLENGER: Label = { text: "challenger", tone: "accent" };
 /** A participant's current part in the contest, if it has one. */
 export function placeOf(board: Leaderboard, uid: number): Label | undefined {
   const isOwn = (row: { uid: number | null }) => row.uid === uid;
+  if (burnUid(board) === uid) return { text: "burn uid", tone: "warn" };
   if (board.leader?.uid === uid) return LEADER;
   const challenger = board.challengers.find(isOwn);
   if (challenger && isCompetition(board)) return { ...CHALLENGER, text: "on trial" };

@@ -15,9 +15,17 @@ function Proportional({ board: { payout, burned_pay_rao, epoch } }: { board: Boa
     <>
       {payout && (
         <Stats>
-          <Stat label="Burn" hint="Of the miners’ pay">
+          <Stat
+            label="Burn"
+            hint={payout.burn_uid == null ? "Of the miners’ pay" : "Of what the burn uid leaves"}
+          >
             {formatPpm(payout.burn_ppm)}
           </Stat>
+          {payout.burn_uid != null && (
+            <Stat label="Burn uid" hint="Its incentive is burned">
+              {payout.burn_uid}
+            </Stat>
+          )}
           <Stat label="Burned pay" hint={`In epoch ${epoch}`}>
             <Amount rao={burned_pay_rao} unit />
           </Stat>

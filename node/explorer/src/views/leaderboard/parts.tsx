@@ -30,7 +30,7 @@ export function LabelBadge({ label }: { label: Label | undefined }) {
   return label ? <Badge tone={label.tone}>{label.text}</Badge> : null;
 }
 
-/** Marks the leader, challengers and queued miners. */
+/** Marks the leader, challengers, queued miners and the burn uid. */
 export function PlaceBadge({ uid }: { uid: number }) {
   return <LabelBadge label={placeOf(useBoard(), uid)} />;
 }

@@ -1,3 +1,4 @@
+import { linkedByUid } from "../../api/links.ts";
 import type { Metagraph, MetagraphRow, RecentHistory } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
@@ -59,7 +60,23 @@ function Penalty({ row: { marking } }: { row: Row }) {
   );
 }
 
-function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
+function Hotkeys({ row: { uid, hotkey }, linked }: { row: Row; linked?: string }) {
+  return (
+    <>
+      <Hash value={hotkey} what={`hotkey of uid ${uid}`} />
+      {linked && (
+        <div class="nowrap">
+          <Hash value={linked} what={`linked hotkey of uid ${uid}`} />{" "}
+          <span class="hint metagraph-linked">linked</span>
+        </div>
+      )}
+    </>
+  );
+}
+
+function identityColumns(snapshot: Metagraph, ownUid: number | null): Column<Row>[] {
+  const { epoch } = snapshot;
+  const linked = linkedByUid(snapshot);
   return [
     { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare />, sortBy: (row) => row.uid },
     {
@@ -79,9 +96,9 @@ function identityColumns(epoch: number, ownUid: number | null): Column<Row>[] {
     {
       key: "hotkey",
       label: "Hotkey",
-      help: "The key that signs its work",
+      help: `The key that signs its work${linked.size > 0 ? ", and the Bittensor hotkey linked to it" : ""}`,
       hide: "phone",
-      render: (row) => <Hash value={row.hotkey} what={`hotkey of uid ${row.uid}`} />,
+      render: (row) => <Hotkeys row={row} linked={linked.get(row.uid)} />,
       sortBy: (row) => row.hotkey,
     },
     {
@@ -154,10 +171,10 @@ const paidColumn = (decimals: number): Column<Row> => ({
 const MANY_UIDS = 256;
 
 /** The columns that can be sorted by. */
-export const sortableColumns = ({ epoch, rows, standings }: Metagraph, ownUid: number | null) => [
-  ...identityColumns(epoch, ownUid),
-  ...figureColumns(hasMarking(rows), Boolean(standings)),
-  paidColumn(rows.length > MANY_UIDS ? 6 : 4),
+export const sortableColumns = (snapshot: Metagraph, ownUid: number | null) => [
+  ...identityColumns(snapshot, ownUid),
+  ...figureColumns(hasMarking(snapshot.rows), Boolean(snapshot.standings)),
+  paidColumn(snapshot.rows.length > MANY_UIDS ? 6 : 4),
 ];
 
 export const trendColumn = (history: RecentHistory | undefined): Column<Row> => ({

@@ -1,5 +1,6 @@
 import { useMemo } from "preact/hooks";
-import { useApi, useStatus, useSubnet } from "../../api/hooks.ts";
+import { useApi, useBoard, useStatus, useSubnet } from "../../api/hooks.ts";
+import { withHotkey } from "../../api/links.ts";
 import type { Metagraph as Snapshot, MetagraphRow } from "../../api/types.ts";
 import { parseAddress } from "../../app/address.ts";
 import { parseIndex, setQuery, useChoice, useParam } from "../../app/router.ts";
@@ -23,7 +24,8 @@ import {
   type Column,
   type Sort,
 } from "../../ui/index.ts";
-import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { RecordNotice } from "../account/record-notice.tsx";
+import { burnNote, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { sortableColumns, trendColumn } from "./columns.tsx";
@@ -33,14 +35,15 @@ const PAGE_SIZE = 50;
 const ROLES = ["all", "miner", "validator"] as const;
 const ROLE_LABELS = { all: "All", miner: "Miners", validator: "Validators" };
 
-/** A number finds that uid; other text finds a part of either key. */
-function search(rows: MetagraphRow[], text: string): MetagraphRow[] {
+/** A number finds that uid; other text finds a part of any of its keys. */
+function search(snapshot: Snapshot, text: string): MetagraphRow[] {
+  const { rows } = snapshot;
   const uid = parseIndex(text.replace(/^uid\s*/i, ""));
   if (uid !== null) return rows.filter((row) => row.uid === uid);
   const part = (parseAddress(text) ?? text).toLowerCase();
-  return rows.filter(
-    (row) => row.hotkey.toLowerCase().includes(part) || row.coldkey.toLowerCase().includes(part),
-  );
+  const matches = (key: string) => key.toLowerCase().includes(part);
+  const byHotkey = new Set(withHotkey(snapshot, matches));
+  return rows.filter((row) => byHotkey.has(row) || matches(row.coldkey));
 }
 
 const withRole = (rows: MetagraphRow[], role: string) =>
@@ -120,7 +123,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
   const [role] = useChoice("role", ROLES);
   const columns = sortableColumns(snapshot, ownUid);
   const [sort, onSort] = useSort(columns, { key: "paid", descending: true });
-  const found = useMemo(() => search(rows, text.trim()), [rows, text]);
+  const found = useMemo(() => search(snapshot, text.trim()), [snapshot, text]);
   const sorted = useMemo(
     () => sortRows(withRole(found, role), columns, sort),
     [found, role, sort.key, sort.descending],
@@ -159,6 +162,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
           : "Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the validators'."}{" "}
         The trend shows incentive or dividends over the last {TREND_EPOCHS} epochs, each row on its own scale
         from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
+        {burnNote(useBoard())}
       </p>
     </Card>
   );
@@ -181,6 +185,7 @@ export function Metagraph() {
         )}
         .
       </PageHeader>
+      <RecordNotice />
       <CurrentStandings outcome={data} />
       <Async of={metagraph} what="the metagraph">
         {(snapshot) => <Participants snapshot={snapshot} />}

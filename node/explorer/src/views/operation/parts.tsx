@@ -11,10 +11,12 @@ const NAMES = new Map([
   ["approve", "Approve a revision"],
   ["set_record", "Set a record"],
   ["submit", "Submit to the competition"],
+  ["link", "Link a hotkey"],
+  ["unlink", "Revoke a link"],
 ]);
 
 /** Operations that a hotkey signs although it may have no row in their epoch. */
-const BY_HOTKEY = ["register", "set_record", "submit"];
+const BY_HOTKEY = ["register", "set_record", "submit", "link"];
 
 export const operationName = (name: string): string =>
   NAMES.get(name) ?? sentence(name.replaceAll("_", " ")).slice(0, -1);

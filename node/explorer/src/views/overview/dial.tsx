@@ -15,22 +15,25 @@ interface Phase {
   start: number;
 }
 
-const phasesOf = (
-  { commit_deadline_ms, weights_ms, epoch_ms, commit_reveal }: Subnet,
-  runsSubmissions: boolean,
-): Phase[] => [
+const roundPhases = ({ commit_deadline_ms }: Subnet, runsSubmissions: boolean): Phase[] => [
   {
     name: "Answer",
     text: runsSubmissions ? "Validators run the submissions" : "Miners work on the validators' tasks",
     start: 0,
   },
   { name: "Score", text: "Validators check the answers", start: commit_deadline_ms },
+];
+
+const EVALUATE: Phase = { name: "Evaluate", text: "Validators' own programs set weights", start: 0 };
+
+const phasesOf = (subnet: Subnet, runsSubmissions: boolean): Phase[] => [
+  ...(subnet.external_weights ? [EVALUATE] : roundPhases(subnet, runsSubmissions)),
   {
     name: "Weigh",
-    text: commit_reveal ? "Validators commit to their weights" : "Validators publish their weights",
-    start: weights_ms,
+    text: subnet.commit_reveal ? "Validators commit to their weights" : "Validators publish their weights",
+    start: subnet.weights_ms,
   },
-  { name: "Certify", text: "A quorum signs the payouts", start: epoch_ms },
+  { name: "Certify", text: "A quorum signs the payouts", start: subnet.epoch_ms },
 ];
 
 /** Milliseconds until the window closes, or null if the epoch is not known to be running. */

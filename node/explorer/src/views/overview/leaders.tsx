@@ -1,5 +1,5 @@
 // The best-paid miners and validators.
-import type { Resource } from "../../api/hooks.ts";
+import { useBoard, type Resource } from "../../api/hooks.ts";
 import type { Metagraph, MetagraphRow, RecentHistory } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
 import {
@@ -16,7 +16,7 @@ import {
   useTrends,
   type Column,
 } from "../../ui/index.ts";
-import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { burnUid, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { isPenalised } from "../marking/status.ts";
 
 const SHOWN = 5;
@@ -75,8 +75,10 @@ const columns = (reward: string, history: RecentHistory | undefined): Column<Met
 
 export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
+  const burning = burnUid(useBoard());
   const hintFor = (role: string, hint: string, rows: MetagraphRow[]) => {
     if (role === "miner" && metagraph.data?.standings) return INCENTIVE_IS_NOT_PAY;
+    if (role === "miner" && burning !== null) return `${hint}; uid ${burning}’s is burned`;
     return rows.some(({ marking }) => isPenalised(marking)) ? `${hint}, before their factors` : hint;
   };
   const history = useTrends(groups.flatMap(({ rows }) => rows));

@@ -2,6 +2,7 @@ import { useCondition } from "../../api/condition.ts";
 import { useApi, useBoard, useNode, useRecentEpochs, useStatus, useSubnet } from "../../api/hooks.ts";
 import type { Metagraph, MetagraphRow } from "../../api/types.ts";
 import { Badge, useTitle } from "../../ui/index.ts";
+import { RecordNotice } from "../account/record-notice.tsx";
 import { hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { EpochDial } from "./dial.tsx";
@@ -24,7 +25,7 @@ function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
       <h1>{purpose(subnet, rows)}.</h1>
       <p class="muted">{mechanism(subnet, board)}</p>
       <div class="row">
-        {useNode().playground && (
+        {useNode().playground && !subnet.external_weights && (
           <a class="button primary" href="#/playground">
             {isCompetition(board) ? "Try the leader" : "Try the miners"}
           </a>
@@ -51,6 +52,7 @@ export function Overview() {
         <Summary rows={metagraph.data?.rows} />
         <EpochDial />
       </section>
+      <RecordNotice />
       <CurrentStandings outcome={metagraph.data} />
       <div class="grid-2">
         <Emission />

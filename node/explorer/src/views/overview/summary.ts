@@ -11,7 +11,8 @@ const NAME_ENDS = 24;
 const quote = (text: string) => clean(shorten(text, NAME_ENDS));
 
 /** Completes "5 miners compete to …". */
-function work({ task, task_params }: Subnet): string {
+function work({ task, task_params, external_weights }: Subnet): string {
+  if (external_weights) return "serve this subnet’s own protocol";
   const model = (task_params as { model?: unknown } | null)?.model;
   const using = typeof model === "string" ? ` with ${quote(model)}` : "";
   if (task === "digits") return "recognise handwritten digits";
@@ -28,10 +29,12 @@ export function purpose(subnet: Subnet, rows: readonly MetagraphRow[] | undefine
   return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}, scored by ${validators}`;
 }
 
-export function mechanism({ epoch_ms }: Subnet, board: Leaderboard): string {
+export function mechanism({ epoch_ms, external_weights }: Subnet, board: Leaderboard): string {
   const test = isCompetition(board)
     ? "run the leading submission and its challengers on the same fresh tasks"
-    : "test the miners and agree on a ranking";
+    : external_weights
+      ? "agree on a ranking from the weights that their own programs set"
+      : "test the miners and agree on a ranking";
   const pay = hasLeaderRule(board)
     ? "The leader is paid until a challenger clearly beats it"
     : "Better answers earn a larger share of the rewards";

@@ -17,6 +17,7 @@ const TOPICS: Record<string, Record<string, string>> = {
   Payout: {
     "payout.leader": "The miners’ pay goes to one leader, instead of being split by incentive.",
     "payout.burn": "Share of the miners’ pay that is destroyed.",
+    "payout.burn_uid": "The uid whose incentive is burned.",
     "payout.margin": "How far a challenger’s weight must exceed the leader’s.",
     "payout.hold": "Counted epochs for which it must do so.",
     "payout.margin_floor": "The margin against an old leader.",
@@ -38,6 +39,9 @@ const TOPICS: Record<string, Record<string, string>> = {
   },
   Records: {
     "records.per_uid": "Named values, such as a display name, that a participant may publish.",
+  },
+  Links: {
+    "links.enabled": "Whether a node’s key may be linked to a Bittensor hotkey.",
   },
   Weights: {
     commit_reveal_weights_enabled: "Weights stay hidden for an epoch, so that they cannot be copied.",
@@ -92,16 +96,24 @@ export interface Described extends ParameterRow {
   meaning: string;
 }
 
-/** An optional table is off while all of its parameters in this list are 0. */
-const SWITCHES = ["marking.marks", "payout.leader", "payout.burn", "records.per_uid"];
+/** An optional table is off while all of its parameters in this list have these values. */
+const SWITCHES = new Map([
+  ["marking.marks", 0],
+  ["payout.leader", 0],
+  ["payout.burn", 0],
+  ["payout.burn_uid", 65_535],
+  ["records.per_uid", 0],
+  ["links.enabled", 0],
+]);
 
 const tableOf = (name: string) => name.split(".")[0];
 
 /** Leaves out each optional table that is off, unless one of its parameters was revised. */
 function inUse(parameters: readonly ParameterRow[]): readonly ParameterRow[] {
-  const unused = new Set(SWITCHES.map(tableOf));
+  const unused = new Set([...SWITCHES.keys()].map(tableOf));
   for (const { name, value, text, genesis } of parameters)
-    if (text !== genesis || (SWITCHES.includes(name) && Number(value) > 0)) unused.delete(tableOf(name));
+    if (text !== genesis || (SWITCHES.has(name) && Number(value) !== SWITCHES.get(name)))
+      unused.delete(tableOf(name));
   return parameters.filter(({ name }) => !unused.has(tableOf(name)));
 }
 
@@ -126,7 +138,7 @@ export function unitOf({ unit, value }: ParameterRow): string {
   if (unit.startsWith("u16 fraction")) return percent(65_535);
   if (unit === "millionths" || unit === "decimal") return percent(1_000_000);
   if (unit.startsWith("thousandths")) return `${percent(1_000)} of the epoch`;
-  if (["true or false", "duration", "mode", "size"].includes(unit)) return "";
+  if (["true or false", "duration", "mode", "size", "uid"].includes(unit)) return "";
   const name = unit.replace(/,.*/, "");
   return Number(value) === 1 && name !== "units"
     ? name.replace(/ies$/, "y").replace(/(?<=sh)es$|s$/, "")

@@ -73,6 +73,13 @@ function columns(owned: boolean): Column<Described>[] {
 function TaskCard({ task_params, task_params_genesis }: InForce) {
   const subnet = useSubnet();
   const board = useBoard();
+  if (subnet.external_weights) {
+    return (
+      <Card title="Task" hint="Fixed when the subnet was created.">
+        <p>Validators’ own programs evaluate the miners and set the weights. Nodes run no tasks.</p>
+      </Card>
+    );
+  }
   const [now, genesis] = [JSON.stringify(task_params, null, 2), JSON.stringify(task_params_genesis, null, 2)];
   return (
     <div class="grid-2">

@@ -82,7 +82,9 @@ export function Answers({ profile, rounds }: { profile: Profile; rounds?: Rounds
       </Card>
     );
   const { reasons, advice } =
-    row.role === "validator" ? assessValidator(profile, standing) : assessMiner(standing, subnet, board);
+    row.role === "validator"
+      ? assessValidator(profile, standing, subnet.external_weights)
+      : assessMiner(standing, subnet, board);
   const verify = <a href={links.verify(epoch, row.hotkey)}>Verify this payout</a>;
   return (
     <div class="grid-2">

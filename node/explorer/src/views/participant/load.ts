@@ -1,5 +1,6 @@
 // Loads one participant together with the epoch that its figures come from.
 import { get } from "../../api/client.ts";
+import { linkedByUid, withHotkey } from "../../api/links.ts";
 import type {
   EpochDetail,
   Explanation,
@@ -23,6 +24,8 @@ export interface Standing {
 export interface Profile {
   epoch: number;
   row: MetagraphRow;
+  /** The Bittensor hotkey that its key acts for. */
+  linked?: string;
   /** All participants. */
   rows: MetagraphRow[];
   /** Absent at genesis, and in the epoch of its registration. */
@@ -33,14 +36,17 @@ export interface Profile {
   rules: ReadonlyMap<string, number>;
 }
 
-/** Null if no participant has this uid or hotkey. */
+/** Null if no participant has this uid, hotkey or linked hotkey. */
 export async function loadProfile(
   key: number | string,
   node: NodeInfo,
   signal: AbortSignal,
 ): Promise<Profile | null> {
-  const { epoch, rows } = await get<Metagraph>("v1/metagraph", signal);
-  const row = rows.find(({ uid, hotkey }) => uid === key || hotkey === key);
+  const metagraph = await get<Metagraph>("v1/metagraph", signal);
+  const { epoch, rows } = metagraph;
+  const row =
+    rows.find(({ uid, hotkey }) => uid === key || hotkey === key) ??
+    withHotkey(metagraph, (hotkey) => hotkey === key)[0];
   if (!row) return null;
   const paid = hasResult(epoch, node) && row.registered_at < epoch;
   const explained = paid && epoch >= node.items_from;
@@ -54,5 +60,6 @@ export async function loadProfile(
   const result = detail?.rows.find(({ hotkey }) => hotkey === row.hotkey);
   const standing = detail && result && { result, detail, matrix: buildMatrix(detail) };
   const rules = new Map(parameters.map(({ name, value }) => [name, Number(value)]));
-  return { epoch, row, rows, standing, explanation, registration, rules };
+  const linked = linkedByUid(metagraph).get(row.uid);
+  return { epoch, row, linked, rows, standing, explanation, registration, rules };
 }

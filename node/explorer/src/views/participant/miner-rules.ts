@@ -10,12 +10,14 @@ import {
   validates,
   type Validator,
 } from "../epoch/matrix.ts";
-import { burnedPay, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
+import { burnedPay, burnUid, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 import { entryOf, paidByLeaderRule, streakAdvice, zeroScore } from "./payout-rules.ts";
 
-type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal">;
+type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal" | "external_weights">;
+
+const OWN_PROGRAMS = "The validators’ own programs decide how results become weights.";
 
 const named = (validators: Validator[]) => nameUids(validators.map(({ result }) => result.uid));
 const stakeOf = (validators: Validator[]) =>
@@ -60,8 +62,13 @@ function clipped(standing: Standing): Finding | undefined {
   };
 }
 
-function paid(standing: Standing): Finding {
+function paid(standing: Standing, board?: Leaderboard): Finding {
   const { result, detail } = standing;
+  if (result.uid === burnUid(board) && BigInt(result.paid_rao) === 0n)
+    return {
+      title: "It earned nothing",
+      text: `It is the burn uid, so its incentive of ${formatShare(result.incentive)} was burned.`,
+    };
   if (detail.standings) return paidByLeaderRule(standing, detail.standings);
   const burned =
     burnedPay(detail) > 0n ? ` The subnet burned ${units(burnedPay(detail))} of the miners’ pay.` : "";
@@ -73,28 +80,39 @@ function paid(standing: Standing): Finding {
     return { title: "It earned nothing", text };
   }
   const pool = sumRao(detail.rows.filter((row) => !validates(row)).map((row) => row.paid_rao));
+  const hasBurnedShare = detail.rows.some(({ uid, incentive }) => uid === burnUid(board) && incentive > 0);
+  const share = hasBurnedShare
+    ? `The burn uid’s incentive is not paid, and miners received ${units(pool)}.`
+    : `That is its share of the ${units(pool)} paid to miners.`;
   return {
     title: `It earned ${units(result.paid_rao)}`,
-    text: `The weights that count, averaged by stake and compared with all other miners’, give it an incentive of ${formatShare(result.incentive)}. That is its share of the ${units(pool)} paid to miners.${burned}`,
+    text: `The weights that count, averaged by stake and compared with all other miners’, give it an incentive of ${formatShare(result.incentive)}. ${share}${burned}`,
   };
 }
 
-function missingValidators(standing: Standing): Finding | undefined {
+function missingValidators(standing: Standing, { external_weights }: Rules): Finding | undefined {
   const silent = counted(standing).filter(
     (one) => one.shares.size > 0 && shareOf(one, standing.result) === 0,
   );
   if (silent.length === 0) return undefined;
+  const check = external_weights
+    ? "Check that their programs reach the miner, and how they score it."
+    : "Either its answers do not arrive there in time, or they score 0. On the miner’s node, “ganglion doctor” and the round report show which.";
   return {
     title: "Get a score from every validator",
-    text: `It has no weight from ${named(silent)}, with ${stakeOf(silent)}. Either its answers do not arrive there in time, or they score 0. On the miner’s node, “ganglion doctor” and the round report show which.`,
+    text: `It has no weight from ${named(silent)}, with ${stakeOf(silent)}. ${check}`,
     urgent: true,
   };
 }
 
-function nextRank({ result, detail }: Standing, { score_power }: Rules): Finding | undefined {
+function nextRank(
+  { result, detail }: Standing,
+  { score_power, external_weights }: Rules,
+  board?: Leaderboard,
+): Finding | undefined {
   if (result.incentive === 0) return undefined;
   const others = detail.rows
-    .filter((row) => !validates(row) && row.uid !== result.uid)
+    .filter((row) => !validates(row) && row.uid !== result.uid && row.uid !== burnUid(board))
     .sort((a, b) => b.incentive - a.incentive);
   const next = others.findLast(({ incentive }) => incentive > result.incentive);
   const power = score_power === 1 ? "in proportion to scores" : `scores raised to the power ${score_power}`;
@@ -111,9 +129,11 @@ function nextRank({ result, detail }: Standing, { score_power }: Rules): Finding
         : `The next miner, uid ${second.uid}, has an incentive of ${formatShare(second.incentive)}`;
     return {
       title: "No miner earns more",
-      text: `${lead}. Weights are relative and are ${power}, so only a larger lead in score raises its pay.`,
+      text: `${lead}. Weights are relative${external_weights ? "" : ` and are ${power}`}, so only a larger lead in score raises its pay.`,
     };
   }
+  const rival = `That miner is one rank up, with an incentive of ${formatShare(next.incentive)} and ${units(next.paid_rao)} paid.`;
+  if (external_weights) return { title: `Catch uid ${next.uid}`, text: `${rival} ${OWN_PROGRAMS}` };
   const factor = next.incentive / result.incentive;
   const gain = (times: number) =>
     times >= 3
@@ -121,7 +141,7 @@ function nextRank({ result, detail }: Standing, { score_power }: Rules): Finding
       : `${formatPercent(Math.max(0.001, times - 1), 1)} higher`;
   return {
     title: `Score about ${gain(factor ** (1 / score_power))} to catch uid ${next.uid}`,
-    text: `That miner is one rank up, with an incentive of ${formatShare(next.incentive)} and ${units(next.paid_rao)} paid. The estimate assumes that other scores stay the same, and that weights are ${power}.`,
+    text: `${rival} The estimate assumes that other scores stay the same, and that weights are ${power}.`,
   };
 }
 
@@ -138,11 +158,14 @@ function majority(standing: Standing, { kappa }: Rules): Finding | undefined {
   };
 }
 
-function delay({ alpha, commit_reveal }: Rules): Finding {
+function delay({ alpha, commit_reveal, external_weights }: Rules): Finding {
   const half = Math.max(1, Math.ceil(Math.log(0.5) / Math.log(1 - alpha / 1e6)));
+  const wait = external_weights
+    ? "An improvement shows once the validators’ programs set new weights."
+    : `Scores are moving averages, so half of an improvement shows after ${plural(half, "epoch")}.`;
   return {
     title: "Allow time for a change to show",
-    text: `Scores are moving averages, so half of an improvement shows after ${plural(half, "epoch")}.${commit_reveal ? " Commit-reveal delays the weights by one more." : ""}`,
+    text: `${wait}${commit_reveal ? " Commit-reveal delays the weights by one more epoch." : ""}`,
   };
 }
 
@@ -157,20 +180,27 @@ function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): As
 }
 
 export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboard): Assessment {
+  if (standing.result.uid === burnUid(board)) {
+    const advice = {
+      title: "Nothing, while it is the burn uid",
+      text: "Only a revision of payout.burn_uid changes that.",
+    };
+    return { reasons: [paid(standing, board)], advice: [advice] };
+  }
   if (board && isCompetition(board)) return assessEntrant(standing, rules, board);
   const goal =
     board && hasLeaderRule(board)
-      ? streakAdvice(standing, board, rules.score_power)
-      : nextRank(standing, rules);
+      ? streakAdvice(standing, board, rules.external_weights ? null : rules.score_power)
+      : nextRank(standing, rules, board);
   if (!standing.detail.items_kept) {
-    return { reasons: [paid(standing)], advice: present([goal, delay(rules)]) };
+    return { reasons: [paid(standing, board)], advice: present([goal, delay(rules)]) };
   }
   if (counted(standing).every(({ shares }) => shares.size === 0)) {
     return {
       reasons: [
         {
           title: "No active validator had weights in effect",
-          text: "Without weights, no miner is paid. This is normal in a subnet’s first epochs, and it also happens if no miner has answered for a long time.",
+          text: `Without weights, no miner is paid. This is normal in a subnet’s first epochs, and it also happens if ${rules.external_weights ? "the validators’ programs have set none" : "no miner has answered"} for a long time.`,
         },
       ],
       advice: [
@@ -189,8 +219,8 @@ export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboar
       weighed(standing),
       weighted && agreed(standing, rules),
       clipped(standing),
-      paid(standing),
+      paid(standing, board),
     ]),
-    advice: present([missingValidators(standing), goal, majority(standing, rules), delay(rules)]),
+    advice: present([missingValidators(standing, rules), goal, majority(standing, rules), delay(rules)]),
   };
 }

@@ -1,9 +1,21 @@
 // One participant, by uid or hotkey: what it earns, and why.
-import { useApi, useBoard, useLoad, useNode, useStatus } from "../../api/hooks.ts";
+import { useApi, useBoard, useLoad, useNode, useStatus, useSubnet } from "../../api/hooks.ts";
 import type { MetagraphRow, Rounds } from "../../api/types.ts";
 import { href, parseIndex, type ViewProps } from "../../app/router.ts";
-import { Async, Badge, Card, Empty, Hash, Notice, PageHeader, RoleBadge, Text } from "../../ui/index.ts";
-import { isCompetition, nameOf } from "../leaderboard/contest.ts";
+import {
+  Async,
+  Badge,
+  Card,
+  Empty,
+  formatFraction,
+  Hash,
+  Notice,
+  PageHeader,
+  RoleBadge,
+  Text,
+} from "../../ui/index.ts";
+import { RecordNotice } from "../account/record-notice.tsx";
+import { burnUid, isCompetition, nameOf } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { Answers } from "./answers.tsx";
 import { HistoryCard } from "./history.tsx";
@@ -36,7 +48,8 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
   const full = useNode().access === "full";
   const board = useBoard();
   const isEntrant = isCompetition(board) && row.role === "miner";
-  const hasRounds = own && !isEntrant;
+  const { external_weights } = useSubnet();
+  const hasRounds = own && !isEntrant && !external_weights;
   const rounds = useApi<Rounds>(hasRounds && full ? ROUNDS : null);
   const risk = replacementRisk(profile, board);
   return (
@@ -44,6 +57,13 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
       {risk?.urgent && (
         <Notice tone="warn" title={`${risk.title}.`}>
           {risk.text}
+        </Notice>
+      )}
+      <RecordNotice />
+      {burnUid(board) === row.uid && (
+        <Notice tone="accent" title="This is the burn uid: its incentive is burned.">
+          Validators weigh it to burn a part of the miners’ pay. Its incentive in epoch {epoch} was{" "}
+          {formatFraction(row.incentive)}.{row.role === "validator" && " It earns dividends as usual."}
         </Notice>
       )}
       <Headline {...profile} />
@@ -80,6 +100,7 @@ export function Participant({ param }: ViewProps) {
   const asked = parseIndex(param);
   const profile = useLoad(param, (signal) => loadProfile(asked ?? param, node, signal));
   const row = profile.data?.row;
+  const linked = profile.data?.linked;
   const uid = row?.uid ?? asked;
   const own = row?.hotkey === hotkey;
   const board = useBoard();
@@ -99,6 +120,12 @@ export function Participant({ param }: ViewProps) {
           </>
         )}
         {row && <Hash value={row.hotkey} what="hotkey" />}
+        {linked && (
+          <>
+            {" "}
+            linked to <Hash value={linked} what="linked hotkey" />
+          </>
+        )}
         {own && node.worker_name !== null && (
           <>
             {" "}

@@ -45,8 +45,12 @@ function defend(board: Leaderboard, advice: string): Finding {
   };
 }
 
-/** What a live miner must do to take or keep the lead. */
-export function streakAdvice({ result, detail }: Standing, board: Leaderboard, scorePower: number): Finding {
+/** What a live miner must do to take or keep the lead. Without `scorePower`, no score is estimated. */
+export function streakAdvice(
+  { result, detail }: Standing,
+  board: Leaderboard,
+  scorePower: number | null,
+): Finding {
   if (board.leader?.uid === result.uid) return defend(board, "An outage of that length loses the lead too.");
   const streak = board.challengers.find(({ uid, epochs }) => uid === result.uid && epochs > 0);
   const [margin, hold] = [formatPpm(board.margin_ppm), holdOf(board)];
@@ -60,8 +64,8 @@ export function streakAdvice({ result, detail }: Standing, board: Leaderboard, s
   if (!board.leader)
     return { title: "Become the first leader", text: `That takes a consensus weight for ${hold} in a row.` };
   const theirs = detail.rows.find(({ uid }) => uid === board.leader?.uid)?.consensus ?? 0;
-  const gain = ((theirs * (1 + board.margin_ppm / 1e6)) / result.consensus) ** (1 / scorePower) - 1;
-  const isKnown = Number.isFinite(gain) && gain > 0;
+  const gain = ((theirs * (1 + board.margin_ppm / 1e6)) / result.consensus) ** (1 / (scorePower ?? 1)) - 1;
+  const isKnown = scorePower !== null && Number.isFinite(gain) && gain > 0;
   return {
     title: isKnown ? `Score about ${formatPercent(Math.max(0.001, gain), 1)} higher` : "Beat the leader",
     text: `Its consensus weight must exceed the leader’s ${formatShare(theirs)} by more than ${margin}, for ${hold} in a row.`,

@@ -1,6 +1,7 @@
 // Whether a registration could take a participant's uid (docs/spec/operations.md, "Registrations").
 import type { Leaderboard, MetagraphRow } from "../../api/types.ts";
 import { plural } from "../../ui/format.ts";
+import { burnUid } from "../leaderboard/contest.ts";
 import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
 
@@ -31,6 +32,7 @@ export function replacementRisk(
 ): Finding | undefined {
   if (!registration) return undefined;
   if (onCommittee(row)) return { title: "None", text: "Members of the committee are never replaced." };
+  if (row.uid === burnUid(board)) return { title: "None", text: "The burn uid is never replaced." };
   if (!registration.allowed) return { title: "None for now", text: "Registration is closed." };
   if (registration.free > 0)
     return {
@@ -54,7 +56,9 @@ export function replacementRisk(
     };
   }
   const before = rows
-    .filter((one) => !onCommittee(one) && !immune(one) && !exceptions.has(one.uid))
+    .filter(
+      (one) => !onCommittee(one) && !immune(one) && !exceptions.has(one.uid) && one.uid !== burnUid(board),
+    )
     .filter((one) => compare(one, row, board?.payout != null) < 0).length;
   return {
     title: before < registration.per_epoch ? "At risk" : "Low",

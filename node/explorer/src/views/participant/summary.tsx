@@ -17,7 +17,7 @@ import {
   Stats,
 } from "../../ui/index.ts";
 import { shareDecimals } from "../epoch/matrix.ts";
-import { hasLeaderRule } from "../leaderboard/contest.ts";
+import { burnUid, hasLeaderRule } from "../leaderboard/contest.ts";
 import { FactorWithStatus } from "../marking/factor.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
@@ -52,7 +52,11 @@ export function Headline({ row, rows, epoch }: Profile) {
         <>
           <Stat
             label="Incentive"
-            hint={hasLeaderRule(board) ? "Yuma’s value, not its pay" : "Of miner rewards"}
+            hint={
+              hasLeaderRule(board) || burnUid(board) === row.uid
+                ? "Yuma’s value, not its pay"
+                : "Of miner rewards"
+            }
           >
             {share(row.incentive)}
           </Stat>
@@ -69,7 +73,7 @@ export function Headline({ row, rows, epoch }: Profile) {
 }
 
 export function MembershipCard({ profile }: { profile: Profile }) {
-  const { row, epoch } = profile;
+  const { row, linked, epoch } = profile;
   const risk = replacementRisk(profile, useBoard());
   return (
     <Card title="Keys and membership">
@@ -77,6 +81,11 @@ export function MembershipCard({ profile }: { profile: Profile }) {
         <Fact label="Hotkey" hint="Signs its work.">
           <Hash value={row.hotkey} what="hotkey" full />
         </Fact>
+        {linked && (
+          <Fact label="Linked hotkey" hint="Its sr25519 address, under which Bittensor code knows it.">
+            <Hash value={linked} what="linked hotkey" full />
+          </Fact>
+        )}
         <Fact label="Coldkey" hint="Receives its rewards.">
           <Hash value={row.coldkey} what="coldkey" href={links.account(row.coldkey)} full />
         </Fact>

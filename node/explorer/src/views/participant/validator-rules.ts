@@ -76,7 +76,7 @@ function permit({ row, rows, rules }: Profile): Finding | undefined {
   };
 }
 
-function activity({ row, epoch, rules }: Profile): Finding | undefined {
+function activity({ row, epoch, rules }: Profile, isExternal: boolean): Finding | undefined {
   const age = epoch - row.last_update;
   // Weights are late only after the rate limit and the time allowed for a reveal.
   const normal = (rules.get("weights_rate_limit") ?? 1) + (rules.get("reveal_grace") ?? 1);
@@ -87,7 +87,7 @@ function activity({ row, epoch, rules }: Profile): Finding | undefined {
     : `Its stake does not count, because the limit is ${plural(cutoff, "epoch")}.`;
   return {
     title: "Set weights again",
-    text: `It has set none for ${plural(age, "epoch")}. ${effect} Check that its node and scorer are running.`,
+    text: `It has set none for ${plural(age, "epoch")}. ${effect} Check that its node and ${isExternal ? "the program that sets its weights" : "scorer"} are running.`,
     urgent: true,
   };
 }
@@ -139,7 +139,7 @@ function growth({ row }: Profile): Finding | undefined {
   };
 }
 
-export function assessValidator(profile: Profile, standing: Standing): Assessment {
+export function assessValidator(profile: Profile, standing: Standing, isExternal = false): Assessment {
   const own = standing.matrix.validators.find(({ result }) => result.uid === profile.row.uid);
   const { marking } = standing.result;
   const factor = marking ? factorStep(marking, standing.detail.rows) : undefined;
@@ -147,7 +147,7 @@ export function assessValidator(profile: Profile, standing: Standing): Assessmen
     reasons: present([stake(profile, own), trust(standing, own), factor, paid(profile, standing)]),
     advice: present([
       permit(profile),
-      activity(profile),
+      activity(profile, isExternal),
       ...(marking ? factorAdvice(marking) : []),
       coverage(profile, standing, own),
       agreement(standing, own),

@@ -19,9 +19,25 @@ function Unpublished() {
   );
 }
 
+function WithoutRounds() {
+  return (
+    <>
+      <PageHeader title="Playground" />
+      <Card>
+        <Empty title="This subnet has no playground">
+          Its miners are reached by the subnet’s own protocol, not through nodes. The{" "}
+          <a href={href("/metagraph", { role: "miner" })}>metagraph</a> ranks them.
+        </Empty>
+      </Card>
+    </>
+  );
+}
+
 export function Playground() {
-  const { task } = useSubnet();
+  const { task, external_weights } = useSubnet();
+  const { playground } = useNode();
   const isHosted = isCompetition(useBoard());
+  if (external_weights) return <WithoutRounds />;
   // The chat calls the gateway, which needs live miners.
   const Form = task === "chat" && !isHosted ? Chat : task === "digits" ? Digits : JsonTask;
   return (
@@ -40,7 +56,7 @@ export function Playground() {
           </>
         )}
       </PageHeader>
-      {useNode().playground ? <Form /> : <Unpublished />}
+      {playground ? <Form /> : <Unpublished />}
     </>
   );
 }
