@@ -17,6 +17,7 @@ use subxt::utils::AccountId32;
 use ganglion_types::{Coldkey, Digest, ExternalMember, ExternalRegistry, Hotkey, Rao, Uid};
 
 use super::link::{Head, Link};
+use super::policy;
 use super::refusal::unreachable;
 use crate::{AnchorError, Reason};
 
@@ -60,8 +61,8 @@ impl RegistryReader {
     /// The registry at the newest final block whose height is a multiple of `every`.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] if the runtime is too old or has no such subnet; [`AnchorError::Mismatch`] if what it says is no
-    /// registry; what the node says.
+    /// [`AnchorError::Refused`] if the runtime is too old, has no such subnet, or does not run Yuma Consensus for it;
+    /// [`AnchorError::Mismatch`] if what it says is no registry; what the node says.
     pub async fn newest(&self) -> Result<ExternalRegistry, AnchorError> {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?.height;
@@ -85,6 +86,7 @@ impl RegistryReader {
         })?;
         let at = chain.at(Head { height, hash }).await?;
         typed(at.metadata_ref(), at.spec_version())?;
+        policy::require_yuma(&at, self.netuid).await?;
         let argument = self.netuid.to_le_bytes();
         let bytes = at
             .runtime_apis()

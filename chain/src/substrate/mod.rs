@@ -17,7 +17,7 @@
 //!
 //! - The runtime sets the fee of a transaction on inclusion; `fee_max` is its estimate at the time of creation.
 //! - A failed transaction consumes its nonce. Its status is [`Status::Dead`], and the next `prepare` reports the reason
-//!   by querying the chain for the possible causes (registration, commitment space, balance).
+//!   by querying the chain for the possible causes (paid commitments, registration, commitment space, balance).
 
 mod account;
 mod call;
@@ -27,6 +27,9 @@ mod history;
 mod link;
 mod lookup;
 mod metagraph;
+mod policy;
+#[cfg(test)]
+mod policy_tests;
 mod rate_limit;
 #[cfg(test)]
 mod recorded;
@@ -263,7 +266,7 @@ impl Substrate {
         if let (Some(account), None) = (&self.account, missing) {
             balance = Some(state::balance(&at, account.hotkey()).await?);
             price = self.price(&at, account).await?;
-            if let Err(error) = state::registration(&at, self.place, account.hotkey()).await {
+            if let Err(error) = state::permission(&at, self.place, account.hotkey()).await {
                 warning = Some(Reason::new(error.to_string()));
             }
         }

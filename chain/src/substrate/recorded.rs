@@ -20,6 +20,10 @@ pub(super) struct Node {
     pub(super) bodies: BTreeMap<u64, Vec<Vec<u8>>>,
     /// The first block whose state it keeps.
     pub(super) states_from: u64,
+    /// Replaces the metadata of spec version 461.
+    pub(super) metadata: Option<Vec<u8>>,
+    /// Storage values by key, the same in every block. Without them it must not be asked for any.
+    pub(super) storage: Option<BTreeMap<Vec<u8>, Vec<u8>>>,
 }
 
 /// Hash of the block of a height on that node's chain.
@@ -77,13 +81,18 @@ impl Node {
             }
             ("state_call", "Metadata_metadata_versions") => quoted(&vec![14_u32, 15].encode()),
             ("state_call", "Metadata_metadata_at_version") => {
-                let metadata = golden::metadata_bytes();
+                let metadata = self.metadata.clone().unwrap_or_else(golden::metadata_bytes);
                 let length = Compact(u32::try_from(metadata.len()).unwrap()).encode();
                 quoted(&[&[1], length.as_slice(), &metadata].concat())
             }
             ("state_call", "SubnetInfoRuntimeApi_get_metagraph") => {
                 self.asked.lock().unwrap().push((text(1).to_owned(), text(2).to_owned()));
                 quoted(&self.metagraph)
+            }
+            ("state_getStorage", key) if self.storage.is_some() => {
+                let mut stored = self.storage.iter().flatten();
+                let found = stored.find(|(one, _)| quoted(one).trim_matches('"') == key);
+                found.map_or_else(|| "null".into(), |(_, value)| quoted(value))
             }
             other => panic!("{other:?} was not to be asked"),
         })

@@ -23,6 +23,11 @@ use crate::{AnchorError, Reason};
 /// Code of the runtime's own "too often", the same in every version of subtensor.
 const CUSTOM_RATE_LIMIT: u8 = 6;
 
+/// Explains the error of that name.
+pub(super) const FREE_COMMITMENT_DISABLED: &str = "the subnet's owner has disabled free commitments \
+    (FreeCommitmentDisabled), and paid ones need the coldkey. Set anchor_place = \"remark\", fund \
+    the hotkey and restart the node";
+
 /// A refused submission, by what is to be done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
@@ -199,6 +204,9 @@ fn named(name: &str, reason: Reason) -> AnchorError {
         "Commitments::SpaceLimitExceeded" | "Commitments::CommitmentSetRateLimitExceeded" => {
             AnchorError::RateLimited { wait: None, reason }
         }
+        "Commitments::FreeCommitmentDisabled" => {
+            AnchorError::Refused(Reason::new(FREE_COMMITMENT_DISABLED))
+        }
         "Balances::InsufficientBalance" => AnchorError::Funds { have: 0, need: 1 },
         _ => AnchorError::Refused(reason),
     }
@@ -306,6 +314,9 @@ mod tests {
         assert_eq!(kind("Commitments::CommitmentSetRateLimitExceeded"), "rate_limited");
         assert_eq!(kind("Commitments::AccountNotAllowedCommit"), "refused");
         assert_eq!(kind("Balances::InsufficientBalance"), "funds");
+        let disabled = named("Commitments::FreeCommitmentDisabled", Reason::new("raw"));
+        assert!(disabled.is_permanent());
+        assert!(disabled.to_string().ends_with(FREE_COMMITMENT_DISABLED), "{disabled}");
         let exhausted = dispatch(&DispatchError::Exhausted, 1);
         assert_eq!(exhausted.kind(), "rate_limited");
         assert_eq!(dispatch(&DispatchError::BadOrigin, 1).kind(), "refused");

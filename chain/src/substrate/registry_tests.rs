@@ -106,6 +106,11 @@ fn answer(metadata: &Metadata, given: Vec<(&'static str, Value)>) -> Vec<u8> {
 const ROWS: [Row; 3] =
     [(10, 5_000_000_000, true, 100), (11, 7, false, 200), (12, u64::MAX / 8, true, 300)];
 
+/// The runtime's answer for netuid 11 with three members.
+pub(super) fn metagraph() -> Vec<u8> {
+    answer(&golden::metadata(), lists(&ROWS))
+}
+
 #[test]
 fn what_the_runtime_encodes_is_what_we_decode() {
     let metadata = golden::metadata();
@@ -195,7 +200,7 @@ fn a_runtime_that_does_not_tell_its_types_is_refused_with_its_version() {
 
 #[tokio::test]
 async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest() {
-    let metagraph = answer(&golden::metadata(), lists(&ROWS));
+    let metagraph = metagraph();
     let every = NonZeroU64::new(100).unwrap();
     let (mut digests, mut asked) = (BTreeSet::new(), Vec::new());
     for finalized in [4_200, 4_201, 4_299] {

@@ -12,6 +12,7 @@ use ganglion_types::Hotkey;
 use super::call::{Commitment, Place};
 use super::history::{self, Outcome, Sighting};
 use super::link::{At, Chain, Head};
+use super::policy;
 use super::rate_limit::RateLimit;
 use super::refusal::unreachable;
 use crate::search::Entry;
@@ -54,12 +55,13 @@ pub(super) async fn balance(at: &At, hotkey: Hotkey) -> Result<u128, AnchorError
     Ok(value.decode().map_err(|error| unreachable(&error))?.data.free)
 }
 
-/// Whether subtensor knows the hotkey where `place` needs it to.
+/// Whether subtensor takes commitments of the hotkey at all, where `place` needs it to.
 ///
 /// # Errors
-/// [`AnchorError::Refused`] if it is not registered: only its owner's hand helps.
-pub(super) async fn registration(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
+/// [`AnchorError::Refused`] if the subnet has no free commitments or the hotkey is not registered.
+pub(super) async fn permission(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
+    policy::require_free_commitments(at, netuid).await?;
     let entry = dynamic::storage::<(u16, [u8; 32]), u16>("SubtensorModule", "Uids");
     let uid = at.storage().try_fetch(entry, (netuid, *hotkey.as_bytes())).await;
     if uid.map_err(|error| unreachable(&error))?.is_none() {
@@ -75,7 +77,7 @@ pub(super) async fn registration(at: &At, place: Place, hotkey: Hotkey) -> Resul
 /// [`AnchorError::RateLimited`] with the time until it does; [`AnchorError::Refused`] if it never will.
 pub(super) async fn room(at: &At, place: Place, hotkey: Hotkey) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
-    registration(at, place, hotkey).await?;
+    permission(at, place, hotkey).await?;
     let metadata = at.metadata_ref();
     let commitments = metadata.pallet_by_name("Commitments");
     let has = |entry: &str| {
