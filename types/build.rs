@@ -2,7 +2,7 @@
 
 /// Messages that may gain fields and variants without breaking a program.
 const OPEN_MESSAGES: &str = "
-    Extensions PayoutRules Competition ExtensionOp SetRecord Submit
+    Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
 ";

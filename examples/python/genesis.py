@@ -175,11 +175,13 @@ def size(value):
 
 def payout(table, is_competition):
     shares = [millionths(share) for share in table.get("shares", [1])]
+    # Field 11 is optional, so it is encoded even if it is zero.
+    burn_uid = varint(11 << 3) + varint(int(table["burn_uid"])) if "burn_uid" in table else b""
     return encode(
-        millionths(table.get("burn", 0)), int(table.get("leader", is_competition or bool(set(table) - {"burn"}))),
+        millionths(table.get("burn", 0)), int(table.get("leader", is_competition or bool(set(table) - {"burn", "burn_uid"}))),
         millionths(table.get("margin", "0.02")), int(table.get("hold", 48)),
         millionths(table.get("margin_floor", "0.01")), int(table.get("margin_decay", 0)), *shares,
-    )
+    ) + burn_uid
 
 
 def competition(table):
@@ -197,6 +199,8 @@ def extensions(manifest):
         payout(manifest.get("payout", {}), is_competition) if is_competition or "payout" in manifest else b"",
         int(manifest.get("records", {}).get("per_uid", 0)),
         competition(manifest["competition"]) if is_competition else b"",
+        int(manifest.get("weights", {}).get("external", False)),
+        int(manifest.get("links", {}).get("enabled", False)),
     )
     return varint(34 << 3 | 2) + varint(len(body)) + body if body else b""
 

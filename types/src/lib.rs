@@ -33,6 +33,7 @@ pub mod ids;
 pub mod injected;
 pub mod item;
 pub mod limits;
+pub mod link;
 pub mod list;
 pub mod manifest;
 pub mod marking;

@@ -2,6 +2,7 @@
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Epoch, Hotkey, Signature, SubnetId};
+use crate::link::LinkOp;
 use crate::manifest::Role;
 use crate::parameters::Change;
 use crate::registry::{ExternalPoint, ExternalRegistry};
@@ -154,13 +155,16 @@ pub fn consent_hash(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &Hotkey) -> Di
 }
 
 impl RegistryOp {
-    /// Whether the hotkey that the operation names, if any must, consented to the signing coldkey.
+    /// Whether the hotkey that the operation names, if any must, consented to the signer.
     /// About 45 us where there is a consent.
     #[must_use]
     pub fn has_consent(&self, subnet: &SubnetId) -> bool {
         let (hotkey, consent) = match &self.operation {
             Operation::BurnRegister { hotkey, consent, .. } => (hotkey, consent),
             Operation::RotateHotkey { to, consent, .. } => (to, consent),
+            Operation::Extension(ExtensionOp::Link(link)) => {
+                return link.is_signed(subnet, &Hotkey::new(self.signer), self.valid_until);
+            }
             _ => return true,
         };
         let hash = consent_hash(subnet, &Coldkey::new(self.signer), hotkey);
@@ -173,6 +177,16 @@ impl Operation {
     #[must_use]
     pub const fn is_of_hotkey(&self) -> bool {
         matches!(self, Self::Deregister | Self::Serve { .. } | Self::Extension(_))
+            && self.as_link().is_none()
+    }
+
+    /// The link that it makes or revokes, if any.
+    #[must_use]
+    pub const fn as_link(&self) -> Option<&LinkOp> {
+        match self {
+            Self::Extension(ExtensionOp::Link(link)) => Some(link),
+            _ => None,
+        }
     }
 
     /// Whether it says something of another chain's registry: signed by the hotkey of a member for one epoch, without a nonce.

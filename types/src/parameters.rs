@@ -3,10 +3,10 @@
 //!
 //! The number is the field number in the published `Hyperparameters`; 100 is the epoch length, 101
 //! to 108 are the phases, 110 to 116 are `[marking]` (`docs/spec/manifest.md`), and those from 120
-//! are `[payout]`, `[records]` and `[competition]` (`docs/spec/competitions.md`).
+//! are the optional rules of [`crate::extensions`].
 
 use crate::manifest::{ConsensusMode, Hyperparameters, Manifest, Timing, Violation};
-use crate::{Marking, PayoutRules, Rao, proto};
+use crate::{Marking, PayoutRules, Rao, Uid, proto};
 
 /// One parameter's new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -198,6 +198,17 @@ impl Word for Rao {
     }
 }
 
+/// No uid is 65535.
+impl Word for Option<Uid> {
+    fn to_word(self) -> u64 {
+        self.map_or(u16::MAX, Uid::get).into()
+    }
+
+    fn from_word(word: u64) -> Option<Self> {
+        u16::from_word(word).map(|uid| (uid != u16::MAX).then_some(Uid::new(uid)))
+    }
+}
+
 /// An absent mode reads as the default and stays absent: in such a subnet the number is unknown, as
 /// it is to nodes that predate the mode.
 impl Word for Option<ConsensusMode> {
@@ -373,6 +384,8 @@ impl Parameter {
         competition!(145, "memory", memory_bytes),
         competition!(146, "processes", processes),
         competition!(147, "scratch", scratch_bytes),
+        payout!(150, "burn_uid", burn_uid),
+        parameter!(151, "links.enabled", Committee, hyperparameters.extensions.links),
     ];
 
     /// The parameter of a number.

@@ -177,7 +177,8 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         },
     };
     let mode = rules.liquid_alpha_consensus_mode.unwrap_or_default();
-    yuma::run_with_mode(&input, mode, state.consensus.as_deref().unwrap_or_default())
+    let stored = state.consensus.as_deref().unwrap_or_default();
+    yuma::run_with_burn_uid(&input, mode, stored, rules.extensions.burn_uid().map(Uid::get))
 }
 
 fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<Share> {

@@ -70,7 +70,8 @@ impl State {
         Some(permits)
     }
 
-    /// Whether somebody could close the next epoch if the snapshot were taken.
+    /// Whether somebody could close the next epoch if the snapshot were taken. With links, the first
+    /// snapshot must keep over 2/3 of the stake, or the validator that links first would be the committee.
     pub(super) fn has_members_in(&self, registry: &ExternalRegistry) -> bool {
         let member = |member: &ExternalMember| {
             let known = self.uid_of(&member.hotkey).and_then(|uid| self.participant(uid));
@@ -79,15 +80,27 @@ impl State {
                 && known.is_some_and(|one| one.role == Role::Validator)
                 && !self.was_slashed(&member.hotkey)
         };
-        registry.members().iter().any(member)
+        let remaining: BTreeSet<Hotkey> = self
+            .acting_members(registry)
+            .into_iter()
+            .filter(member)
+            .map(|one| one.hotkey)
+            .collect();
+        if self.external.is_some() || !self.hyperparameters().extensions.links {
+            return !remaining.is_empty();
+        }
+        let kept = self.committee().into_iter().filter(|one| remaining.contains(&one.hotkey));
+        let total = u128::from(self.committee_stake().get());
+        stake_of(kept.map(|one| one.stake.get())).saturating_mul(3) > total.saturating_mul(2)
     }
 
     /// Makes the participants those of a snapshot, in `epoch`. A hotkey that has a uid here keeps role, seed and nonce; a uid
     /// that changes hands loses all that was said by and about it.
     pub(super) fn take_registry(&mut self, registry: &ExternalRegistry, epoch: Epoch) {
-        let members = registry.members().iter();
+        self.end_absent_links(registry);
+        let members = self.acting_members(registry);
         let next: BTreeMap<Uid, Participant> =
-            members.map(|member| (member.uid, self.seated(member, epoch))).collect();
+            members.iter().map(|member| (member.uid, self.seated(member, epoch))).collect();
         let last = next.keys().next_back().map_or(0, |uid| uid.index().saturating_add(1));
         let slots = self.slots.len().max(last);
         self.weights.resize(slots, SparseRow::new());
@@ -108,7 +121,7 @@ impl State {
         for one in next.values() {
             self.open(one.coldkey);
         }
-        let permitted = registry.members().iter().filter(|member| member.permit);
+        let permitted = members.iter().filter(|member| member.permit);
         let permits = permitted.map(|member| member.uid).collect();
         self.external = Some(External { point: registry.point(), permits });
         let permits = self.external_permits().unwrap_or_default();

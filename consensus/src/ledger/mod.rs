@@ -34,6 +34,7 @@ mod external;
 mod fixture;
 mod former;
 mod hotkey_changes;
+mod links;
 mod marking;
 mod preflight;
 mod pruning;
@@ -64,6 +65,7 @@ pub use execute::{
 pub use external::External;
 pub use former::Former;
 pub use hotkey_changes::HotkeyChanges;
+pub use links::Link;
 pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
 pub use receipt::{ExtensionRefusal, Failure, Outcome, Receipt};

@@ -4,7 +4,7 @@ use ganglion_types::{Coldkey, Epoch, Operation, Rao, RegistryOp};
 
 use super::admission::{Inadmissible, admit_operation};
 use super::execute::try_operation;
-use super::receipt::{Failure, Outcome};
+use super::receipt::{ExtensionRefusal, Failure, Outcome};
 use super::state::State;
 
 /// What would become of an operation in the next cut, if it held nothing else.
@@ -58,6 +58,7 @@ pub fn preflight(state: &State, op: &RegistryOp) -> Preflight {
 fn admissible_from(state: &State, reason: &Inadmissible) -> Option<Epoch> {
     match reason {
         Inadmissible::FormerHotkey { until, .. } => *until,
+        Inadmissible::Extension(ExtensionRefusal::LinkTooSoon { again }) => Some(*again),
         Inadmissible::TooFarAhead { valid_until, latest } => {
             let early = valid_until.get().saturating_sub(latest.get());
             Some(later(state, early))

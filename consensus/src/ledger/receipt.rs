@@ -246,6 +246,42 @@ pub enum ExtensionRefusal {
         /// Whether it leads; otherwise it is on trial.
         is_leading: bool,
     },
+    /// `links.enabled` is false.
+    #[error("the subnet has no links: the committee can enable them by revising links.enabled")]
+    NoLinks,
+    /// A link that is in force already.
+    #[error("the hotkey is already linked to this key")]
+    AlreadyLinked,
+    /// A revocation without a link.
+    #[error("the hotkey has no link to revoke")]
+    NotLinked,
+    /// A second change within the limit of a rotation.
+    #[error("the link changed too recently: it can change again from epoch {again} on")]
+    LinkTooSoon {
+        /// The first epoch in which it may.
+        again: Epoch,
+    },
+    /// A link to a key without a uid, where the link cannot give it one.
+    #[error(
+        "the node's key has no uid: register it first or, beside a chain, wait until the first snapshot is adopted"
+    )]
+    LinkUnregistered,
+    /// A hotkey that the adopted snapshot does not list.
+    #[error(
+        "the wallet's hotkey has no uid in the adopted snapshot: register it on the chain, and wait for the next snapshot"
+    )]
+    NotOnChain,
+    /// A key that has a uid or a link, or had one lately.
+    #[error("the node's key already has a uid, or had one recently: link a new key")]
+    KeyInUse,
+    /// A change of a link whose key was slashed.
+    #[error(
+        "the hotkey's key was slashed: its link cannot change until unbonding_epochs have passed"
+    )]
+    LinkSlashed,
+    /// A revocation that would leave nobody to close the next epoch.
+    #[error("the hotkey is the last validator with a permit: replace its link instead")]
+    LastLink,
 }
 
 impl ExtensionRefusal {
@@ -260,6 +296,15 @@ impl ExtensionRefusal {
             Self::SubmissionSize { .. } => "submission_size",
             Self::NotMiner => "not_miner",
             Self::Frozen { .. } => "frozen",
+            Self::NoLinks => "no_links",
+            Self::AlreadyLinked => "already_linked",
+            Self::NotLinked => "not_linked",
+            Self::LinkTooSoon { .. } => "link_too_soon",
+            Self::LinkUnregistered => "link_unregistered",
+            Self::NotOnChain => "not_on_chain",
+            Self::KeyInUse => "key_in_use",
+            Self::LinkSlashed => "link_slashed",
+            Self::LastLink => "last_link",
         }
     }
 }

@@ -143,6 +143,13 @@ impl Pool {
                     *held = best.min(*held);
                     return;
                 }
+                if let Some(link) = operation.as_link() {
+                    // One for each participant, after its other operations.
+                    let queue = self.hotkeys.entry(state.link_subject(signer, link)).or_default();
+                    let held = queue.entry(u64::MAX).or_insert(id);
+                    *held = id.min(*held);
+                    return;
+                }
                 // Of two with one nonce the lower id is executed, so the other is not listed.
                 let queue = if operation.is_of_hotkey() {
                     self.hotkeys.entry(signer).or_default()

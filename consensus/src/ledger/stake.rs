@@ -350,6 +350,10 @@ impl State {
         if !self.follows() {
             self.unbond(one.hotkey, one.coldkey, own, epoch);
         }
+        // A link to another chain's hotkey stays, or a slashed key could be replaced at once.
+        if self.external.is_none() {
+            self.move_link(&one.hotkey, None);
+        }
         self.forget(uid);
         self.uids.remove(&one.hotkey);
         if let Some(slot) = self.slots.get_mut(uid.index()) {

@@ -15,6 +15,7 @@ use super::committee::{Member, committee_root};
 use super::contest::{Lead, Submission};
 use super::external::External;
 use super::former::Former;
+use super::links::Link;
 use super::marking::MarkingRecord;
 use super::records::Record;
 use super::result::EpochResult;
@@ -198,6 +199,7 @@ pub struct State {
     pub(super) lead: Lead,
     pub(super) submissions: BTreeMap<Uid, Submission>,
     pub(super) records: BTreeMap<(Uid, String), Record>,
+    pub(super) links: BTreeMap<Hotkey, Link>,
     /// Derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
 }
@@ -270,6 +272,7 @@ impl State {
             lead: Lead::default(),
             submissions: BTreeMap::new(),
             records: BTreeMap::new(),
+            links: BTreeMap::new(),
             uids: index(&slots),
             slots,
             manifest,
@@ -439,12 +442,14 @@ impl State {
         self.vacancy().is_none() && self.prunable().is_none()
     }
 
-    /// The vacant uid that the next registration gets: the lowest, else a new one.
+    /// The vacant uid that the next registration gets: the lowest, else a new one. Never the burn uid.
     #[must_use]
     pub fn vacancy(&self) -> Option<Uid> {
-        let gap = self.slots.iter().position(Option::is_none).unwrap_or(self.slots.len());
-        let uid = u16::try_from(gap).ok()?;
-        (uid < self.hyperparameters().max_allowed_uids).then_some(Uid::new(uid))
+        let rules = self.hyperparameters();
+        let mut uids = (0..rules.max_allowed_uids).map(Uid::new);
+        uids.find(|uid| {
+            self.participant(*uid).is_none() && Some(*uid) != rules.extensions.burn_uid()
+        })
     }
 
     /// The uid that stands for the subnet's owner: the first registered of its validators. Only one that it put stake on: a

@@ -49,7 +49,7 @@ impl<'a> Liquid<'a> {
         for (old, weight) in old.iter_mut().zip(row.values.iter()) {
             *old = if *weight > 0 { *old } else { 0 };
         }
-        let weights_mask = Mask::for_weights(self.input, row.uid);
+        let weights_mask = Mask::for_weights(self.input, row.uid, row.keeps_self);
         if weights.iter().fold(1, |least, (_, weight)| least.min(*weight)) == 0 {
             for (uid, _) in weights.iter().filter(|(uid, w)| *w == 0 && weights_mask.keeps(*uid)) {
                 if let Some(at) = row.columns.position(*uid)
@@ -228,7 +228,8 @@ mod tests {
 
     #[test]
     fn the_search_misses_entries_after_a_larger_uid() {
-        let row = Row { uid: 0, columns: Columns::All, values: &mut [], prior: &[] };
+        let row =
+            Row { uid: 0, columns: Columns::All, values: &mut [], prior: &[], keeps_self: false };
         let entries = [2, 1, 4, 3, 5, 0].map(|uid| (uid, 1));
         assert_eq!(search_forward(&row, &[9; 6], entries.iter()), [0, 0, 9, 0, 9, 9]);
     }

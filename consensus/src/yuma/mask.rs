@@ -15,8 +15,9 @@ pub(super) struct Mask<'a> {
 
 impl<'a> Mask<'a> {
     /// A weight counts if its target was registered before the weights were set, and not after
-    /// they were committed to. Only the owner may weigh itself or do without a permit.
-    pub(super) fn for_weights(input: &EpochInput<'a>, uid: u16) -> Self {
+    /// they were committed to. Only the owner may weigh itself or do without a permit, except
+    /// that `keeps_self` also allows the former.
+    pub(super) fn for_weights(input: &EpochInput<'a>, uid: u16, keeps_self: bool) -> Self {
         let at = usize::from(uid);
         let owner = input.is_owner(uid);
         let permitted = owner || input.validator_permit.get(at) == Some(&true);
@@ -25,7 +26,7 @@ impl<'a> Mask<'a> {
         Self {
             registrations: input.block_at_registration,
             registered_before: committed.unwrap_or(&u64::MAX).saturating_add(1).min(updated),
-            excluded: (!owner).then_some(uid),
+            excluded: (!owner && !keeps_self).then_some(uid),
         }
     }
 

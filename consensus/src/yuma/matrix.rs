@@ -117,6 +117,8 @@ pub(super) struct Row<'a> {
     pub(super) values: &'a mut [Q],
     /// The stored bonds that count.
     pub(super) prior: &'a [u16],
+    /// Whether it is the row of the burn uid, whose weight on itself counts.
+    pub(super) keeps_self: bool,
 }
 
 impl Row<'_> {
@@ -179,7 +181,7 @@ impl Matrix {
 
     /// Loads the weights and bonds that count, and normalises each row of weights.
     #[inline(always)]
-    pub(super) fn load(&mut self, input: &EpochInput<'_>) -> Vec<Row<'_>> {
+    pub(super) fn load(&mut self, input: &EpochInput<'_>, burn_uid: Option<u16>) -> Vec<Row<'_>> {
         let bonds_mask = Mask::for_bonds(input);
         let mut listed = self.listed.as_slice();
         let (mut all_values, mut all_prior) = (&mut *self.values, &mut *self.prior);
@@ -195,10 +197,11 @@ impl Matrix {
                 columns.update(0..input.n, &mut positions, |at, position| *position = at);
             }
             let (weights, bonds) = input.rows_of(uid);
-            columns.fill(values, weights, &positions, &Mask::for_weights(input, uid));
+            let keeps_self = burn_uid == Some(uid);
+            columns.fill(values, weights, &positions, &Mask::for_weights(input, uid, keeps_self));
             normalise(values);
             columns.fill(prior, bonds, &positions, &bonds_mask);
-            rows.push(Row { uid, columns, values, prior });
+            rows.push(Row { uid, columns, values, prior, keeps_self });
         }
         rows
     }

@@ -216,7 +216,13 @@ mod tests {
             let rows: Vec<Row<'_>> = (0..)
                 .zip(&mut scores)
                 .zip(layouts.into_iter().cycle())
-                .map(|((uid, values), columns)| Row { uid, columns, values, prior: &[0] })
+                .map(|((uid, values), columns)| Row {
+                    uid,
+                    columns,
+                    values,
+                    prior: &[0],
+                    keeps_self: false,
+                })
                 .collect();
             for set in InstructionSet::available() {
                 results

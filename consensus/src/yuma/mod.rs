@@ -105,7 +105,17 @@ pub fn run_with_mode(
     mode: ConsensusMode,
     stored: &[u16],
 ) -> Result<EpochOutput, YumaError> {
-    run_at(Level::new(), input, mode, stored)
+    run_at(Level::new(), input, mode, stored, None)
+}
+
+/// As [`run_with_mode`], but the weight of `burn_uid` on itself counts, like the owner's.
+pub(crate) fn run_with_burn_uid(
+    input: &EpochInput<'_>,
+    mode: ConsensusMode,
+    stored: &[u16],
+    burn_uid: Option<u16>,
+) -> Result<EpochOutput, YumaError> {
+    run_at(Level::new(), input, mode, stored, burn_uid)
 }
 
 impl InstructionSet {
@@ -119,7 +129,7 @@ impl InstructionSet {
         mode: ConsensusMode,
         stored: &[u16],
     ) -> Result<EpochOutput, YumaError> {
-        run_at(self.level, input, mode, stored)
+        run_at(self.level, input, mode, stored, None)
     }
 }
 
@@ -128,6 +138,7 @@ fn run_at(
     input: &EpochInput<'_>,
     mode: ConsensusMode,
     stored: &[u16],
+    burn_uid: Option<u16>,
 ) -> Result<EpochOutput, YumaError> {
     dispatch!(level, _ => input.validate())?;
     let stake = stake::normalised(input)?;
@@ -137,7 +148,7 @@ fn run_at(
 
     let mut matrix = dispatch!(level, _ => Matrix::new(input));
     let matrix = &mut matrix;
-    let mut rows = dispatch!(level, _ => Matrix::load(matrix, input));
+    let mut rows = dispatch!(level, _ => Matrix::load(matrix, input, burn_uid));
     let kappa = proportion(input.parameters.kappa);
     let consensus = dispatch!(level, simd => median::consensus(simd, &rows, &active_stake, kappa));
     let penalty = proportion(input.parameters.bonds_penalty);

@@ -7,6 +7,7 @@ mod contest;
 mod fixture;
 mod frozen;
 mod ledger;
+mod links;
 mod marking;
 mod participation;
 #[path = "../reference/mod.rs"]

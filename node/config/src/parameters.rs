@@ -16,6 +16,8 @@ pub const COMPETITION_PREFIX: &str = "competition.";
 /// The list that stands for the parameters `payout.share_1` to `payout.share_4`.
 const SHARES: &str = "payout.shares";
 const SHARE_PREFIX: &str = "payout.share_";
+/// The value of a parameter that names no uid.
+const NO_UID: u64 = 65_535;
 
 /// Text that is no change of a parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -82,6 +84,7 @@ enum Form {
     Mode,
     Decimal,
     Size,
+    Uid,
     Number,
 }
 
@@ -115,6 +118,7 @@ fn form(parameter: &Parameter) -> Form {
         "mode" => Form::Mode,
         "decimal" => Form::Decimal,
         "size" => Form::Size,
+        "uid" => Form::Uid,
         unit if unit.starts_with("units") => Form::Units,
         _ => Form::Number,
     }
@@ -137,7 +141,8 @@ pub fn show(parameter: &Parameter, value: u64) -> String {
             .map_or_else(|| value.to_string(), |mode| mode.name().into()),
         Form::Decimal => units::show_millionths(value),
         Form::Size => units::show_size(value),
-        Form::Number => value.to_string(),
+        Form::Uid if value == NO_UID => "none".into(),
+        Form::Uid | Form::Number => value.to_string(),
     }
 }
 
@@ -159,7 +164,8 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         Form::Mode => value.parse::<ConsensusMode>().ok().map(|mode| mode.number().into()),
         Form::Decimal => units::parse_millionths(value).ok().map(u64::from),
         Form::Size => units::parse_size(value).ok(),
-        Form::Number => value.replace('_', "").parse().ok(),
+        Form::Uid if value == "none" => Some(NO_UID),
+        Form::Uid | Form::Number => value.replace('_', "").parse().ok(),
     };
     let field = field(parameter);
     let wrong = || ChangeError::Value {
@@ -234,6 +240,8 @@ mod tests {
             ("marking.least_agreement=0", 113, 0, "0"),
             ("marking.enforce=true", 115, 1, "true"),
             ("payout.share_2=0.2", 127, 200_000, "0.2"),
+            ("payout.burn_uid=none", 150, 65_535, "none"),
+            ("payout.burn_uid=0", 150, 0, "0"),
             ("records.per_uid=4", 130, 4, "4"),
             ("competition.time_limit=1.5s", 144, 1_500, "1s500ms"),
             ("competition.memory=4GiB", 145, 4 << 30, "4GiB"),

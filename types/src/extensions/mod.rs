@@ -1,5 +1,5 @@
-//! Optional rules of a subnet: `[payout]`, `[records]` and `[competition]`, and their operations
-//! (`docs/spec/competitions.md`).
+//! Optional rules of a subnet, and their operations: `[payout]`, `[records]` and `[competition]`
+//! (`docs/spec/competitions.md`), `[weights]` (`docs/spec/weights.md`) and `[links]` (`docs/spec/links.md`).
 //!
 //! Later rules are added here, so that the released types need no further fields or variants.
 
@@ -12,7 +12,7 @@ pub use operation::{ExtensionOp, RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_recor
 pub use payout::{MILLION, PayoutRules};
 
 use crate::codec::{self, Canonical as _, DecodeError};
-use crate::proto;
+use crate::{Uid, proto};
 
 /// The optional tables of a manifest. The default has none, and adds no bytes to the subnet id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,6 +24,10 @@ pub struct Extensions {
     pub records_per_uid: u16,
     /// The table `[competition]`.
     pub competition: Option<Competition>,
+    /// Whether validators' own programs supply the weights, so that there are no rounds.
+    pub external_weights: bool,
+    /// Whether sr25519 hotkeys may be linked to the keys of nodes.
+    pub links: bool,
 }
 
 impl Extensions {
@@ -33,7 +37,19 @@ impl Extensions {
     /// The table `[payout]`, if it changes how miners are paid.
     #[must_use]
     pub fn active_payout(&self) -> Option<PayoutRules> {
-        self.payout.filter(|rules| rules.leader || rules.burn > 0)
+        self.payout.filter(|rules| rules.leader || rules.burn > 0 || rules.burn_uid.is_some())
+    }
+
+    /// The uid whose incentive is burned.
+    #[must_use]
+    pub fn burn_uid(&self) -> Option<Uid> {
+        self.payout?.burn_uid
+    }
+
+    /// Whether miners answer validators' tasks.
+    #[must_use]
+    pub const fn has_live_rounds(&self) -> bool {
+        self.competition.is_none() && !self.external_weights
     }
 
     /// The table `[payout]`, if the leader rule is on.
@@ -47,6 +63,8 @@ impl Extensions {
             payout: self.payout.as_ref().map(PayoutRules::to_proto),
             records_per_uid: self.records_per_uid.into(),
             competition: self.competition.as_ref().map(Competition::to_proto),
+            external_weights: self.external_weights,
+            links: self.links,
         })
     }
 
@@ -55,6 +73,8 @@ impl Extensions {
             payout: proto.payout.map(PayoutRules::from_proto).transpose()?,
             records_per_uid: codec::u16_field("records_per_uid", proto.records_per_uid)?,
             competition: proto.competition.map(Competition::from_proto).transpose()?,
+            external_weights: proto.external_weights,
+            links: proto.links,
         })
     }
 }

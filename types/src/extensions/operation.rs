@@ -1,7 +1,8 @@
-//! The operations that publish records and submissions.
+//! The operations that publish records, submissions and links.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::Digest;
+use crate::link::LinkOp;
 use crate::proto;
 use crate::proto::extension_op::Op;
 
@@ -10,7 +11,8 @@ pub const RECORD_NAME_BYTES: usize = 32;
 /// The largest value of a record.
 pub const RECORD_VALUE_BYTES: usize = 512;
 
-/// An operation of the optional rules. A participant's hotkey signs it, with the nonces of its membership.
+/// An operation of the optional rules. Except for a link, a participant's hotkey signs it with the
+/// nonces of its membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ExtensionOp {
@@ -30,6 +32,8 @@ pub enum ExtensionOp {
         /// Solves [`crate::op::PowChallenge::for_submission`].
         pow_nonce: u64,
     },
+    /// Makes, replaces or revokes a link. Its nonce is 0.
+    Link(LinkOp),
 }
 
 /// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
@@ -46,6 +50,8 @@ impl ExtensionOp {
         match self {
             Self::SetRecord { .. } => "set_record",
             Self::Submit { .. } => "submit",
+            Self::Link(LinkOp { revoke: false, .. }) => "link",
+            Self::Link(_) => "unlink",
         }
     }
 }
@@ -63,6 +69,7 @@ impl Canonical for ExtensionOp {
                 size: *size,
                 pow_nonce: *pow_nonce,
             }),
+            Self::Link(link) => Op::Link(link.to_proto()),
         };
         proto::ExtensionOp { op: Some(op) }
     }
@@ -82,6 +89,7 @@ impl Canonical for ExtensionOp {
                 size: op.size,
                 pow_nonce: op.pow_nonce,
             }),
+            Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The table `[payout]`: how the miners' part of the emission is divided.
 
 use crate::codec::{self, Canonical, DecodeError};
-use crate::proto;
+use crate::{Uid, proto};
 
 /// The fraction 1, in millionths.
 pub const MILLION: u32 = 1_000_000;
@@ -24,6 +24,8 @@ pub struct PayoutRules {
     pub margin_decay: u32,
     /// The shares of the leader and of the last three former leaders.
     pub shares: [u32; 4],
+    /// The uid that validators weigh in order to burn.
+    pub burn_uid: Option<Uid>,
 }
 
 impl PayoutRules {
@@ -36,6 +38,7 @@ impl PayoutRules {
         margin_floor: 10_000,
         margin_decay: 0,
         shares: [MILLION, 0, 0, 0],
+        burn_uid: None,
     };
 
     /// The leader rule with its defaults.
@@ -67,11 +70,14 @@ impl Canonical for PayoutRules {
             share_2,
             share_3,
             share_4,
+            burn_uid: self.burn_uid.map(|uid| uid.get().into()),
         }
     }
 
     fn from_proto(proto: proto::PayoutRules) -> Result<Self, DecodeError> {
+        let burn_uid = proto.burn_uid.map(|uid| codec::u16_field("burn_uid", uid)).transpose()?;
         Ok(Self {
+            burn_uid: burn_uid.map(Uid::new),
             burn: proto.burn,
             leader: proto.leader,
             margin: proto.margin,

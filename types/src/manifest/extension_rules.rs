@@ -1,9 +1,9 @@
-//! Validation rules of the tables `[payout]`, `[records]` and `[competition]`.
+//! Validation rules of the optional tables in [`Extensions`].
 
 use super::rules::reject;
 use super::{Manifest, Violation};
 use crate::extensions::MILLION;
-use crate::{Competition, Extensions, PayoutRules};
+use crate::{Competition, Extensions, PayoutRules, Uid};
 
 const MIB: u64 = 1 << 20;
 const TIB: u64 = 1 << 40;
@@ -23,6 +23,45 @@ impl Manifest {
         if let Some(competition) = &extensions.competition {
             check_competition(competition, found);
             self.check_competition_prerequisites(competition, found);
+        }
+        if extensions.external_weights {
+            self.check_external_weights(found);
+        }
+        if let Some(uid) = extensions.burn_uid() {
+            self.check_burn_uid(uid, found);
+        }
+    }
+
+    fn check_external_weights(&self, found: &mut Vec<Violation>) {
+        let rules = &self.hyperparameters;
+        if rules.active_marking().is_some() {
+            let rule = "cannot be combined with cross-marking, which needs the node's own rounds";
+            reject(found, "weights.external", rule, "remove it or [marking]");
+        }
+        if rules.extensions.competition.is_some() {
+            let rule = "cannot be combined with [competition], whose trials the node runs itself";
+            reject(found, "weights.external", rule, "remove it or [competition]");
+        }
+        // Only a reveal can tell a new vector from one that is published again.
+        if rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled {
+            let rule = "must be true with weights.external and the leader rule";
+            reject(found, "hyperparameters.commit_reveal_weights_enabled", rule, "set it to true");
+        }
+    }
+
+    fn check_burn_uid(&self, uid: Uid, found: &mut Vec<Violation>) {
+        let rules = &self.hyperparameters;
+        if rules.extensions.competition.is_some() {
+            reject(found, "payout.burn_uid", "cannot be used in a competition", "use payout.burn");
+        }
+        let (limit, rule) = match (self.registry, self.participants.len()) {
+            (Some(_), _) => (crate::limits::UIDS, "must be below 4096"),
+            // A revision is checked without participants.
+            (None, 0) => (rules.max_allowed_uids.into(), "must be below max_allowed_uids"),
+            (None, count) => (count, "must be the uid of a genesis participant"),
+        };
+        if uid.index() >= limit {
+            reject(found, "payout.burn_uid", rule, "use the owner's uid, such as 0");
         }
     }
 
@@ -188,6 +227,33 @@ mod tests {
             let found = parameters.violations(&manifest);
             assert_eq!(found.iter().map(|one| &one.field).collect::<Vec<_>>(), [field], "{name}");
         }
+    }
+
+    #[test]
+    fn external_weights_and_the_burn_uid_refuse_what_they_cannot_work_with() {
+        let broken = |base: Manifest, change: fn(&mut crate::Hyperparameters)| {
+            let mut manifest = base;
+            manifest.hyperparameters.extensions.external_weights = true;
+            change(&mut manifest.hyperparameters);
+            manifest.violations().into_iter().map(|one| one.field).collect::<Vec<_>>()
+        };
+        let none: [&str; 0] = [];
+        assert_eq!(broken(manifest(), |rules| rules.extensions.links = true), none);
+        assert_eq!(broken(competition(), |_| ()), ["weights.external"]);
+        let marking = |rules: &mut crate::Hyperparameters| {
+            rules.marking = Some(crate::Marking { marks: 1, ..crate::Marking::OFF });
+        };
+        assert!(broken(manifest(), marking).contains(&"weights.external".into()));
+        let plain = broken(manifest(), |rules| {
+            rules.extensions.payout = Some(PayoutRules::LEADER);
+            rules.commit_reveal_weights_enabled = false;
+        });
+        assert!(plain.contains(&"hyperparameters.commit_reveal_weights_enabled".into()));
+        let vacant = broken(manifest(), |rules| {
+            let burn_uid = Some(crate::Uid::new(200));
+            rules.extensions.payout = Some(PayoutRules { burn_uid, ..PayoutRules::OFF });
+        });
+        assert_eq!(vacant, ["payout.burn_uid"]);
     }
 
     #[test]

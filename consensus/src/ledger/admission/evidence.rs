@@ -27,7 +27,7 @@ fn admit_slashing(state: &State, evidence: &Evidence) -> Result<(), Inadmissible
     if state.was_slashed(&hotkey) {
         return Err(Inadmissible::AlreadySlashed { hotkey });
     }
-    if state.has_at_stake(&hotkey, epoch) {
+    if state.has_at_stake(&hotkey, epoch) && state.answers_for(&hotkey, epoch) {
         Ok(())
     } else {
         Err(Inadmissible::NotSlashable { hotkey })
@@ -45,8 +45,8 @@ pub(in crate::ledger) struct LostEpoch {
 
 /// `None` where nobody holds a uid for the offender.
 pub(in crate::ledger) fn lost_epoch(state: &State, evidence: &Evidence) -> Option<LostEpoch> {
-    let uid = state.uid_behind(evidence.offender())?;
-    let epoch: Epoch = evidence.epoch();
+    let (offender, epoch): (_, Epoch) = (evidence.offender(), evidence.epoch());
+    let uid = state.uid_behind(offender).filter(|_| state.answers_for(offender, epoch))?;
     let mechid = u16::try_from(evidence.round()).ok()?;
     let key = CommitKey { uid, mechid, epoch };
     let updated = state.participant(uid).is_some_and(|one| one.last_update == epoch);

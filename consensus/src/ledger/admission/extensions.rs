@@ -1,11 +1,27 @@
-//! Admissibility of records and submissions.
+//! Admissibility of records, submissions and links.
 
+use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{ExtensionOp, Hotkey, RegistryOp};
+use ganglion_types::{Epoch, ExtensionOp, Hotkey, RegistryOp};
 
 use super::super::receipt::ExtensionRefusal;
 use super::super::state::State;
 use super::Inadmissible;
+
+pub(super) fn admit_link(
+    state: &State,
+    op: &RegistryOp,
+    link: &LinkOp,
+) -> Result<(), Inadmissible> {
+    if op.nonce != 0 {
+        return Err(Inadmissible::RegistrationNonce);
+    }
+    let latest = Epoch::new(state.next_epoch().get().saturating_add(LINK_EPOCHS));
+    if op.valid_until > latest {
+        return Err(Inadmissible::TooFarAhead { valid_until: op.valid_until, latest });
+    }
+    state.check_link(&Hotkey::new(op.signer), link).map_err(Inadmissible::Extension)
+}
 
 pub(super) fn admit_extension(
     state: &State,

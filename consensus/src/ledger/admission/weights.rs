@@ -74,7 +74,7 @@ fn admit_signer(state: &State, uid: Uid, signer: &Participant) -> Result<(), Ina
 /// `min_allowed_weights` asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RowRules {
-    /// Who signs it, and may not be named.
+    /// Who signs it, and may not be named; uid 65535 for the burn uid, which may weigh itself.
     pub signer: Uid,
     /// Uids below this may be named.
     pub count: u16,
@@ -113,6 +113,8 @@ impl RowRules {
 
     fn new(rules: &Hyperparameters, signer: Uid, count: u16, others: u16) -> Self {
         let least = rules.min_allowed_weights.min(others).max(1);
+        let is_burn_uid = rules.extensions.burn_uid() == Some(signer);
+        let signer = if is_burn_uid { Uid::new(u16::MAX) } else { signer };
         Self { signer, count, least, limit: rules.max_weights_limit }
     }
 

@@ -19,17 +19,22 @@ pub(in crate::ledger) fn redistribute(
     consensus: &[u16],
 ) -> u64 {
     let Some(rules) = state.hyperparameters().extensions.active_payout() else { return 0 };
-    let incentives: Vec<u64> = shares.iter().map(|share| share.mining).collect();
-    let part = match total(incentives.iter().copied()) {
+    let part = match total(shares.iter().map(|share| share.mining)) {
         0 if rules.leader => WHOLE_PART,
         part => part,
     };
+    let is_paid = |share: &Share| Some(share.uid) != rules.burn_uid;
+    let incentives: Vec<u64> =
+        shares.iter().map(|share| if is_paid(share) { share.mining } else { 0 }).collect();
+    let rest =
+        part.saturating_sub(total(shares.iter().filter(|one| !is_paid(one)).map(|one| one.mining)));
     let kept = [MILLION.saturating_sub(rules.burn), rules.burn].map(u64::from);
-    let kept = split(part, &kept).first().copied().unwrap_or(0);
+    let kept = split(rest, &kept).first().copied().unwrap_or(0);
     let (prizes, proportional) =
         if rules.leader { prizes(state, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
     for (share, claim) in shares.iter_mut().zip(split(proportional, &incentives)) {
-        share.mining = claim.saturating_add(prizes.get(&share.uid).copied().unwrap_or(0));
+        let prize = prizes.get(&share.uid).filter(|_| is_paid(share));
+        share.mining = claim.saturating_add(prize.copied().unwrap_or(0));
     }
     part.saturating_sub(total(shares.iter().map(|share| share.mining)))
 }

@@ -11,7 +11,7 @@ mod standings;
 mod streaks;
 mod trials;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::MILLION;
 use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
@@ -59,6 +59,8 @@ pub(super) struct Lead {
     pub(super) streaks: BTreeMap<Uid, Streak>,
     /// Yuma's incentives in the last epoch, where above 0.
     pub(super) incentives: BTreeMap<Uid, u16>,
+    /// With external weights, the validators that brought a new vector since an epoch last counted.
+    pub(super) evaluated: BTreeSet<Uid>,
 }
 
 impl State {
@@ -121,6 +123,7 @@ impl State {
     /// Removes every trace of a uid that changes hands.
     pub(super) fn forget_contest(&mut self, uid: Uid) {
         self.withdraw_miner(uid);
+        self.lead.evaluated.remove(&uid);
         for submission in self.submissions.values_mut() {
             submission.tallies.remove(&uid);
         }
@@ -158,12 +161,30 @@ impl State {
         stake.saturating_mul(2) > u128::from(self.committee_stake().get())
     }
 
+    /// Whether the epoch counts. Validators' own programs do not evaluate in step, so their new vectors
+    /// add up over epochs until they have a majority.
+    fn count_epoch(&mut self, evaluations: &Evaluations) -> bool {
+        if !self.hyperparameters().extensions.external_weights {
+            return self.is_majority(evaluations.keys().copied());
+        }
+        self.lead.evaluated.extend(evaluations.keys());
+        let counts = self.is_majority(self.lead.evaluated.iter().copied());
+        if counts {
+            self.lead.evaluated.clear();
+        }
+        counts
+    }
+
     fn voting_stake(&self, uid: Uid) -> u64 {
         self.participant(uid).filter(|one| one.is_member()).map_or(0, |one| one.stake.get())
     }
 
     fn is_miner(&self, uid: Uid) -> bool {
         self.participant(uid).is_some_and(|one| one.role == Role::Miner)
+    }
+
+    fn may_lead(&self, uid: Uid) -> bool {
+        self.is_miner(uid) && self.hyperparameters().extensions.burn_uid() != Some(uid)
     }
 }
 
@@ -182,9 +203,14 @@ pub(super) fn advance(
     let Some(rules) = extensions.leader_rule() else {
         state.end_lead();
         state.lead.streaks.clear();
+        state.lead.evaluated.clear();
         return None;
     };
-    let counted = state.is_majority(evaluations.keys().copied());
+    // A revision may have made it the burn uid.
+    if state.leader_uid().is_some_and(|uid| !state.may_lead(uid)) {
+        state.end_lead();
+    }
+    let counted = state.count_epoch(evaluations);
     let challenger = if extensions.competition.is_some() {
         trials::advance(state, &rules, evaluations);
         trials::foremost(state)

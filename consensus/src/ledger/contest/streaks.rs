@@ -35,7 +35,7 @@ fn weight(consensus: &[u16], uid: Uid) -> u16 {
 fn rivals<'a>(state: &'a State, consensus: &'a [u16]) -> impl Iterator<Item = Uid> + 'a {
     let uids = state.participants().map(|(uid, _)| uid);
     uids.filter(|uid| {
-        state.is_miner(*uid) && Some(*uid) != state.leader_uid() && weight(consensus, *uid) > 0
+        state.may_lead(*uid) && Some(*uid) != state.leader_uid() && weight(consensus, *uid) > 0
     })
 }
 

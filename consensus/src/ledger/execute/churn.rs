@@ -29,6 +29,7 @@ impl Execution {
         }
         self.release();
         self.forget_names();
+        self.state.forget_links();
         self.close_accounts();
     }
 

@@ -67,6 +67,7 @@ impl Execution {
         }
         self.state.uids.remove(from);
         self.state.uids.insert(*to, uid);
+        self.state.move_link(from, Some(*to));
         let waiting = std::mem::take(&mut self.state.entering);
         let moved = |((hotkey, coldkey), amount)| {
             ((if hotkey == *from { *to } else { hotkey }, coldkey), amount)

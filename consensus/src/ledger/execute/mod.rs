@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use ganglion_types::link::LinkOp;
 use ganglion_types::{
     Body, Coldkey, CutId, Digest, Epoch, Evidence, Hotkey, Item, ItemId, Operation, Rao,
     RegistryOp, Uid, WeightCommit, WeightReveal, Weights,
@@ -243,6 +244,8 @@ struct Inputs<'a> {
     operations: BTreeMap<Coldkey, Queue<'a>>,
     /// As above, of hotkeys.
     tenancies: BTreeMap<Hotkey, Queue<'a>>,
+    /// By id, each with its signer.
+    links: BTreeMap<ItemId, (Hotkey, &'a LinkOp)>,
     /// By work, then by id.
     registrations: BTreeMap<(Digest, ItemId), Registration>,
     /// Of another chain's registry.
@@ -291,6 +294,10 @@ impl<'a> Inputs<'a> {
         if let Some(registration) = Registration::of(op) {
             let work = registration.work(state.subnet());
             self.registrations.insert((work, id), registration);
+            return;
+        }
+        if let Some(link) = op.operation.as_link() {
+            self.links.insert(id, (Hotkey::new(op.signer), link));
             return;
         }
         match &op.operation {
@@ -368,13 +375,17 @@ impl Execution {
         epoch::close(&mut self.state, &self.forfeits, &self.evaluations)
     }
 
-    /// Operations of accounts, then of hotkeys, then registrations by work.
+    /// Operations of accounts, then of hotkeys, then links, then registrations by work.
     fn execute_operations(&mut self, inputs: &Inputs<'_>) {
         for (coldkey, operations) in &inputs.operations {
             self.operate(Signer::Coldkey(*coldkey), operations);
         }
         for (hotkey, operations) in &inputs.tenancies {
             self.operate(Signer::Hotkey(*hotkey), operations);
+        }
+        for (id, (signer, link)) in &inputs.links {
+            let linked = self.state.link(*signer, link).map_err(Failure::Extension);
+            self.receipts.insert(*id, linked.map_or_else(Outcome::Failed, |()| Outcome::Applied));
         }
         self.register(&inputs.registrations);
     }

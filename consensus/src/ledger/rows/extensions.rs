@@ -1,6 +1,6 @@
-//! The rows of the leader, of submissions and of records. They share the chain table, under key prefixes.
+//! The rows of the leader, submissions, records and links. They share the chain table, under key prefixes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
 use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Role, Uid, proto};
@@ -8,6 +8,7 @@ use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Role, Uid, proto};
 use super::super::contest::{
     FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally,
 };
+use super::super::links::Link;
 use super::super::message;
 use super::super::records::Record;
 use super::super::state::State;
@@ -18,12 +19,14 @@ use super::{Cell, Rows, StateError, Table};
 const LEAD: u8 = 3;
 const SUBMISSION: u8 = 4;
 const RECORD: u8 = 5;
+const LINK: u8 = 6;
 
 /// The key of one of these rows.
 pub(super) enum ExtensionKey {
     Lead,
     Submission(Uid),
     Record(Uid, String),
+    Link(Hotkey),
 }
 
 impl ExtensionKey {
@@ -36,6 +39,7 @@ impl ExtensionKey {
                 let name = std::str::from_utf8(name).ok().filter(|name| is_record_name(name))?;
                 Some(Self::Record(Uid::from_key(uid)?, name.to_owned()))
             }
+            (&LINK, hotkey) => Hotkey::from_slice(hotkey).map(Self::Link),
             _ => None,
         }
     }
@@ -45,6 +49,7 @@ impl ExtensionKey {
             Self::Lead => vec![LEAD],
             Self::Submission(uid) => [&[SUBMISSION][..], &uid.to_key()].concat(),
             Self::Record(uid, name) => [&[RECORD][..], &uid.to_key(), name.as_bytes()].concat(),
+            Self::Link(hotkey) => [&[LINK][..], hotkey.as_bytes()].concat(),
         }
     }
 
@@ -53,6 +58,7 @@ impl ExtensionKey {
             Self::Lead => "the leader".into(),
             Self::Submission(uid) => format!("the submission of uid {uid}"),
             Self::Record(uid, name) => format!("record {name} of uid {uid}"),
+            Self::Link(hotkey) => format!("the link of {hotkey}"),
         }
     }
 
@@ -67,6 +73,7 @@ pub(super) struct ExtensionRows {
     pub(super) lead: Lead,
     pub(super) submissions: BTreeMap<Uid, Submission>,
     pub(super) records: BTreeMap<(Uid, String), Record>,
+    pub(super) links: BTreeMap<Hotkey, Link>,
 }
 
 impl ExtensionRows {
@@ -79,6 +86,9 @@ impl ExtensionRows {
             }
             ExtensionKey::Record(uid, name) => {
                 self.records.insert((uid, name), Value::from_bytes(bytes)?);
+            }
+            ExtensionKey::Link(hotkey) => {
+                self.links.insert(hotkey, Value::from_bytes(bytes)?);
             }
         }
         Ok(())
@@ -96,7 +106,8 @@ impl State {
         let records = self.records.iter().map(|((uid, name), one)| {
             (ExtensionKey::Record(*uid, name.clone()), Cell::Record(one))
         });
-        let rows = lead.into_iter().chain(submissions).chain(records);
+        let links = self.links.iter().map(|(of, one)| (ExtensionKey::Link(*of), Cell::Link(one)));
+        let rows = lead.into_iter().chain(submissions).chain(records).chain(links);
         Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
     }
 
@@ -105,7 +116,7 @@ impl State {
         let is_vacant = |uid: &Uid| self.participant(*uid).is_none();
         let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|one| one.uid);
         if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
-            || self.lead.incentives.keys().any(is_vacant)
+            || self.lead.incentives.keys().chain(&self.lead.evaluated).any(is_vacant)
         {
             return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
         }
@@ -122,6 +133,12 @@ impl State {
                 continue;
             };
             return Err(ExtensionKey::Submission(*uid).error(rule));
+        }
+        let mut keys = BTreeSet::new();
+        for (hotkey, link) in &self.links {
+            if link.key.is_some_and(|key| !keys.insert(key)) {
+                return Err(ExtensionKey::Link(*hotkey).error("has the key of another link"));
+            }
         }
         let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
         match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {
@@ -186,6 +203,7 @@ impl Value for Lead {
             former: self.former.iter().map(Reign::to_proto).collect(),
             streaks: streaks.collect(),
             incentives: sparse,
+            evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
         })
     }
 
@@ -202,6 +220,7 @@ impl Value for Lead {
             former: former.collect::<Option<_>>()?,
             streaks: streaks.collect::<Option<_>>()?,
             incentives: incentives.collect::<Option<_>>()?,
+            evaluated: proto.evaluated.into_iter().map(uid).collect::<Option<_>>()?,
         })
     }
 }
@@ -260,5 +279,18 @@ impl Value for Record {
     fn from_proto(proto: proto::RecordRow) -> Option<Self> {
         let is_valid = (1..=RECORD_VALUE_BYTES).contains(&proto.value.len());
         is_valid.then_some(Self { value: proto.value, epoch: Epoch::new(proto.epoch) })
+    }
+}
+
+impl Value for Link {
+    type Proto = proto::LinkRow;
+
+    fn to_proto(&self) -> proto::LinkRow {
+        let key = self.key.map(|key| key.as_bytes().to_vec()).unwrap_or_default();
+        message!(LinkRow { key, epoch: self.epoch.get() })
+    }
+
+    fn from_proto(proto: proto::LinkRow) -> Option<Self> {
+        Some(Self { key: Hotkey::from_slice(&proto.key), epoch: epoch(proto.epoch)? })
     }
 }

@@ -18,6 +18,7 @@ use super::commits::{Commit, CommitKey};
 use super::contest::{Lead, Submission};
 use super::external::External;
 use super::former::Former;
+use super::links::Link;
 use super::marking::MarkingRecord;
 use super::records::Record;
 use super::revision::Revision;
@@ -39,7 +40,7 @@ use values::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Table {
     /// One row with an empty key: [`Chain`]. If the manifest has a consensus mode, the last epoch's
-    /// consensus is a second row, with the key `0x02`. The leader, submissions and records follow.
+    /// consensus is a second row, with the key `0x02`. The leader, submissions, records and links follow.
     Chain,
     /// By coldkey: [`Account`].
     Accounts,
@@ -246,6 +247,7 @@ enum Cell<'a> {
     Lead(&'a Lead),
     Submission(&'a Submission),
     Record(&'a Record),
+    Link(&'a Link),
 }
 
 impl Cell<'_> {
@@ -267,6 +269,7 @@ impl Cell<'_> {
             Self::Lead(value) => value.to_bytes(),
             Self::Submission(value) => value.to_bytes(),
             Self::Record(value) => value.to_bytes(),
+            Self::Link(value) => value.to_bytes(),
         }
     }
 }

@@ -112,6 +112,7 @@ impl Reader {
             lead: self.extensions.lead,
             submissions: self.extensions.submissions,
             records: self.extensions.records,
+            links: self.extensions.links,
             uids: index(&slots),
             slots,
             manifest,

@@ -1,5 +1,6 @@
 //! The leader rule, the burn, records and submissions, through the public API.
 
+mod burn_uid;
 pub(crate) mod frozen;
 mod live;
 mod properties;

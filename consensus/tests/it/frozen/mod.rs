@@ -151,6 +151,7 @@ fn lines() -> Vec<Line> {
     lines.extend(task_params());
     lines.extend(marking());
     lines.extend(crate::contest::frozen::lines());
+    lines.extend(crate::links::frozen());
     lines
 }
 

@@ -21,7 +21,11 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     let moment = |name, at_ms, what: &str| Moment { name, at_ms, what: what.into() };
     let outputs = phases.commit_deadline.saturating_add(phases.margin);
     let silent = phases.propose.saturating_add(phases.vote);
-    let [open, deadline, scoring] = match manifest.hyperparameters.extensions.competition {
+    let rules = manifest.hyperparameters.extensions;
+    let [open, deadline, scoring] = match rules.competition {
+        None if rules.external_weights => {
+            ["the window opens", "unused without rounds", "unused without rounds"]
+        }
         Some(_) => [
             "the window opens: validators run the leader and the submissions on trial",
             "the time limits of all those submissions fit before this",

@@ -102,6 +102,15 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::SubmissionSize { .. } => Code::RULE_SUBMISSION_SIZE,
         ExtensionRefusal::NotMiner => Code::RULE_NOT_MINER,
         ExtensionRefusal::Frozen { .. } => Code::RULE_FROZEN,
+        ExtensionRefusal::NoLinks => Code::RULE_NO_LINKS,
+        ExtensionRefusal::AlreadyLinked => Code::RULE_ALREADY_LINKED,
+        ExtensionRefusal::NotLinked => Code::RULE_NOT_LINKED,
+        ExtensionRefusal::LinkTooSoon { .. } => Code::RULE_LINK_TOO_SOON,
+        ExtensionRefusal::LinkUnregistered => Code::RULE_LINK_UNREGISTERED,
+        ExtensionRefusal::NotOnChain => Code::RULE_NOT_ON_CHAIN,
+        ExtensionRefusal::KeyInUse => Code::RULE_KEY_IN_USE,
+        ExtensionRefusal::LinkSlashed => Code::RULE_LINK_SLASHED,
+        ExtensionRefusal::LastLink => Code::RULE_LAST_LINK,
         _ => Code::RULE_RULES,
     }
 }

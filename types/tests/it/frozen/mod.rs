@@ -25,6 +25,7 @@ use ganglion_types::{
 use crate::vectors::{self, Line};
 
 mod competitions;
+mod links;
 mod marking;
 mod proofs;
 mod rpc;
@@ -330,6 +331,7 @@ fn lines() -> Vec<Line> {
     lines.push(line("manifest/consensus_mode_and_max_uids", &extended, Some(id)));
     lines.extend(marking::lines());
     lines.extend(competitions::lines());
+    lines.extend(links::lines());
     lines
 }
 

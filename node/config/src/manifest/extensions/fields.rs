@@ -1,4 +1,4 @@
-//! Describes the fields of `[payout]`, `[records]` and `[competition]`.
+//! Describes the fields of the optional tables.
 
 use ganglion_base::document::Field;
 
@@ -46,8 +46,15 @@ pub(crate) const SHARES: Field = field(
 /// One of [`SHARES`], as a revision stores it.
 pub(crate) const SHARE: Field = field(("share", "decimal"), ("0 to 1", ""), "");
 
+pub(super) const BURN_UID: Field = field(
+    ("burn_uid", "uid"),
+    ("a genesis participant's uid, or any uid of a [registry]", "none"),
+    "Uid that validators weigh in order to burn. Its incentive is destroyed, and it never leads.",
+);
+
 /// Fields of `[payout]`, all optional.
-pub const PAYOUT: [Field; 7] = [BURN, LEADER, MARGIN, HOLD, MARGIN_FLOOR, MARGIN_DECAY, SHARES];
+pub const PAYOUT: [Field; 8] =
+    [BURN, BURN_UID, LEADER, MARGIN, HOLD, MARGIN_FLOOR, MARGIN_DECAY, SHARES];
 
 pub(super) const PER_UID: Field = field(
     ("per_uid", "records"),
@@ -94,6 +101,22 @@ pub(super) const SCRATCH: Field = field(
 pub const COMPETITION: [Field; 8] =
     [MAX_BYTES, TRIALS, FETCH_EPOCHS, WORK, TIME_LIMIT, MEMORY, PROCESSES, SCRATCH];
 
+pub(super) const EXTERNAL: Field = field(
+    ("external", "true or false"),
+    ("true or false", "false"),
+    "Whether validators' own programs set the weights, in place of rounds. Cannot be revised.",
+);
+pub(super) const ENABLED: Field = field(
+    ("enabled", "true or false"),
+    ("true or false", "false"),
+    "Whether a node's key may be linked to the sr25519 hotkey of a Bittensor wallet.",
+);
+
 /// The name and the fields of each table.
-pub const TABLES: [(&str, &[Field]); 3] =
-    [("payout", &PAYOUT), ("records", &RECORDS), ("competition", &COMPETITION)];
+pub const TABLES: [(&str, &[Field]); 5] = [
+    ("payout", &PAYOUT),
+    ("records", &RECORDS),
+    ("competition", &COMPETITION),
+    ("weights", &[EXTERNAL]),
+    ("links", &[ENABLED]),
+];

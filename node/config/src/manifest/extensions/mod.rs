@@ -1,4 +1,4 @@
-//! The optional tables `[payout]`, `[records]` and `[competition]` (`docs/spec/competitions.md`).
+//! The optional tables `[payout]`, `[records]`, `[competition]`, `[weights]` and `[links]`.
 //!
 //! Their fields may be omitted. The defaults are therefore part of the id of such a file, and must
 //! never change.
@@ -7,9 +7,9 @@ pub mod fields;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::{show_millionths, show_ms, show_size};
-use ganglion_types::{Competition, Extensions, PayoutRules};
+use ganglion_types::{Competition, Extensions, PayoutRules, Uid};
 
-/// Reads the three tables from the top level of a manifest, or of another file that embeds them.
+/// Reads the tables from the top level of a manifest, or of another file that embeds them.
 ///
 /// Wrong types and unknown fields are noted here. Ranges and prerequisites are rules of the manifest:
 /// pass each of its `violations` to [`Notes::broken`], which finds the line by the field's name.
@@ -20,7 +20,17 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
     let mut records = root.table(notes, "records");
     extensions.records_per_uid = whole(notes, &mut records, &fields::PER_UID).unwrap_or(0);
     records.finish(notes);
+    extensions.external_weights = switch(notes, root, "weights", &fields::EXTERNAL);
+    extensions.links = switch(notes, root, "links", &fields::ENABLED);
     extensions
+}
+
+/// Reads a table that has one boolean.
+fn switch(notes: &mut Notes, root: &mut Section<'_>, name: &'static str, field: &Field) -> bool {
+    let mut table = root.table(notes, name);
+    let is_on = table.read(notes, field, take::boolean).unwrap_or(false);
+    table.finish(notes);
+    is_on
 }
 
 /// Reads any whole number that fits `T`.
@@ -41,6 +51,7 @@ fn read_payout(
         return is_competition.then_some(PayoutRules::LEADER);
     }
     let burn = table.read(notes, &fields::BURN, take::millionths);
+    let burn_uid = whole(notes, &mut table, &fields::BURN_UID).map(Uid::new);
     let leader = table.read(notes, &fields::LEADER, take::boolean);
     let margin = table.read(notes, &fields::MARGIN, take::millionths);
     let hold = whole(notes, &mut table, &fields::HOLD);
@@ -51,6 +62,7 @@ fn read_payout(
     let is_tuned = margin.or(floor).or(decay).is_some() || hold.is_some() || shares.is_some();
     let mut rules = PayoutRules::OFF;
     rules.burn = burn.unwrap_or(rules.burn);
+    rules.burn_uid = burn_uid;
     rules.leader = leader.unwrap_or(is_competition || is_tuned);
     rules.margin = margin.unwrap_or(rules.margin);
     rules.hold = hold.unwrap_or(rules.hold);
@@ -102,6 +114,8 @@ pub fn values(extensions: &Extensions) -> Vec<(&'static str, Vec<(Field, String)
         extensions.payout.map(|rules| ("payout", payout_values(&rules))),
         (per_uid > 0).then(|| ("records", vec![(fields::PER_UID, per_uid.to_string())])),
         extensions.competition.map(|rules| ("competition", competition_values(&rules))),
+        extensions.external_weights.then(|| ("weights", vec![(fields::EXTERNAL, "true".into())])),
+        extensions.links.then(|| ("links", vec![(fields::ENABLED, "true".into())])),
     ];
     tables.into_iter().flatten().collect()
 }
@@ -110,15 +124,17 @@ fn payout_values(rules: &PayoutRules) -> Vec<(Field, String)> {
     let decimal = |millionths: u32| show_millionths(millionths.into());
     let last = rules.shares.iter().rposition(|share| *share > 0).unwrap_or(0);
     let shares: Vec<String> = rules.shares.into_iter().take(last + 1).map(decimal).collect();
-    vec![
-        (fields::BURN, decimal(rules.burn)),
+    let mut values = vec![(fields::BURN, decimal(rules.burn))];
+    values.extend(rules.burn_uid.map(|uid| (fields::BURN_UID, uid.to_string())));
+    values.extend([
         (fields::LEADER, rules.leader.to_string()),
         (fields::MARGIN, decimal(rules.margin)),
         (fields::HOLD, rules.hold.to_string()),
         (fields::MARGIN_FLOOR, decimal(rules.margin_floor)),
         (fields::MARGIN_DECAY, rules.margin_decay.to_string()),
         (fields::SHARES, format!("[{}]", shares.join(", "))),
-    ]
+    ]);
+    values
 }
 
 fn competition_values(rules: &Competition) -> Vec<(Field, String)> {

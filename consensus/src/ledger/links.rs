@@ -1,0 +1,187 @@
+//! Links between sr25519 hotkeys and the keys of nodes (`docs/spec/links.md`).
+//!
+//! The ledger names every participant by the key that signs for it. Once a snapshot of another chain is
+//! adopted, a link therefore renames the hotkey's uid, as a rotation does. Otherwise it only gives a
+//! participant a second address.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::link::LinkOp;
+use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid};
+
+use super::former::Former;
+use super::receipt::ExtensionRefusal;
+use super::state::{State, first_nonce};
+
+/// The link of one hotkey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Link {
+    /// The node's key; `None` for a link that has ended, and is kept until it may change again.
+    pub key: Option<Hotkey>,
+    /// The epoch of the cut that last changed it. It is in force from the next one.
+    pub epoch: Epoch,
+}
+
+impl State {
+    /// All links, by hotkey.
+    #[must_use]
+    pub const fn links(&self) -> &BTreeMap<Hotkey, Link> {
+        &self.links
+    }
+
+    /// The hotkey that is linked to each uid that has one.
+    #[must_use]
+    pub fn linked_hotkeys(&self) -> BTreeMap<Uid, Hotkey> {
+        let linked = |(hotkey, link): (&Hotkey, &Link)| Some((self.uid_of(&link.key?)?, *hotkey));
+        self.links.iter().filter_map(linked).collect()
+    }
+
+    /// The key under which the ledger knows a hotkey: the one linked to it, or else itself.
+    #[must_use]
+    pub fn acting_key(&self, hotkey: &Hotkey) -> Hotkey {
+        self.links.get(hotkey).and_then(|link| link.key).unwrap_or(*hotkey)
+    }
+
+    /// The first epoch whose cut may change a link again.
+    #[must_use]
+    pub fn link_changes_from(&self, link: &Link) -> Epoch {
+        self.forgotten(&Former { successor: None, epoch: link.epoch }).next()
+    }
+
+    /// The participant that an operation of `signer` concerns. Lists take one such operation for each.
+    pub(super) fn link_subject(&self, signer: Hotkey, op: &LinkOp) -> Hotkey {
+        if op.revoke || self.external.is_some() { self.acting_key(&op.hotkey) } else { signer }
+    }
+
+    fn link_of_key(&self, key: &Hotkey) -> Option<&Link> {
+        self.links.values().find(|link| link.key.as_ref() == Some(key))
+    }
+
+    /// Whether a hotkey's uid answers for what `key` signed in `epoch`. On another chain's stake, a key
+    /// acts only while it is linked.
+    pub(super) fn answers_for(&self, key: &Hotkey, epoch: Epoch) -> bool {
+        if self.external.is_none() {
+            return true;
+        }
+        match self.former.get(key) {
+            Some(Former { successor: Some(_), epoch: ended }) => epoch <= *ended,
+            _ => self.link_of_key(key).is_none_or(|link| link.epoch < epoch),
+        }
+    }
+
+    /// Checks an operation of `signer` against the links and the participants.
+    pub(super) fn check_link(&self, signer: &Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
+        let current = self.links.get(&op.hotkey);
+        match current.and_then(|link| link.key) {
+            None if op.revoke => return Err(ExtensionRefusal::NotLinked),
+            _ if op.revoke => {}
+            _ if !self.hyperparameters().extensions.links => return Err(ExtensionRefusal::NoLinks),
+            Some(key) if key == *signer => return Err(ExtensionRefusal::AlreadyLinked),
+            _ => {}
+        }
+        let replaced = self.link_of_key(signer).filter(|_| !op.revoke);
+        let changed = current.into_iter().chain(replaced);
+        if let Some(again) = changed.map(|link| self.link_changes_from(link)).max()
+            && self.next_epoch() < again
+        {
+            return Err(ExtensionRefusal::LinkTooSoon { again });
+        }
+        if self.external.is_some() {
+            self.check_takeover(signer, op, replaced.is_some())
+        } else if op.revoke || self.uid_of(signer).is_some() {
+            Ok(())
+        } else {
+            Err(ExtensionRefusal::LinkUnregistered)
+        }
+    }
+
+    /// Whether the uid that another chain gave to the hotkey may change its key.
+    fn check_takeover(
+        &self,
+        signer: &Hotkey,
+        op: &LinkOp,
+        is_signer_linked: bool,
+    ) -> Result<(), ExtensionRefusal> {
+        let holder = self.acting_key(&op.hotkey);
+        if self.was_slashed(&holder) {
+            return Err(ExtensionRefusal::LinkSlashed);
+        }
+        let uid = self.uid_of(&holder).ok_or(ExtensionRefusal::NotOnChain)?;
+        if op.revoke {
+            let remains = self.participants().any(|(other, one)| other != uid && one.is_member());
+            return if remains { Ok(()) } else { Err(ExtensionRefusal::LastLink) };
+        }
+        let is_used = self.uid_of(signer).is_some() || self.former.contains_key(signer);
+        if is_used || is_signer_linked { Err(ExtensionRefusal::KeyInUse) } else { Ok(()) }
+    }
+
+    /// Executes `link` or `unlink`.
+    pub(super) fn link(&mut self, signer: Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
+        self.check_link(&signer, op)?;
+        let (epoch, key) = (self.next_epoch(), (!op.revoke).then_some(signer));
+        if self.external.is_some() {
+            self.rename(&op.hotkey, key);
+        } else if key.is_some() {
+            self.move_link(&signer, None);
+        }
+        self.links.insert(op.hotkey, Link { key, epoch });
+        Ok(())
+    }
+
+    /// Gives the uid of `hotkey` to `key`, or back to the hotkey, which cannot validate.
+    fn rename(&mut self, hotkey: &Hotkey, key: Option<Hotkey>) {
+        let (from, to, epoch) =
+            (self.acting_key(hotkey), key.unwrap_or(*hotkey), self.next_epoch());
+        let Some(uid) = self.uids.remove(&from) else { return };
+        self.uids.insert(to, uid);
+        if from != *hotkey {
+            self.former.insert(from, Former { successor: Some(to), epoch });
+        }
+        if key.is_none() {
+            self.silence(uid);
+        }
+        if let Some(one) = self.participant_mut(uid) {
+            (one.hotkey, one.nonce) = (to, first_nonce(epoch));
+            if key.is_none() {
+                (one.role, one.seed, one.seed_epoch) = (Role::Miner, Digest::ZERO, epoch);
+            }
+        }
+    }
+
+    /// Passes the link of a key on to its successor, or ends it.
+    pub(super) fn move_link(&mut self, from: &Hotkey, to: Option<Hotkey>) {
+        for link in self.links.values_mut().filter(|link| link.key.as_ref() == Some(from)) {
+            link.key = to;
+        }
+    }
+
+    /// Removes links that have ended and may change again in the epoch after the one being closed.
+    pub(super) fn forget_links(&mut self) {
+        let (links, next) = (std::mem::take(&mut self.links), self.next_epoch().next());
+        let stays = |link: &Link| link.key.is_some() || next < self.link_changes_from(link);
+        self.links = links.into_iter().filter(|(_, link)| stays(link)).collect();
+    }
+
+    /// The members of a snapshot, each under its acting key.
+    ///
+    /// Anyone can register any address on the chain. An entry for a key that acts, or lately acted, for
+    /// another member is left out, so that it cannot displace that member.
+    pub(super) fn acting_members(&self, registry: &ExternalRegistry) -> Vec<ExternalMember> {
+        let members = registry.members();
+        let key_of = |member: &ExternalMember| self.links.get(&member.hotkey)?.key;
+        let replaced = self.former.iter().filter(|(_, one)| one.successor.is_some());
+        let taken: BTreeSet<Hotkey> =
+            members.iter().filter_map(key_of).chain(replaced.map(|(key, _)| *key)).collect();
+        let free = members.iter().filter(|member| !taken.contains(&member.hotkey));
+        free.map(|one| ExternalMember { hotkey: self.acting_key(&one.hotkey), ..*one }).collect()
+    }
+
+    /// Ends the links of hotkeys that are not in a snapshot.
+    pub(super) fn end_absent_links(&mut self, registry: &ExternalRegistry) {
+        let present: BTreeSet<&Hotkey> = registry.members().iter().map(|one| &one.hotkey).collect();
+        for (_, link) in self.links.iter_mut().filter(|(hotkey, _)| !present.contains(hotkey)) {
+            link.key = None;
+        }
+    }
+}
