@@ -358,5 +358,9 @@ pub fn participant(
         frozen: !forks.is_empty(),
         forks: forks.iter().filter_map(|(_, fork)| fork.clone()).collect(),
     };
-    Participant::new(config, state, past).ok_or(RestartError::NoCommittee)
+    let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
+    if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
+        participant.restore_supplied(&bytes);
+    }
+    Ok(participant)
 }

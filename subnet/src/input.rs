@@ -3,6 +3,7 @@
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 
 use crate::effect::Timer;
+use crate::round::supplied::Supplied;
 
 /// Names one gossip message towards the network until its verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -129,6 +130,28 @@ pub enum Input {
         job: JobId,
         /// Each miner's factor in millionths.
         factors: Vec<(Hotkey, i64)>,
+    },
+    /// An event of the optional rules.
+    Extension(InputExtension),
+}
+
+/// Events of the optional rules. Later ones are added here, so that [`Input`] needs no further variants.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum InputExtension {
+    /// The vector of the validator's own program, in a subnet with external weights.
+    Supply(Supplied),
+    /// The result of the worker method `weigh`; comes before [`Input::Scored`].
+    Weighed {
+        /// The job that scores.
+        job: JobId,
+        /// The new vector, which may be empty; `None` keeps the last one valid.
+        values: Option<Vec<(Hotkey, u64)>>,
+    },
+    /// In place of [`Self::Weighed`]: the last vector stays until it expires.
+    WeighFailed {
+        /// The job that scores.
+        job: JobId,
     },
 }
 

@@ -30,7 +30,7 @@ pub mod schedule;
 pub use catch_up::{divergence, sync};
 pub use close::{evidence, voting};
 pub use exchange::{fetch, intake, pool, reconciliation};
-pub use round::{commit_reveal, event as round_event, scores, tasks};
+pub use round::{commit_reveal, event as round_event, scores, supplied, tasks};
 
 #[deprecated(note = "renamed to `commit_reveal`")]
 pub use commit_reveal as hidden;
@@ -48,8 +48,8 @@ pub use effect::{
 #[allow(deprecated, reason = "released name")]
 pub use input::Standing;
 pub use input::{
-    AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input, Job,
-    JobId, Response, Ticket,
+    AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input,
+    InputExtension, Job, JobId, Response, Ticket,
 };
 pub use intake::Rejection;
 pub use participant::{Config, Participant};

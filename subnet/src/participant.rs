@@ -42,6 +42,7 @@ use crate::round::commit_reveal::SealedRows;
 use crate::round::marking::MarkingRound;
 use crate::round::scores::Scores;
 use crate::round::seed_chain::SeedChains;
+use crate::round::supplied::Supplied;
 use crate::round::tasks::Round;
 use crate::schedule::{Now, Schedule};
 
@@ -93,6 +94,8 @@ pub struct Participant {
     pub(crate) round: Round,
     pub(crate) marking: MarkingRound,
     pub(crate) scores: Scores,
+    /// If present, it replaces `scores` as the source of weights, also once it has expired.
+    pub(crate) supplied: Option<Supplied>,
     pub(crate) sealed: SealedRows,
     pub(crate) seed_chains: SeedChains,
     /// The rule that our last row of weights broke, so that it was not published.
@@ -154,6 +157,7 @@ impl Participant {
             round: Round::new(),
             marking: MarkingRound::default(),
             scores,
+            supplied: None,
             sealed: sealed.unwrap_or_default(),
             seed_chains: SeedChains::default(),
             unfit: None,
@@ -218,6 +222,7 @@ impl Participant {
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.config.oldest = epoch,
             Input::Forked(fork) => self.on_forked(*fork),
+            Input::Extension(input) => self.on_extension(input),
         }
         self.take_effects()
     }
@@ -434,6 +439,7 @@ impl Participant {
         if self.scores.follow(&self.state, &state, &items) {
             self.save_scores();
         }
+        self.follow_supplied(&state, &items);
         let rows = state.changed_rows(&self.state);
         let latency_ms = (!fetched).then(|| self.now.mono.saturating_sub(self.deadline));
         let stake_seen = (self.close.stake_seen(&self.committee), self.committee.total_stake());

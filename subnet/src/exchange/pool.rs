@@ -55,7 +55,9 @@ impl Part {
             Body::RegistryOp(RegistryOp { operation, .. }) => match operation {
                 Operation::Register { .. } => Self::Registrations,
                 operation if operation.is_of_registry() => Self::Registry,
-                operation if operation.is_of_hotkey() => Self::Tenancies,
+                operation if operation.is_of_hotkey() || operation.as_link().is_some() => {
+                    Self::Tenancies
+                }
                 _ => Self::Operations,
             },
             _ => Self::Weights,
@@ -96,8 +98,15 @@ impl Part {
     }
 }
 
-const fn holder(item: &Item) -> (Part, Kind, [u8; 32]) {
-    (Part::of(item), item.kind(), *item.body().signer())
+/// Whose bounds an item counts against: its signer's and, since one of a link's two keys costs nothing,
+/// also the linked hotkey's.
+fn holders(item: &Item) -> impl Iterator<Item = (Part, Kind, [u8; 32])> + use<> {
+    let linked = match item.body() {
+        Body::RegistryOp(op) => op.operation.as_link().map(|link| *link.hotkey.as_bytes()),
+        _ => None,
+    };
+    let (part, kind) = (Part::of(item), item.kind());
+    std::iter::once(*item.body().signer()).chain(linked).map(move |key| (part, kind, key))
 }
 
 impl Pool {
@@ -127,8 +136,8 @@ impl Pool {
         if self.items.contains_key(&item.id()) {
             return Err(Rejection::Duplicate);
         }
-        let held = self.held.get(&holder(item)).copied().unwrap_or(0);
-        if held >= Part::of(item).most_of_one() {
+        let held = holders(item).filter_map(|holder| self.held.get(&holder)).max();
+        if held.copied().unwrap_or(0) >= Part::of(item).most_of_one() {
             return Err(Rejection::SignerRate);
         }
         if self.is_full(item) && !Part::of(item).is_ranked() {
@@ -153,8 +162,10 @@ impl Pool {
     /// Takes an authentic, admissible item; nothing happens without room.
     pub fn insert(&mut self, item: Item) {
         if self.has_capacity(&item).is_ok() && !self.is_full(&item) {
-            let held = self.held.entry(holder(&item)).or_insert(0);
-            *held = held.saturating_add(1);
+            for holder in holders(&item) {
+                let held = self.held.entry(holder).or_insert(0);
+                *held = held.saturating_add(1);
+            }
             let part = self.parts.entry(Part::of(&item)).or_insert(0);
             *part = part.saturating_add(1);
             self.items.insert(item.id(), item);
@@ -193,9 +204,11 @@ impl Pool {
 
     fn remove(&mut self, id: &ItemId) {
         let Some(item) = self.items.remove(id) else { return };
-        let held = self.held.get_mut(&holder(&item));
-        let part = self.parts.get_mut(&Part::of(&item));
-        held.into_iter().chain(part).for_each(|count| *count = count.saturating_sub(1));
+        let lower = |count: &mut usize| *count = count.saturating_sub(1);
+        for holder in holders(&item) {
+            self.held.entry(holder).and_modify(lower);
+        }
+        self.parts.entry(Part::of(&item)).and_modify(lower);
     }
 
     /// An item by id.
@@ -243,7 +256,11 @@ type Rank = (bool, Priority);
 impl Holdings {
     fn of(state: &State) -> Self {
         let at_stake = state.at_stake();
-        let standings = state.priorities(&at_stake);
+        let mut standings = state.priorities(&at_stake);
+        for hotkey in state.links().keys() {
+            let standing = standings.get(&state.acting_key(hotkey)).copied();
+            standings.extend(standing.map(|standing| (*hotkey, standing)));
+        }
         Self { accounts: state.holdings(), at_stake, standings }
     }
 
@@ -254,7 +271,10 @@ impl Holdings {
         let hotkey = Hotkey::new(signer);
         let standing = match Part::of(item) {
             Part::Operations => by_key(self.accounts.get(&Coldkey::new(signer))),
-            Part::Tenancies => self.standings.get(&hotkey).copied().unwrap_or(by_key(None)),
+            Part::Tenancies => {
+                let known = |(_, _, key)| self.standings.get(&Hotkey::new(key)).copied();
+                holders(item).filter_map(known).max().unwrap_or(by_key(None))
+            }
             _ => by_key(self.at_stake.get(&hotkey)),
         };
         let slashes = matches!(item.body(), Body::Evidence(evidence) if evidence.slashes());

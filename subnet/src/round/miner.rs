@@ -12,7 +12,7 @@ impl Participant {
     pub(crate) fn on_task_batch(&mut self, id: ItemId, batch: &TaskBatch) {
         let miner = self.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
         let due = self.window.saturating_add(self.schedule.commit);
-        if !miner || self.is_competition() {
+        if !miner || !self.state.hyperparameters().extensions.has_live_rounds() {
             return;
         }
         if self.now.mono >= due {

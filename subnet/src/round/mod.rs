@@ -1,7 +1,8 @@
 //! The task round of an epoch: validators set tasks, miners answer, validators score and set weights.
 //!
 //! This file starts the round and builds the feedback for both roles. The steps are in `validator`,
-//! `miner`, `marking`, `evaluation`, `weights`, `withdrawal` and `seed_chain`; [`tasks`] and [`scores`] keep their state.
+//! `miner`, `marking`, `evaluation`, `weights`, `withdrawal` and `seed_chain`; [`tasks`], [`scores`] and
+//! [`supplied`] keep their state.
 
 pub mod commit_reveal;
 mod evaluation;
@@ -10,6 +11,7 @@ pub(crate) mod marking;
 mod miner;
 pub mod scores;
 pub(crate) mod seed_chain;
+pub mod supplied;
 pub mod tasks;
 mod validator;
 mod weights;
@@ -34,8 +36,14 @@ impl Participant {
         let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
         // Without a permit there is no round whose seed must stay secret.
         self.maintain_seed_chain(!permit);
+        let rules = self.state.hyperparameters().extensions;
         match role {
-            Role::Miner if self.is_competition() => {}
+            Role::Miner if !rules.has_live_rounds() => {}
+            Role::Validator if rules.external_weights => {
+                if permit && self.may_sign() {
+                    self.set_timer(Timer::Weights, weights);
+                }
+            }
             Role::Miner => {
                 self.set_timer(Timer::Commit, commit);
                 self.set_timer(Timer::Batches, batches);

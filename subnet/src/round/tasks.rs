@@ -51,6 +51,10 @@ pub struct Round {
     pub scored: Vec<[u8; SCORE_LEAF_BYTES]>,
     /// Validator, in a competition: the weights that this round gives, unless it is void.
     pub(crate) evaluated: Option<Vec<(u16, u16)>>,
+    /// Validator: whether the scorer has the method `weigh`.
+    pub(crate) is_weighed: bool,
+    /// Validator: whether the time to publish weights has passed.
+    pub(crate) is_published: bool,
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, Asked>,
     /// Miner: what it has committed to.
@@ -101,6 +105,8 @@ impl Round {
             scoring: None,
             scored: Vec::new(),
             evaluated: None,
+            is_weighed: false,
+            is_published: false,
             asked: BTreeMap::new(),
             committed: None,
         }

@@ -140,6 +140,13 @@ impl Participant {
             None => {}
         }
         let is_scored = means.is_some();
+        if is_scored && !self.round.is_weighed {
+            self.drop_supplied();
+        }
+        // A scorer that weighs may leave its scores for later.
+        if !is_scored && self.round.is_weighed && !responses.is_empty() {
+            return self.report(Report::Scored { miners: Vec::new(), void: false });
+        }
         let Some(means) = means.filter(|_| self.scores.counts(answered.into_iter())) else {
             if is_scored {
                 self.save_scores();
@@ -166,7 +173,7 @@ impl Participant {
     }
 
     fn note_silence(&mut self) {
-        if self.scores.note_silence(self.closing()) {
+        if self.scores.note_silence(self.closing()) && self.supplied.is_none() {
             self.report(Report::Odd(format!(
                 "no miner has scored above 0 for more than {SILENT_EPOCHS} epochs: this validator \
                  gives miners no weight until one does. `ganglion rounds` shows the cause"

@@ -13,6 +13,7 @@ use crate::participant::Participant;
 
 impl Participant {
     pub(crate) fn publish_weights(&mut self) {
+        self.round.is_published = true;
         let Some(signer) = self.me.filter(|_| self.may_sign()) else { return };
         if !injected::is(Bug::CommitMadeAnew) && self.commit_again() {
             return;
@@ -27,7 +28,10 @@ impl Participant {
         let would_recount = rules.extensions.leader_rule().is_some()
             && !rules.commit_reveal_weights_enabled
             && self.round.scored.is_empty();
-        let entries = if self.scores.is_silent() {
+        let is_supplied = self.supplied.is_some() || rules.extensions.external_weights;
+        let entries = if is_supplied && !self.copies() {
+            self.supplied_row(uid)
+        } else if self.scores.is_silent() {
             withdrawal_row(&self.state, uid, self.scores.silent_epochs())
         } else if would_recount {
             Vec::new()
@@ -78,9 +82,13 @@ impl Participant {
         name.is_none()
     }
 
+    const fn copies(&self) -> bool {
+        matches!(self.config.behaviour, Behaviour::Copier | Behaviour::Ring)
+    }
+
     /// The row of weights to publish: our own scores, unless we copy.
     fn row_to_publish(&self, rules: &RowRules) -> Vec<(u16, u16)> {
-        let row = if matches!(self.config.behaviour, Behaviour::Copier | Behaviour::Ring) {
+        let row = if self.copies() {
             self.copied_row()
         } else if self.is_competition() {
             self.evaluated_row()

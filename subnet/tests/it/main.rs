@@ -20,4 +20,5 @@ mod rounds;
 mod seed_chain;
 mod silence;
 mod silent_miners;
+mod supplied;
 mod syncing;

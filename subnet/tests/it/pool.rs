@@ -6,10 +6,11 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::Channel;
 use ganglion_subnet::pool::{Part, Pool};
+use ganglion_types::link::LinkOp;
 use ganglion_types::{
-    AgreementMessage, Body, Canonical as _, Coldkey, CutId, Digest, Epoch, Evidence, Hotkey,
-    InclusionList, Item, Manifest, Operation, Rao, RegistryOp, Role, Round, SubnetId, Vote,
-    VoteType, Weights, sign,
+    AgreementMessage, Body, Canonical as _, Coldkey, CutId, Digest, Epoch, Evidence, ExtensionOp,
+    Hotkey, InclusionList, Item, Manifest, Operation, Rao, RegistryOp, Role, Round, Signature,
+    SubnetId, Vote, VoteType, Weights, sign,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
@@ -221,4 +222,22 @@ fn operations_make_room_until_the_own_list_names_them_whoever_lists_early() {
     assert!(cluster.run_until(EPOCH_MS, |cluster| !cluster.host(0).lists_said.is_empty()));
     let refused = submit(&mut cluster, 1_001, 0, 5).unwrap_err();
     assert_eq!(refused, "the operation is refused: full");
+}
+
+#[test]
+fn links_are_bounded_by_each_of_their_two_keys() {
+    let link = |signer: u16, wallet: u16| {
+        let link = LinkOp::new(Hotkey::new(number(wallet)), false, Signature::new([1; 64]));
+        let operation = Operation::Extension(ExtensionOp::Link(link));
+        let op =
+            RegistryOp { signer: number(signer), nonce: 0, valid_until: Epoch::new(4), operation };
+        Item::unsigned(SubnetId::new([1; 32]), Body::RegistryOp(op))
+    };
+    let mut pool = Pool::default();
+    for other in 100..200 {
+        pool.insert(link(1, other));
+        pool.insert(link(other + 100, 2));
+    }
+    assert_eq!(pool.iter().count(), 2 * Pool::MEMBERSHIP_OPS);
+    assert!(pool.has_capacity(&link(3, 4)).is_ok());
 }

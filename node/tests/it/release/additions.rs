@@ -11,6 +11,7 @@ permit! { $ with_additions => exhaustive;
     ganglion_consensus::ledger::Failure: Extension;
     ganglion_consensus::ledger::Inadmissible: Extension;
     ganglion_consensus::ledger::ResultHeader: extensions;
+    ganglion_subnet::Input: Extension;
     ganglion_types::Hyperparameters: extensions;
     ganglion_types::Operation: Extension;
     ganglion_types::proto::Hyperparameters: extensions;

@@ -14,6 +14,7 @@ use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_subnet::divergence::last_decided;
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::runner::{Runner, Stopped};
+use ganglion_subnet::supplied::LOCAL_SUPPLIED;
 use ganglion_subnet::{
     AnswerToken, AskId, Behaviour, Channel, Config, GossipToken, Input, JobId, Now, Participant,
     Recovered, Ticket,
@@ -344,7 +345,8 @@ impl Cluster {
             forks: host.forks.clone(),
             frozen: false,
         };
-        let participant = Participant::new(config, state, recovered).unwrap();
+        let mut participant = Participant::new(config, state, recovered).unwrap();
+        participant.restore_supplied(host.local.get(LOCAL_SUPPLIED).map_or(&[], Vec::as_slice));
         node.runner = Some(Runner::new(participant, host));
         let life = node.life;
         self.push(0, Event::Input(at, life, Input::Started));
@@ -557,7 +559,7 @@ impl Cluster {
         }
     }
 
-    fn give(&mut self, at: usize, input: Input) {
+    pub(crate) fn give(&mut self, at: usize, input: Input) {
         let now = self.clock(at);
         if let Some(runner) = self.nodes[at].runner.as_mut() {
             let result = runner.handle(now, input);

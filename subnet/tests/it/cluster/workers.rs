@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_subnet::{Input, Job, Response};
+use ganglion_subnet::{Input, InputExtension, Job, JobId, Response};
 use ganglion_types::bundle::BundleIndexer;
 use ganglion_types::{Digest, Payload};
 
@@ -26,6 +26,8 @@ pub(crate) struct Workers {
     pub(crate) without_scores: BTreeSet<usize>,
     /// Validators whose worker ignores their own seed.
     pub(crate) forging: BTreeSet<usize>,
+    /// What every scorer reports before its scores, if it has the method `weigh`.
+    pub(crate) weigh: Option<fn(JobId) -> InputExtension>,
     /// Answers that the validators were asked to score: to their own tasks, and to others'.
     pub(crate) scored: (usize, usize),
 }
@@ -68,6 +70,9 @@ fn score(response: &Response, rights: &[u8]) -> Vec<Option<i64>> {
 impl Cluster {
     pub(super) fn work(&mut self, at: usize, job: Job) {
         let bundled = self.manifest.task.uses_bundles();
+        if let (Job::Score { job, .. }, Some(weigh)) = (&job, self.workers.weigh) {
+            self.push(40, Event::Input(at, self.nodes[at].life, Input::Extension(weigh(*job))));
+        }
         let (after, input) = match job {
             Job::MakeTasks { job, .. } if self.workers.without_tasks.contains(&at) => {
                 (30, Input::TasksMade { job, inputs: Vec::new() })

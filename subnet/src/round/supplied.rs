@@ -1,0 +1,210 @@
+//! A weight vector from the subnet's own code, which replaces the moving average (`docs/spec/weights.md`).
+//!
+//! ```text
+//! bytes = since u64 ‖ valid_until u64 ‖ (hotkey 32 ‖ value u64)*        big-endian
+//! ```
+
+use std::collections::BTreeMap;
+
+use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
+use ganglion_types::weights::score_leaf;
+use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
+
+use super::scores::fitted;
+use crate::effect::{Effect, Report};
+use crate::input::{InputExtension, JobId};
+use crate::participant::Participant;
+
+/// Name of the local value that holds the vector. It is empty if there is none.
+pub const LOCAL_SUPPLIED: &str = "weights";
+/// The largest value of a vector.
+pub const VALUE_MAX: u64 = average::ONE;
+
+/// A validator's vector. It names hotkeys, so that a reused uid inherits nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Supplied {
+    /// At most [`VALUE_MAX`] each. An entry follows its participant to a new hotkey.
+    pub values: BTreeMap<Hotkey, u64>,
+    /// The first epoch in which it is published; the participant sets this.
+    pub since: Epoch,
+    /// The last such epoch.
+    pub valid_until: Epoch,
+}
+
+impl Supplied {
+    /// A vector without its zeros.
+    #[must_use]
+    pub fn new(values: impl IntoIterator<Item = (Hotkey, u64)>, valid_until: Epoch) -> Self {
+        let values = values.into_iter().filter(|(_, value)| *value > 0);
+        let values = values.map(|(hotkey, value)| (hotkey, value.min(VALUE_MAX))).collect();
+        Self { values, since: Epoch::GENESIS, valid_until }
+    }
+
+    /// The weights that `signer` publishes for it in the next epoch; empty if it names no participant.
+    ///
+    /// # Errors
+    /// The rule of the ledger that no such weights can meet.
+    pub fn row(&self, state: &State, signer: Uid) -> Result<Vec<(u16, u16)>, Inadmissible> {
+        let rules = RowRules::to_write(state, signer);
+        let entry = |(hotkey, value): (&Hotkey, &u64)| {
+            let uid = state.uid_of(hotkey).filter(|uid| *uid != rules.signer)?;
+            Some((uid.get(), *value))
+        };
+        let values = self.values.iter().filter_map(entry);
+        let row = fitted(average::weights(values, 1, rules.limit), &rules);
+        if row.is_empty() { Ok(row) } else { rules.admit(&row).map(|()| row) }
+    }
+
+    /// The bytes for the store.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = [self.since, self.valid_until].map(|one| one.get().to_be_bytes()).concat();
+        for (hotkey, value) in &self.values {
+            bytes.extend(hotkey.as_bytes());
+            bytes.extend(value.to_be_bytes());
+        }
+        bytes
+    }
+
+    /// Reads what [`Self::to_bytes`] wrote; `None` for any other bytes.
+    #[must_use]
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (since, rest) = bytes.split_first_chunk()?;
+        let (valid_until, rest) = rest.split_first_chunk()?;
+        let [since, valid_until] =
+            [since, valid_until].map(|one| Epoch::new(u64::from_be_bytes(*one)));
+        let (rows, []) = rest.as_chunks::<40>() else { return None };
+        let entry = |row: &[u8; 40]| {
+            let (hotkey, value) = row.split_last_chunk()?;
+            Some((Hotkey::from_slice(hotkey)?, u64::from_be_bytes(*value)))
+        };
+        let values: Vec<_> = rows.iter().map(entry).collect::<Option<_>>()?;
+        Some(Self { since, ..Self::new(values, valid_until) })
+    }
+}
+
+impl Participant {
+    /// Continues with the value that was stored under [`LOCAL_SUPPLIED`]. Call it before the first step.
+    pub fn restore_supplied(&mut self, bytes: &[u8]) {
+        self.supplied = Supplied::from_bytes(bytes);
+    }
+
+    pub(crate) fn on_extension(&mut self, input: InputExtension) {
+        match input {
+            InputExtension::Supply(vector) => {
+                if self.state.hyperparameters().extensions.external_weights {
+                    self.supply(vector);
+                }
+            }
+            InputExtension::Weighed { job, values } => {
+                if !self.begin_weighing(job) {
+                    return;
+                }
+                let cutoff = self.state.hyperparameters().activity_cutoff;
+                let valid_until = Epoch::new(self.closing().get().saturating_add(cutoff));
+                if let Some(values) = values {
+                    return self.supply(Supplied::new(values, valid_until));
+                }
+                self.supplied.get_or_insert_default().valid_until = valid_until;
+                self.save_supplied();
+            }
+            InputExtension::WeighFailed { job } => {
+                // An empty vector keeps the moving average from being published.
+                if self.begin_weighing(job) && self.supplied.is_none() {
+                    self.supply(Supplied::default());
+                }
+            }
+        }
+    }
+
+    /// Notes that the scorer of the running round weighs. Returns whether its vector is used.
+    fn begin_weighing(&mut self, job: JobId) -> bool {
+        let is_used =
+            self.round.scoring == Some(job) && !self.is_competition() && !self.is_marking();
+        self.round.is_weighed |= is_used;
+        is_used
+    }
+
+    fn supply(&mut self, vector: Supplied) {
+        let is_late = self.round.is_published || self.sealed.contains(self.closing());
+        let since = if is_late { self.closing().next() } else { self.closing() };
+        self.supplied = Some(Supplied { since, ..vector });
+        self.save_supplied();
+    }
+
+    /// Returns to the moving average, after a round of a scorer that does not weigh.
+    pub(super) fn drop_supplied(&mut self) {
+        if self.supplied.take().is_some() {
+            self.save_supplied();
+        }
+    }
+
+    /// Follows the cut that leads to `after`.
+    pub(crate) fn follow_supplied(&mut self, after: &State, items: &[Item]) {
+        let Some(vector) = self.supplied.as_mut() else { return };
+        if HotkeyChanges::between(&self.state, after, items).apply(&mut vector.values) {
+            self.save_supplied();
+        }
+    }
+
+    fn save_supplied(&mut self) {
+        let value = self.supplied.as_ref().map(Supplied::to_bytes).unwrap_or_default();
+        self.send(Effect::SaveLocal { key: LOCAL_SUPPLIED, value });
+    }
+
+    /// The weights to publish in this epoch; empty if there are none. They have a score root only until
+    /// a cut has included them, so that the leader rule counts each vector once.
+    pub(super) fn supplied_row(&mut self, uid: Uid) -> Vec<(u16, u16)> {
+        let (closing, rules) = (self.closing(), self.state.hyperparameters());
+        let Some(vector) = self.supplied.as_ref().filter(|one| !one.values.is_empty()) else {
+            return Vec::new();
+        };
+        if closing == vector.valid_until.next() {
+            let note = "the supplied weights have expired, so this validator publishes none: check \
+                        that the program or worker that computes them is running";
+            self.report(Report::Odd(note.into()));
+            return Vec::new();
+        }
+        let is_new = self.state.last_statement(uid) < vector.since;
+        // The ledger takes all plain weights for a new evaluation.
+        let counts_always =
+            rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled;
+        if closing > vector.valid_until || (counts_always && !is_new) {
+            return Vec::new();
+        }
+        let row = vector.row(&self.state, uid);
+        let row = self.unless_unfit(row);
+        let leaf = |(uid, value): &(u16, u16)| {
+            score_leaf(&ItemId::default(), 0, Uid::new(*uid), &Digest::ZERO, (*value).into())
+        };
+        self.round.scored = row.iter().filter(|_| is_new).map(leaf).collect();
+        row
+    }
+
+    /// The row, or none if a cut could not take it. The reason is reported once.
+    fn unless_unfit(&mut self, row: Result<Vec<(u16, u16)>, Inadmissible>) -> Vec<(u16, u16)> {
+        let name = row.as_ref().err().map(Inadmissible::name);
+        if let Some(reason) = row.as_ref().err().filter(|_| self.unfit != name) {
+            self.report(Report::Odd(format!("the supplied weights are not published: {reason}")));
+        }
+        self.unfit = name;
+        row.unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_vector_survives_a_restart_and_damage_is_noticed() {
+        let values = [(Hotkey::new([1; 32]), u64::MAX), (Hotkey::new([2; 32]), 0)];
+        let vector = Supplied { since: Epoch::new(3), ..Supplied::new(values, Epoch::new(9)) };
+        assert_eq!(vector.values, [(Hotkey::new([1; 32]), VALUE_MAX)].into());
+        let bytes = vector.to_bytes();
+        assert_eq!(Supplied::from_bytes(&bytes), Some(vector));
+        assert_eq!(Supplied::from_bytes(&bytes[1..]), None);
+        assert_eq!(Supplied::from_bytes(&[]), None);
+    }
+}

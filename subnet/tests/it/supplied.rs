@@ -1,0 +1,128 @@
+//! Weights from the subnet's own code: posted vectors, and the worker method `weigh`.
+
+use ganglion_subnet::supplied::Supplied;
+use ganglion_subnet::{Input, InputExtension};
+use ganglion_types::{
+    Body, Canonical as _, Epoch, Hotkey, Item, Operation, PayoutRules, RegistryOp, Uid, op, sign,
+};
+
+use crate::cluster::{Cluster, EPOCH_MS, coldkey, key, manifest};
+
+const VALIDATORS: [usize; 3] = [0, 1, 2];
+
+/// The hotkey of the miner at a uid.
+fn miner(uid: u8) -> Hotkey {
+    sign::hotkey_of(&key(uid + 1))
+}
+
+fn run(cluster: &mut Cluster, epoch: u64) {
+    assert!(cluster.run_to_epoch(&VALIDATORS, epoch, 3 * epoch * EPOCH_MS));
+}
+
+/// Three validators, and the miners 3 and 4, which have no node.
+fn external() -> Cluster {
+    let mut manifest = manifest(&[30, 30, 30], 2);
+    let rules = &mut manifest.hyperparameters;
+    (rules.extensions.external_weights, rules.commit_reveal_weights_enabled) = (true, true);
+    rules.extensions.payout = Some(PayoutRules::LEADER);
+    let mut cluster = Cluster::new(5, manifest, &[0, 0], 0);
+    [3, 4].into_iter().for_each(|at| cluster.kill(at));
+    run(&mut cluster, 1);
+    cluster
+}
+
+fn supply(cluster: &mut Cluster, valid_until: u64) {
+    let vector = Supplied::new([(miner(3), 100), (miner(4), 400)], Epoch::new(valid_until));
+    for at in VALIDATORS {
+        cluster.give(at, Input::Extension(InputExtension::Supply(vector.clone())));
+    }
+}
+
+/// Validator 0's weights in the ledger, and their epoch.
+fn weights(cluster: &Cluster) -> (Vec<(u16, u16)>, u64) {
+    let (state, uid) = (cluster.state(0), Uid::new(0));
+    (state.weights(uid).to_vec(), state.participant(uid).unwrap().last_update.get())
+}
+
+#[test]
+fn a_vector_is_published_across_restarts_until_it_expires_and_counts_once() {
+    let mut cluster = external();
+    supply(&mut cluster, 6);
+    run(&mut cluster, 3);
+    cluster.kill(0);
+    cluster.start(0);
+    run(&mut cluster, 10);
+    assert_eq!(weights(&cluster), (vec![(3, 16_384), (4, u16::MAX)], 6));
+    let results = cluster.host(1).results.iter();
+    let counted = results.filter(|(_, one)| one.header.extensions.standings.unwrap().counted);
+    assert_eq!(counted.map(|(epoch, _)| *epoch).collect::<Vec<_>>(), [3]);
+    assert_eq!(cluster.host(1).odd.iter().filter(|note| note.contains("expired")).count(), 1);
+    assert_eq!(cluster.workers.scored, (0, 0));
+}
+
+#[test]
+fn a_weight_follows_a_rotation_and_a_reused_uid_inherits_nothing() {
+    let mut cluster = external();
+    supply(&mut cluster, 100);
+    let (subnet, valid_until) = (*cluster.state(0).subnet(), Epoch::new(9));
+    let submit = |cluster: &mut Cluster, signer: u8, operation| {
+        let op =
+            RegistryOp { signer: *miner(signer - 1).as_bytes(), nonce: 0, valid_until, operation };
+        cluster.submit(0, Item::sign(subnet, Body::RegistryOp(op), &key(signer)).to_bytes());
+    };
+    let consent = |owner: u8, of: u8| {
+        sign::sign(&key(of + 1), op::consent_hash(&subnet, &coldkey(owner), &miner(of)).as_bytes())
+    };
+    submit(&mut cluster, 4, Operation::Deregister);
+    run(&mut cluster, 3);
+    let (role, max_price) = (ganglion_types::Role::Miner, ganglion_types::Rao::SUPPLY_MAX);
+    let (hotkey, consent_20) = (miner(20), consent(101, 20));
+    let register =
+        Operation::BurnRegister { hotkey, role, seed_tail: None, max_price, consent: consent_20 };
+    submit(&mut cluster, 101, register);
+    run(&mut cluster, 7);
+    assert_eq!(cluster.state(0).uid_of(&miner(20)), Some(Uid::new(3)));
+    assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 6));
+
+    let vector = Supplied::new([(miner(20), 1)], Epoch::new(100));
+    cluster.give(0, Input::Extension(InputExtension::Supply(vector)));
+    let operation =
+        Operation::RotateHotkey { from: miner(20), to: miner(21), consent: consent(101, 21) };
+    let op = RegistryOp { signer: *coldkey(101).as_bytes(), nonce: 1, valid_until, operation };
+    cluster.submit(0, Item::sign(subnet, Body::RegistryOp(op), &key(101)).to_bytes());
+    run(&mut cluster, 12);
+    assert_eq!(cluster.state(0).uid_of(&miner(21)), Some(Uid::new(3)));
+    assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 11));
+}
+
+#[test]
+fn weigh_replaces_the_average_and_a_failure_does_not_bring_it_back() {
+    let mut manifest = manifest(&[30, 30, 30], 2);
+    manifest.hyperparameters.activity_cutoff = 3;
+    // By its answers, miner 3 would get all the weight.
+    let mut cluster = Cluster::new(6, manifest, &[100, 0], 0);
+    cluster.workers.weigh = Some(|job| InputExtension::WeighFailed { job });
+    run(&mut cluster, 2);
+    assert_eq!(weights(&cluster), (vec![], 0));
+    cluster.workers.weigh =
+        Some(|job| InputExtension::Weighed { job, values: Some(vec![(miner(4), 7)]) });
+    run(&mut cluster, 3);
+    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    run(&mut cluster, 8);
+    assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 8));
+    cluster.workers.weigh = Some(|job| InputExtension::WeighFailed { job });
+    run(&mut cluster, 13);
+    assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 11));
+    cluster.workers.weigh = None;
+    run(&mut cluster, 14);
+    assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 14));
+}
+
+#[test]
+fn a_subnet_with_rounds_ignores_a_posted_vector() {
+    let mut cluster = Cluster::new(7, manifest(&[30, 30, 30], 2), &[100, 0], 0);
+    run(&mut cluster, 1);
+    supply(&mut cluster, 100);
+    run(&mut cluster, 2);
+    assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 2));
+}
