@@ -50,6 +50,26 @@ pub struct SubnetInfo {
     pub max_uids: u16,
 }
 
+/// `GET /v1/subnet`, with the fields of optional rules.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SubnetReport {
+    /// The fields that every subnet has.
+    #[serde(flatten)]
+    pub info: SubnetInfo,
+    /// Whether validators' own programs set the weights, so that there are no rounds; omitted if not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub external_weights: bool,
+}
+
+impl SubnetReport {
+    /// A subnet with rounds.
+    #[must_use]
+    pub const fn new(info: SubnetInfo) -> Self {
+        Self { info, external_weights: false }
+    }
+}
+
 /// `GET /v1/node`: what this node stores and offers to the caller.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct NodeInfo {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::history::Payouts;
+use super::links::LinkedUid;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 
@@ -51,6 +52,9 @@ pub struct Leaderboard {
 pub struct PayoutRule {
     /// The share of the miners' part that is destroyed.
     pub burn_ppm: u32,
+    /// The uid whose incentive is burned, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub burn_uid: Option<u16>,
     /// Whether the leader rule is on.
     pub leader: bool,
     /// The margin against a new leader.
@@ -69,6 +73,7 @@ impl From<PayoutRules> for PayoutRule {
     fn from(rules: PayoutRules) -> Self {
         Self {
             burn_ppm: rules.burn,
+            burn_uid: rules.burn_uid.map(|uid| uid.get()),
             leader: rules.leader,
             margin_ppm: rules.margin,
             hold: rules.hold,
@@ -302,10 +307,29 @@ macro_rules! with_payout {
     };
 }
 
-with_payout! {
-    /// `GET /v1/metagraph`.
-    MetagraphReport { metagraph: Metagraph }
+/// `GET /v1/metagraph`.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MetagraphReport {
+    /// The fields that every subnet has.
+    #[serde(flatten)]
+    pub metagraph: Metagraph,
+    /// The fields of `[payout]`.
+    #[serde(flatten)]
+    pub payout: PayoutOutcome,
+    /// The uids that have a linked hotkey; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub links: Vec<LinkedUid>,
 }
+
+impl MetagraphReport {
+    /// A metagraph without links.
+    #[must_use]
+    pub const fn new(metagraph: Metagraph, payout: PayoutOutcome) -> Self {
+        Self { metagraph, payout, links: Vec::new() }
+    }
+}
+
 with_payout! {
     /// `GET /v1/epochs/N`.
     EpochReport { detail: EpochDetail }

@@ -14,16 +14,19 @@ pub mod history;
 #[cfg(feature = "consensus")]
 mod leaderboard;
 mod ledger;
+pub mod links;
 mod marking;
 #[cfg(feature = "consensus")]
 mod marking_reason;
 mod miners;
+pub mod own_weights;
 mod payout_text;
 mod registry;
 mod revisions;
 pub mod rounds;
 #[cfg(feature = "consensus")]
 mod row_report;
+pub mod shares;
 mod stages;
 pub mod submissions;
 mod task_params;

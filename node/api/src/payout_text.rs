@@ -46,12 +46,15 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
             show_bytes(table.memory_bytes)
         ));
     }
+    if let Some(uid) = rules.burn_uid {
+        sentences.push(format!("The incentive of uid {uid} is burned, before all else."));
+    }
     if rules.burn > 0 {
         sentences.push(format!("{} of the miners' pay is burned.", show_percent(rules.burn)));
     }
     if rules.leader {
         sentences.push(describe_shares(&rules));
-        sentences.push(describe_challenge(&rules, extensions.competition.is_some()));
+        sentences.push(describe_challenge(&rules, extensions));
     } else {
         sentences.push(
             "The leader rule is off: miners are paid in proportion to their incentive.".into(),
@@ -78,10 +81,14 @@ fn describe_shares(rules: &PayoutRules) -> String {
     text + ". While there is no leader, all of it is burned."
 }
 
-fn describe_challenge(rules: &PayoutRules, is_competition: bool) -> String {
+fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     let (margin, hold) = (show_percent(rules.margin), epochs(rules.hold));
-    let how = if is_competition {
+    let how = if extensions.competition.is_some() {
         format!("on average over {hold}")
+    } else if extensions.external_weights {
+        format!(
+            "in {hold} that count. An epoch counts only once over half of the stake has posted a new vector"
+        )
     } else {
         format!("for {hold} in a row")
     };

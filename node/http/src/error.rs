@@ -74,6 +74,11 @@ impl ApiError {
         Self { cause: Some(&Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
     }
 
+    /// Replaces the hint of the status by that of a code.
+    pub(super) fn with_cause(self, cause: &'static Code) -> Self {
+        Self { cause: Some(cause), ..self }
+    }
+
     pub(super) fn timeout(message: impl Into<String>) -> Self {
         Self::new(StatusCode::GATEWAY_TIMEOUT, message)
     }

@@ -141,13 +141,37 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
         WorkerHealth::Starting if now.role() != "observer" => {
             reasons.push("the worker is starting: loading or training takes a while".into());
         }
-        WorkerHealth::None if now.role() != "observer" => reasons.push(format!(
+        WorkerHealth::None if needs_worker(now) => reasons.push(format!(
             "a {} without a worker earns nothing: set `worker` or `worker_command` in node.toml",
             now.role()
         )),
         _ => {}
     }
     Ready { ready: reasons.is_empty(), reasons, warnings: warnings(now) }
+}
+
+fn needs_worker(now: &Snapshot) -> bool {
+    let rules = now.state.hyperparameters().extensions;
+    match now.role() {
+        "validator" => !rules.external_weights,
+        "miner" => rules.has_live_rounds(),
+        _ => false,
+    }
+}
+
+/// With external weights, why this validator earns no dividends.
+fn lacks_weights(now: &Snapshot) -> Option<String> {
+    let state = &now.state;
+    let uid = now.uid().filter(|_| state.hyperparameters().extensions.external_weights)?;
+    let lag = state.hyperparameters().weights_rate_limit.saturating_add(2);
+    let is_stale = state.last_statement(uid).get().saturating_add(lag) < state.epoch().get();
+    (is_stale && state.participant(uid)?.is_member()).then(|| {
+        format!(
+            "this validator has published no weights since epoch {}, and earns no dividends without \
+             them. Check that its program runs and calls POST /v1/weights or `ganglion set-weights`",
+            state.last_statement(uid)
+        )
+    })
 }
 
 /// What is missing when no peer can give the next epoch, and the cure.
@@ -173,7 +197,7 @@ fn not_signing(now: &Snapshot) -> String {
 
 fn warnings(now: &Snapshot) -> Vec<String> {
     let state = &now.state;
-    let mut warnings = Vec::new();
+    let mut warnings: Vec<String> = lacks_weights(now).into_iter().collect();
     let members = state.participants().filter(|(_, one)| one.is_member());
     let members: Vec<_> = members.map(|(uid, one)| (uid, one.coldkey, one.stake.get())).collect();
     let total: u64 = members.iter().fold(0, |sum, member| sum.saturating_add(member.2));

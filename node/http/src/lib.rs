@@ -130,6 +130,8 @@ pub(crate) struct App {
     replayed: v1::outcomes::Replayed,
     /// Executing epochs again takes a core and the memory of a state: one at a time.
     auditing: Arc<tokio::sync::Semaphore>,
+    /// Held while a posted weight vector is stored.
+    weighing: tokio::sync::Mutex<()>,
     scraping: Rendering,
     events: v1::events::Events,
     genesis: std::sync::OnceLock<Option<committees::Genesis>>,
@@ -143,6 +145,7 @@ impl App {
             submission_store,
             replayed: v1::outcomes::Replayed::default(),
             auditing: Arc::new(tokio::sync::Semaphore::new(1)),
+            weighing: tokio::sync::Mutex::default(),
             scraping: Rendering::new(SCRAPE_PAUSE),
             events: v1::events::Events::new(),
             genesis: std::sync::OnceLock::new(),

@@ -3,7 +3,7 @@
 //! A result row has one payment, and Yuma's amounts before forfeits and cross-marking factors. The
 //! parts are estimated from these, and are exact for a uid that earned in one role only.
 
-use ganglion_consensus::ledger::ResultRow;
+use ganglion_consensus::ledger::{EpochResult, ResultRow};
 
 /// The effect of an epoch's applied factors on the validators' rewards.
 #[derive(Clone, Copy, Debug)]
@@ -12,14 +12,30 @@ pub(crate) struct Payments {
     pub(crate) earned: u64,
     /// The same sum after multiplying each amount by its factor.
     pub(crate) left: u64,
+    /// If `[payout]` replaced the incentives: the emission for all claims, and Yuma's amounts for them.
+    scale: Option<(u64, u64)>,
 }
+
+/// Yuma's amounts are truncated, so a part that is estimated from them may miss 0 by these rao and a
+/// millionth of the emission.
+const ROUNDING: u64 = 4;
 
 impl Payments {
     pub(crate) fn of(rows: &[ResultRow]) -> Self {
         let sum = |part: fn(&ResultRow) -> u64| {
             rows.iter().filter(|row| !is_forfeited(row)).map(part).fold(0, u64::saturating_add)
         };
-        Self { earned: sum(|row| row.validator_emission), left: sum(after_factor) }
+        Self { earned: sum(|row| row.validator_emission), left: sum(after_factor), scale: None }
+    }
+
+    /// As [`Self::of`], and also right where `[payout]` replaced the incentives.
+    pub(crate) fn of_result(result: &EpochResult) -> Self {
+        let (header, payments) = (&result.header, Self::of(&result.rows));
+        let mining = result.rows.iter().map(|row| row.server_emission).fold(0, u64::saturating_add);
+        let shared = header.emitted.get().saturating_sub(header.owner_part.get());
+        let is_replaced = header.extensions != Default::default();
+        let scale = is_replaced.then(|| (shared, mining.saturating_add(payments.earned)));
+        Self { scale, ..payments }
     }
 
     /// Whether factors changed any payment. The ledger ignores them if they would leave nothing.
@@ -34,6 +50,13 @@ impl Payments {
             true => u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left),
             false => row.validator_emission.into(),
         };
+        if let Some((shared, claims)) = self.scale.filter(|_| validating > 0 && row.incentive > 0) {
+            // Its claim for mining is unknown, but the one for validating is not.
+            let validating = validating * u128::from(shared) / u128::from(claims.max(1));
+            let rest = u128::from(row.paid.get()).saturating_sub(validating);
+            let rest = u64::try_from(rest).unwrap_or(0);
+            return if rest > ROUNDING + shared / 1_000_000 { rest } else { 0 };
+        }
         let mining = u128::from(row.server_emission);
         let part = (u128::from(row.paid.get()) * mining).checked_div(mining + validating);
         // Both amounts are truncated, so a tiny payment may have neither.

@@ -149,6 +149,11 @@ impl Driver {
         result.await.map_err(|_| SubmitError::Busy)?.map_err(SubmitError::Refused)
     }
 
+    /// Waits until the driver has handled what is in the mailbox: it refuses an empty operation only then.
+    pub(crate) async fn flush(&self) {
+        let _refused = self.submit(Vec::new()).await;
+    }
+
     /// Ends the loop; what is in the mailbox before it is still done.
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.

@@ -130,6 +130,9 @@ impl Workers {
         let command = match worker {
             Worker::Builtin(name) => models::builtin_command(program, name)?,
             Worker::Command(command) => command.clone(),
+            Worker::Auto if manifest.hyperparameters.extensions.external_weights => {
+                return Ok(Self::default());
+            }
             Worker::Auto => {
                 let needed = setup.role == Some(Role::Validator);
                 let command = match models::builtin_command(program, &manifest.task.scorer) {

@@ -1,6 +1,7 @@
 //! The interface through which the API and the registry watcher hand items to the driver.
 
 use futures::future::BoxFuture;
+use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Fork, ItemId};
 
 /// Why an operation was not taken.
@@ -21,4 +22,9 @@ pub trait Submit: Send + Sync {
 
     /// Takes two certified cuts of one epoch, verified: the node keeps both and freezes. False if it cannot take them now.
     fn forked(&self, fork: Fork) -> bool;
+
+    /// Offers a validator's weight vector. When this ends, the store has the vector if it was taken.
+    fn supply(&self, _vector: Supplied) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
 }

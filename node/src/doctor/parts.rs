@@ -31,6 +31,9 @@ pub(super) async fn worker(patient: &Patient, report: &mut Report) {
         pack.needs_reference() && genesis_role(patient) == Some(ganglion_types::Role::Validator)
     };
     match &patient.config.worker {
+        Worker::Auto if patient.manifest.hyperparameters.extensions.external_weights => {
+            report.good("worker", "none is needed: validators' own programs set the weights");
+        }
         Worker::Auto if models::pack_of(&task.task_type, Some(&task.scorer)).is_some_and(needs_url) => report.error_with_hint(
             Code::MODEL_SERVER,
             format!("the scorer {} needs a reference model", task.scorer),

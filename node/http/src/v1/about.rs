@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use axum::{Extension, Json};
-use ganglion_api::about::{NodeInfo, SubnetInfo};
+use ganglion_api::about::{NodeInfo, SubnetInfo, SubnetReport};
 use ganglion_api::params_json;
 use ganglion_api::types::Ready;
 use ganglion_subnet::Schedule;
@@ -15,16 +15,16 @@ use crate::{ApiError, Shared, committees, health};
 /// What the subnet does: its task, schedule and size.
 #[utoipa::path(
     get, path = "/subnet", operation_id = "subnet", tag = "subnet",
-    responses((status = 200, description = "The rules now in force.", body = SubnetInfo))
+    responses((status = 200, description = "The rules now in force.", body = SubnetReport))
 )]
-pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetInfo>, ApiError> {
+pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, ApiError> {
     app.read(|app| {
         let state = app.context.view.state();
         let (manifest, rules, timing) = (state.manifest(), state.hyperparameters(), state.timing());
         let schedule = Schedule::new(timing.epoch_ms, &timing.phases);
         let genesis =
             committees::genesis(app).ok_or_else(|| ApiError::internal(&"invalid manifest"));
-        Ok(Json(SubnetInfo {
+        let mut report = SubnetReport::new(SubnetInfo {
             subnet: state.subnet().to_hex(),
             name: manifest.name.clone(),
             owner: manifest.owner.map(|owner| owner.to_string()),
@@ -46,7 +46,9 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetInfo>, ApiEr
             unbonding_epochs: rules.unbonding_epochs,
             uids: state.participants().count(),
             max_uids: rules.max_allowed_uids,
-        }))
+        });
+        report.external_weights = rules.extensions.external_weights;
+        Ok(Json(report))
     })
     .await
 }

@@ -24,7 +24,9 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, Api
         let (epoch, cut) = now.head();
         let rows = rows(&now.state, &result, |_| true);
         let metagraph = Metagraph { epoch: epoch.get(), cut: cut.to_hex(), rows };
-        Ok(Json(MetagraphReport::new(metagraph, result.header.extensions.into())))
+        let mut report = MetagraphReport::new(metagraph, result.header.extensions.into());
+        report.links = super::links::linked_uids(&now.state);
+        Ok(Json(report))
     })
     .await
 }

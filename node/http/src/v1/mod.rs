@@ -10,6 +10,7 @@ pub(super) mod explain;
 pub(super) mod forks;
 pub(super) mod history;
 pub(super) mod ledger;
+pub(super) mod links;
 pub(super) mod metagraph;
 pub(crate) mod openapi;
 pub(super) mod ops;
@@ -24,12 +25,14 @@ pub(super) mod registry;
 pub(super) mod revisions;
 pub(super) mod rounds;
 pub(super) mod scores;
+pub(super) mod shares;
 pub(super) mod signers;
 pub(super) mod stages;
 pub(crate) mod status;
 pub(super) mod submissions;
 pub(super) mod tasks;
 pub(super) mod uploads;
+pub(super) mod weights;
 
 use std::sync::Arc;
 
@@ -50,6 +53,7 @@ fn changing() -> Routes {
         .routes(routes!(submissions::fetch))
         .routes(routes!(uploads::begin))
         .routes(routes!(uploads::part))
+        .routes(routes!(weights::set))
 }
 
 fn reading() -> Routes {
@@ -88,6 +92,9 @@ fn reading() -> Routes {
         .routes(routes!(revisions::get))
         .routes(routes!(rounds::get))
         .routes(routes!(records::get))
+        .routes(routes!(links::get))
+        .routes(routes!(shares::get))
+        .routes(routes!(weights::get))
         .routes(routes!(submissions::terms))
         .routes(routes!(submissions::get))
         .routes(routes!(submissions::reports))

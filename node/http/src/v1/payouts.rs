@@ -37,11 +37,12 @@ pub(crate) async fn get(
     .await
 }
 
-fn payouts(epoch: Epoch, EpochResult { header, rows }: &EpochResult) -> Payouts {
+fn payouts(epoch: Epoch, result: &EpochResult) -> Payouts {
+    let EpochResult { header, rows } = result;
     let sum = |part: &dyn Fn(&ResultRow) -> u64| {
         Amount(rows.iter().map(part).fold(0, u64::saturating_add))
     };
-    let payments = Payments::of(rows);
+    let payments = Payments::of_result(result);
     let for_mining = |row: &ResultRow| payments.for_mining(row).min(kept(row));
     Payouts {
         epoch: epoch.get(),

@@ -88,6 +88,10 @@ pub(crate) async fn call(
     if state.hyperparameters().extensions.competition.is_some() {
         return ask_leader(&*app.context.tasks, input, timeout_ms).await;
     }
+    if state.hyperparameters().extensions.external_weights {
+        let message = "this subnet's miners are reached by its own protocol, not through nodes";
+        return Err(ApiError::conflict(message));
+    }
     // Else nobody was asked at all, and waiting longer would not help.
     let is_miner = |one: &Participant| one.role == Role::Miner;
     let began = Instant::now();

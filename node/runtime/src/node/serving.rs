@@ -8,7 +8,8 @@ use ganglion_api::types::TaskAnswers;
 use ganglion_http as http;
 use ganglion_http::SubmitError;
 use ganglion_services::tasks::{INPUT_BYTES, TaskClient};
-use ganglion_subnet::Input;
+use ganglion_subnet::supplied::Supplied;
+use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{Fork, ItemId, proto};
 
 use crate::bundles::Bundles;
@@ -27,6 +28,13 @@ impl http::Submit for Driver {
 
     fn forked(&self, fork: Fork) -> bool {
         self.send(DriverMessage::Input(Input::Forked(Box::new(fork))))
+    }
+
+    fn supply(&self, vector: Supplied) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.input(Input::Extension(InputExtension::Supply(vector)));
+            self.flush().await;
+        })
     }
 }
 

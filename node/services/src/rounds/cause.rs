@@ -108,8 +108,9 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
             .and_then(|uid| now.state.participant(uid))
             .is_some_and(|one| one.role == Role::Miner)
     });
-    // The miners of a competition run no worker.
-    worker_problem(view.worker()).filter(|_| !(is_miner && is_competition(view)))
+    // The miners of a competition run no worker, and with external weights nobody does.
+    let is_external = view.read(|now| now.state.hyperparameters().extensions.external_weights);
+    worker_problem(view.worker()).filter(|_| !(is_external || (is_miner && is_competition(view))))
 }
 
 pub(super) fn is_competition(view: &View) -> bool {

@@ -73,7 +73,8 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
 
 fn open(view: &View, epoch: Epoch, at: Instant) {
     let (state, role) = (view.state(), own_role(view));
-    let is_idle = role == Some(Role::Miner) && is_competition(view);
+    let is_idle = state.hyperparameters().extensions.external_weights
+        || (role == Some(Role::Miner) && is_competition(view));
     if !is_idle && (role.is_some() || view.worker().is_some()) {
         view.rounds().open(Round::new(&state, role));
     }
@@ -110,6 +111,10 @@ const fn absence_text(absence: Absence) -> &'static str {
 }
 
 fn void(round: &mut Round, reason: VoidReason) {
+    // This reason protects the moving average, which the worker's own weights replace.
+    if round.is_weighed && matches!(reason, VoidReason::FewAnswers) {
+        return;
+    }
     round.validated.void = true;
     let (cause, message) = match reason {
         VoidReason::NoMiners => (Cause::NoAnswers, "the round is void: no miner is registered"),
@@ -165,7 +170,12 @@ fn marked(round: &mut Round, outcome: MarkOutcome) {
 
 /// Takes a validator's mean scores.
 pub fn on_scores(view: &View, miners: &[MinerScore]) {
-    update(view, |round| miners.iter().for_each(|one| round.miner_scored(&one.hotkey, one.score)));
+    update(view, |round| {
+        // These means count a pending score as 0.
+        if !round.is_weighed {
+            miners.iter().for_each(|one| round.miner_scored(&one.hotkey, one.score));
+        }
+    });
 }
 
 /// Notes that the network refused the item with a miner's answers for its size.
@@ -219,7 +229,7 @@ fn finish_mining(round: &mut Round, unpaid: bool) {
         round.problem(Cause::Unreachable, message);
     } else if unpaid {
         let message = "every task is answered and the incentive is 0: validators score these answers \
-                       0, or do not receive them. Try `ganglion worker check --validator`";
+                       0, score them later, or do not receive them. Try `ganglion worker check --validator`";
         round.problem(Cause::NoIncentive, message.into());
     }
 }

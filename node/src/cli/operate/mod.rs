@@ -7,4 +7,5 @@ pub(crate) mod doctor;
 pub(crate) mod init;
 pub(crate) mod recover;
 pub(crate) mod run;
+pub(crate) mod set_weights;
 pub(crate) mod snapshot;

@@ -16,6 +16,7 @@ pub(super) fn manifest_json(
     let warnings =
         [warnings(manifest, committee), marking::warnings(current), payout::warnings(current)]
             .concat();
+    let extensions = current.manifest.hyperparameters.extensions;
     let [payout, records, competition] = payout::json(current);
     let times: Vec<Value> = timetable(manifest)
         .iter()
@@ -40,6 +41,8 @@ pub(super) fn manifest_json(
         "payout": payout,
         "records": records,
         "competition": competition,
+        "weights": {"external": extensions.external_weights},
+        "links": {"enabled": extensions.links},
         "participants": participants
             .map(|(uid, one)| participant_json(Some(uid), one))
             .collect::<Vec<_>>(),

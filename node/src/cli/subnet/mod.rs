@@ -6,6 +6,7 @@ mod json;
 mod marking;
 mod marking_warnings;
 mod payout;
+mod registry;
 mod revise;
 mod revisions;
 pub(crate) mod task;
@@ -46,6 +47,7 @@ Examples:
   ganglion subnet new --name demo
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --leader --burn 0.25
+  ganglion subnet new --name demo --external-weights --links --burn-uid 0
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
@@ -162,6 +164,7 @@ pub(crate) struct NewArgs {
     owner: Option<String>,
     /// The task type: a built-in one, or any name of a-z, 0-9 and -
     #[arg(long, default_value = models::DEFAULT_PACK.task())]
+    #[arg(default_value_if("external_weights", "true", "external"))]
     task: String,
     /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
     #[arg(long)]
@@ -178,6 +181,8 @@ pub(crate) struct NewArgs {
     flags: task::TaskFlags,
     #[command(flatten)]
     payout: payout::PayoutFlags,
+    #[command(flatten)]
+    registry: registry::RegistryFlags,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -237,8 +242,11 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     getrandom::fill(&mut salt).map_err(no_randomness)?;
     let mut task = crate::models::default_task_with(&args.task, args.scorer.as_deref());
     task.scorer = args.scorer.unwrap_or(task.scorer);
-    args.flags.apply(&mut task)?;
     let extensions = args.payout.extensions();
+    if extensions.external_weights {
+        (task.max_input_bytes, task.max_output_bytes, task.params) = (None, None, None);
+    }
+    args.flags.apply(&mut task)?;
     task.equal_answers_expected |= extensions.leader_rule().is_some();
     let (epoch_ms, phases) = match args.epoch_length {
         Some(ms) => args.flags.schedule(&task, None)?.unwrap_or((ms, Phases::default())),
@@ -263,7 +271,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         accounts: genesis.accounts,
         owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
         parent: None,
-        registry: None,
+        registry: args.registry.source(),
     };
     if args.marking {
         marking::switch_on(&mut manifest)?;
@@ -417,8 +425,10 @@ fn show_head(text: &mut String, manifest: &Manifest) {
         None => format!("{} ago", units::show_ms((now - manifest.genesis_time) / 60_000 * 60_000)),
     };
     let _ = writeln!(text, "genesis    {} ({when})", units::show_time(manifest.genesis_time));
-    let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
-    let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
+    if !manifest.hyperparameters.extensions.external_weights {
+        let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
+        let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
+    }
     let owner = manifest.owner.map_or("none".into(), |owner| owner.to_string());
     let _ = writeln!(text, "owner      {owner}");
     if let Some(parent) = manifest.parent {

@@ -1,11 +1,11 @@
-//! `[payout]`, `[records]` and `[competition]` in `subnet new`, `subnet show` and `subnet revise`.
+//! The optional tables, such as `[payout]` and `[competition]`, in `subnet new`, `subnet show` and `subnet revise`.
 
 use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
 use ganglion_types::extensions::MILLION;
-use ganglion_types::{Change, Competition, Extensions, Parameter, PayoutRules};
+use ganglion_types::{Change, Competition, Extensions, Parameter, PayoutRules, Uid};
 use serde_json::{Value, json};
 
 use super::current::Current;
@@ -15,8 +15,11 @@ use crate::cli::output;
 use crate::diagnostics::Code;
 use crate::{manifest, parameters, units};
 
-/// `records.per_uid` of a new subnet with a leaderboard, so that miners can publish a name.
+/// `records.per_uid` of a new subnet whose miners may publish a name or an address.
 const NEW_RECORDS_PER_UID: u16 = 4;
+/// `payout.hold` of a new subnet with external weights. Bittensor validators evaluate about once an hour,
+/// and the miners' pay is burned until there is a leader.
+const EXTERNAL_HOLD: u16 = 3;
 /// Time in each round for making tasks and starting sandboxes, beside a tenth of the time limits.
 const ROUND_SPARE_MS: u64 = 3_000;
 /// The upload rate that a miner is assumed to have: 20 Mbit/s.
@@ -32,12 +35,22 @@ pub(super) struct PayoutFlags {
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
     #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
     margin: Option<u32>,
-    /// Epochs for which it must do so; implies --leader [default: 48]
+    /// Epochs for which it must do so, or with --external-weights evaluations; implies --leader
+    /// [default: 48, or 3]
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u16).range(1..=10_000))]
     hold: Option<u16>,
     /// Share of the miners' pay to destroy, such as 0.25
     #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
     burn: Option<u32>,
+    /// Uid that validators weigh in order to burn, such as the owner's
+    #[arg(long, value_name = "UID", conflicts_with = "competition")]
+    burn_uid: Option<u16>,
+    /// Have validators' own programs set the weights, in place of rounds
+    #[arg(long, conflicts_with_all = ["marking", "competition"])]
+    external_weights: bool,
+    /// Let nodes act for the sr25519 hotkeys of Bittensor wallets
+    #[arg(long)]
+    links: bool,
     /// Have miners submit a file that validators run in a sandbox; implies --leader
     #[arg(long, conflicts_with = "marking")]
     competition: bool,
@@ -56,14 +69,18 @@ impl PayoutFlags {
         payout.leader =
             self.leader || self.competition || self.margin.is_some() || self.hold.is_some();
         payout.margin = self.margin.unwrap_or(payout.margin);
-        payout.hold = self.hold.unwrap_or(payout.hold);
+        let is_slow = self.external_weights && payout.leader;
+        payout.hold = self.hold.unwrap_or(if is_slow { EXTERNAL_HOLD } else { payout.hold });
         payout.burn = self.burn.unwrap_or(payout.burn);
+        payout.burn_uid = self.burn_uid.map(Uid::new);
         let mut competition = Competition::DEFAULT;
         competition.time_limit_ms = self.time_limit.unwrap_or(competition.time_limit_ms);
         competition.max_bytes = self.max_submission_bytes.unwrap_or(competition.max_bytes);
         let mut extensions = Extensions::default();
         extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
-        extensions.records_per_uid = if payout.leader { NEW_RECORDS_PER_UID } else { 0 };
+        (extensions.external_weights, extensions.links) = (self.external_weights, self.links);
+        extensions.records_per_uid =
+            if payout.leader || self.external_weights { NEW_RECORDS_PER_UID } else { 0 };
         extensions.competition = self.competition.then_some(competition);
         extensions
     }
@@ -88,6 +105,12 @@ pub(super) fn show(text: &mut String, current: &Current) {
                 "  The committee decides every revision; the owner decides none alone.\n",
             );
         }
+    }
+    if extensions.links && current.manifest.registry.is_some() {
+        text.push_str(
+            "\nThe committee votes on revisions with the chain's coldkeys, and sr25519 coldkeys cannot \
+             vote.\nChoose these parameters as if they were final.\n",
+        );
     }
     for (table, values) in manifest::extensions::values(extensions) {
         let _ = writeln!(text, "\n[{table}] {}:", current.when());
@@ -126,7 +149,11 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
         return is_idle.then(|| idle.to_owned()).into_iter().collect();
     };
     let fetch = extensions.competition.and_then(|table| short_fetch(current, &table));
-    [few_samples(current, &rules), remainder(&rules), fetch].into_iter().flatten().collect()
+    let samples = match extensions.external_weights {
+        true => long_hold(&rules),
+        false => few_samples(current, &rules),
+    };
+    [samples, remainder(&rules), fetch].into_iter().flatten().collect()
 }
 
 /// With pass-or-fail scores near 90 %, the lead between equal miners over `n` tasks has the standard
@@ -147,6 +174,16 @@ fn few_samples(current: &Current, rules: &PayoutRules) -> Option<String> {
             rules.hold,
             show_percent(rules.margin),
             needed.div_ceil(per_epoch)
+        )
+    })
+}
+
+fn long_hold(rules: &PayoutRules) -> Option<String> {
+    (rules.hold >= PayoutRules::LEADER.hold).then(|| {
+        format!(
+            "the miners' pay is burned until validators have posted {0} evaluations: {0} hours, if \
+             they post once an hour. Lower payout.hold, such as to {EXTERNAL_HOLD}.",
+            rules.hold
         )
     })
 }
@@ -203,13 +240,14 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
     }
     if lacks_extensions(now) {
         output::note(
-            "Warning: this adds [payout] or [records] to the subnet. Every node must be upgraded \
+            "Warning: this adds [payout], [records] or [links] to the subnet. Every node must be upgraded \
              before it is proposed: an earlier release stops at the cut that contains the proposal.",
         );
     }
     let leader = Parameter::named("payout.leader").map(|one| one.number);
     let proposed = changes.iter().find(|change| Some(change.parameter) == leader);
-    let is_tuned = names.iter().any(|name| name.starts_with("payout.") && *name != "payout.burn");
+    let is_tuned =
+        names.iter().any(|name| name.starts_with("payout.") && !name.starts_with("payout.burn"));
     match (has_leader_rule(now), proposed.map(|change| change.value != 0)) {
         (false, None) if is_tuned => {
             output::note("Note: the leader rule stays off until payout.leader is true.");
@@ -230,7 +268,7 @@ fn is_extension(name: &str) -> bool {
 
 /// The API shows a subnet without the tables as one that has their defaults.
 fn lacks_extensions(now: &InForce) -> bool {
-    let switches = ["payout.leader", "payout.burn", "records.per_uid"];
+    let switches = ["payout.leader", "payout.burn", "records.per_uid", "links.enabled"];
     let is_off = |row: &ParameterRow| row.value.0 == 0 && row.text == row.genesis;
     switches.into_iter().filter_map(|name| row(now, name)).all(is_off)
 }

@@ -124,7 +124,9 @@ const fn round_format(task: &TaskSpec) -> u8 {
 /// Adds the round format, limits, parameters, times and traffic.
 pub(super) fn show(text: &mut String, manifest: &Manifest) {
     let task = &manifest.task;
-    if manifest.hyperparameters.extensions.competition.is_some() {
+    if manifest.hyperparameters.extensions.external_weights {
+        text.push_str("\nThere are no rounds: each validator's own program sets its weights.\n");
+    } else if manifest.hyperparameters.extensions.competition.is_some() {
         let [input, output] =
             [task.input_limit(), task.output_limit()].map(|bytes| units::show_bytes(bytes.into()));
         let _ = writeln!(

@@ -26,6 +26,13 @@ area! { EPOCHS "Epochs, proofs and snapshots"
         "Write one with `ganglion epoch export EPOCH`.";
     DUMP_EPOCH "dump-epoch" "The file contains a different epoch than the one requested."
         "Give the epoch that the file contains.";
+    WEIGHTS_INVALID "weights-invalid" "The weight vector is invalid, so the node keeps its last one."
+        "Give registered hotkeys, or uids with their metagraph's epoch, each with a finite number of at least 0. \
+         JSON has no NaN.";
+    WEIGHTS_NOT_EXTERNAL "weights-not-external" "The subnet has rounds, so it takes no weight vector."
+        "Return the vector from the worker method `weigh`, or create a subnet with `subnet new --external-weights`.";
+    WEIGHTS_NO_PERMIT "weights-no-permit" "The node is not a validator with a permit, so it cannot publish weights."
+        "Send them to a validator's node. Beside a chain, run `ganglion link --role validator` first.";
     WEIGHTS_PRUNED "weights-pruned" "This node does not store the weights of that epoch."
         "Query an archive node, which stores the items of every epoch: find one with `ganglion peers`, and select \
          it with --api.";
@@ -110,6 +117,8 @@ area! { ANCHORS "Anchors and other chains"
         "Use another node of that chain.";
     CHAIN_REFUSED "chain-refused" "The chain has no such registry or block."
         "Check the address, the netuid and the height.";
+    CHAIN_CONSENSUS "chain-consensus" "The chain does not run Yuma Consensus for that subnet."
+        "Ask the subnet's owner to switch it to Yuma, or use a manifest without [registry].";
     DEPLOY_FAILED "deploy-failed" "The contract could not be deployed."
         "Check that the chain node responds and that the key's account is funded.";
 }

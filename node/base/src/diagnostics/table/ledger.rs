@@ -174,6 +174,24 @@ area! { RULES "Ledger rules"
         "Submit with a hotkey that is registered as a miner.";
     RULE_FROZEN "rule-frozen" "The miner's submission leads or is on trial, so it cannot be replaced."
         "Wait for the verdict, which `ganglion submission status` shows, or submit with a second hotkey.";
+    RULE_NO_LINKS "rule-no-links" "The subnet does not have links."
+        "Ask the committee to enable them with `ganglion subnet revise links.enabled=true`.";
+    RULE_ALREADY_LINKED "rule-already-linked" "The hotkey is already linked to this key."
+        "Nothing needs to be done.";
+    RULE_NOT_LINKED "rule-not-linked" "The hotkey has no link to revoke."
+        "Check --wallet and --wallet-hotkey.";
+    RULE_LINK_TOO_SOON "rule-link-too-soon" "The link changed too recently."
+        "Wait for the epoch that the message names. A link changes at most once in unbonding_epochs.";
+    RULE_LINK_UNREGISTERED "rule-link-unregistered" "The node's key has no uid, and the link cannot give it one."
+        "Run `ganglion register`. Beside a chain, wait until `ganglion registry status` shows an adopted snapshot.";
+    RULE_NOT_ON_CHAIN "rule-not-on-chain" "The wallet's hotkey is not in the adopted snapshot of the chain's registry."
+        "Register it on the chain, and wait until `ganglion metagraph` lists it.";
+    RULE_KEY_IN_USE "rule-key-in-use" "The node's key already has a uid, or had one recently."
+        "Create another with `ganglion keys new`, and link that one.";
+    RULE_LINK_SLASHED "rule-link-slashed" "The key that acted for the hotkey was slashed."
+        "Wait for unbonding_epochs, then link a new key.";
+    RULE_LAST_LINK "rule-last-link" "Revoking the link would leave no validator."
+        "Link another key in its place.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."

@@ -139,7 +139,7 @@ impl<'a> Facts<'a> {
         let stakes = stakes.filter(|(_, stake)| *stake > 0).collect();
         let factors = Factors::of(result);
         let rules = state.hyperparameters();
-        let contest = Contest::of(result, rules.extensions.competition.is_some());
+        let contest = Contest::of(result, rules.extensions);
         Self { rules, result, weights, roles, permits, stakes, factors, contest }
     }
 

@@ -1,10 +1,10 @@
 //! The sentences about the burn and the leader rule (`docs/spec/competitions.md`).
 //!
-//! They use only the epoch's result, because the rule's parameters may have been revised since.
+//! Their figures come only from the epoch's result, because the parameters may have been revised since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_lead, show_percent};
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
-use ganglion_types::Rao;
+use ganglion_types::{Extensions, Rao};
 
 use crate::payments::Payments;
 
@@ -13,20 +13,15 @@ pub(super) struct Contest<'a> {
     result: &'a EpochResult,
     payments: Payments,
     standings: Option<Standings>,
-    is_competition: bool,
+    rules: Extensions,
 }
 
 impl<'a> Contest<'a> {
     /// `None` if miners were paid by incentive alone.
-    pub(super) fn of(result: &'a EpochResult, is_competition: bool) -> Option<Self> {
+    pub(super) fn of(result: &'a EpochResult, rules: Extensions) -> Option<Self> {
         let outcome = PayoutOutcome::from(result.header.extensions);
-        let (payments, standings) = (Payments::of(&result.rows), outcome.standings);
-        (outcome != PayoutOutcome::default()).then_some(Self {
-            result,
-            payments,
-            standings,
-            is_competition,
-        })
+        let (payments, standings) = (Payments::of_result(result), outcome.standings);
+        (outcome != PayoutOutcome::default()).then_some(Self { result, payments, standings, rules })
     }
 
     pub(super) const fn has_leader_rule(&self) -> bool {
@@ -76,9 +71,14 @@ impl<'a> Contest<'a> {
     /// Why a miner's pay differs from its incentive, each sentence after a space.
     pub(super) fn explain(&self, row: &ResultRow) -> String {
         let mining = self.payments.for_mining(row);
+        if self.rules.burn_uid() == Some(row.uid) && row.incentive > 0 && mining == 0 {
+            return " It is payout.burn_uid, so its incentive was burned.".into();
+        }
         let Some(standings) = self.standings else {
             let burned = " [payout] burned a share of every miner's pay.";
-            return if row.incentive > 0 { burned.into() } else { String::new() };
+            let is_by_uid =
+                self.rules.payout.is_some_and(|one| one.burn == 0 && one.burn_uid.is_some());
+            return if row.incentive > 0 && !is_by_uid { burned.into() } else { String::new() };
         };
         let uid = row.uid.get();
         let mut text = match standings.leader {
@@ -105,7 +105,7 @@ impl<'a> Contest<'a> {
                 text += &format!("; its lead is {lead} and must exceed {margin}");
             }
             text.push('.');
-        } else if self.is_competition && row.consensus == 0 {
+        } else if self.rules.competition.is_some() && row.consensus == 0 {
             text += " Validators run only the leader and the submissions on trial; `ganglion \
                      leaderboard` shows the queue.";
         }

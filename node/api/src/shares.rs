@@ -1,0 +1,52 @@
+//! Response types of `GET /v1/shares`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// How the last certified epoch divided the miners' part, after the leader rule and the burn.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Shares {
+    /// The subnet id.
+    pub subnet: String,
+    /// The epoch.
+    pub epoch: u64,
+    /// Its cut id.
+    pub cut: String,
+    /// The time of that cut.
+    pub time_ms: u64,
+    /// The length of an epoch.
+    pub epoch_ms: u64,
+    /// The chain that registers the participants; null if the subnet does so itself.
+    pub registry: Option<SharesRegistry>,
+    /// The parameter `payout.burn_uid`, if set.
+    pub burn_uid: Option<u16>,
+    /// The burned share in billionths. With `shares` it adds up to 10^9, unless miners earned nothing.
+    pub burned_ppb: u64,
+    /// The shares above 0, by uid.
+    pub shares: Vec<MinerShare>,
+}
+
+/// The chain that a subnet follows.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SharesRegistry {
+    /// Its genesis hash.
+    pub genesis: String,
+    /// The subnet's number on it.
+    pub netuid: u16,
+    /// The block of the adopted snapshot; null before the first.
+    pub height: Option<u64>,
+}
+
+/// One participant's share.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MinerShare {
+    /// Its uid in that epoch.
+    pub uid: u16,
+    /// Its hotkey, or the hotkey that is linked to it.
+    pub hotkey: String,
+    /// Its share in billionths.
+    pub share_ppb: u64,
+}

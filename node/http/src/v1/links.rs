@@ -1,0 +1,38 @@
+//! `GET /v1/links`.
+
+use axum::Json;
+use axum::extract::State;
+use ganglion_api::links::{LinkRow, LinkedUid, Links};
+use ganglion_consensus::ledger::State as Ledger;
+
+use crate::Shared;
+
+/// The sr25519 hotkeys that keys of nodes act for.
+#[utoipa::path(
+    get, path = "/links", operation_id = "links", tag = "subnet",
+    responses((status = 200, description = "One entry per hotkey.", body = Links))
+)]
+pub(crate) async fn get(State(app): Shared) -> Json<Links> {
+    let state = app.context.view.state();
+    let mut all = Links::default();
+    (all.epoch, all.enabled) = (state.epoch().get(), state.hyperparameters().extensions.links);
+    for (hotkey, link) in state.links() {
+        let mut row = LinkRow::default();
+        (row.hotkey, row.key) = (hotkey.to_string(), link.key.map(|key| key.to_string()));
+        row.uid = link.key.and_then(|key| state.uid_of(&key)).map(|uid| uid.get());
+        (row.since, row.changes_from) =
+            (link.epoch.next().get(), state.link_changes_from(link).get());
+        all.links.push(row);
+    }
+    Json(all)
+}
+
+/// The links for the metagraph, by uid.
+pub(super) fn linked_uids(state: &Ledger) -> Vec<LinkedUid> {
+    let linked = state.linked_hotkeys().into_iter().map(|(uid, hotkey)| {
+        let mut row = LinkedUid::default();
+        (row.uid, row.hotkey) = (uid.get(), hotkey.to_string());
+        row
+    });
+    linked.collect()
+}

@@ -1,0 +1,62 @@
+//! `GET /v1/shares`.
+
+use axum::Json;
+use axum::extract::State;
+use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
+use ganglion_consensus::ledger::{EpochResult, State as Ledger, split};
+
+use super::metagraph::last_result;
+use crate::payments::Payments;
+use crate::{ApiError, Shared};
+
+const BILLION: u64 = 1_000_000_000;
+
+/// How the last certified epoch divided the miners' part, after the leader rule and the burn.
+#[utoipa::path(
+    get, path = "/shares", operation_id = "shares", tag = "subnet",
+    responses((status = 200, description = "The vector that a publisher sets on a chain.", body = Shares))
+)]
+pub(crate) async fn get(State(app): Shared) -> Result<Json<Shares>, ApiError> {
+    app.read(|app| {
+        let now = app.now();
+        if !now.forks.is_empty() {
+            return Err(ApiError::busy(
+                "the node is frozen, because an epoch has two certified cuts",
+            ));
+        }
+        let result = last_result(app, &now)?;
+        Ok(Json(shares(&now.state, &result)))
+    })
+    .await
+}
+
+fn shares(state: &Ledger, result: &EpochResult) -> Shares {
+    let mut all = Shares::default();
+    (all.subnet, all.cut) = (state.subnet().to_hex(), state.head().to_hex());
+    (all.epoch, all.time_ms) = (state.epoch().get(), state.chain().time);
+    all.epoch_ms = state.timing().epoch_ms;
+    all.burn_uid = state.hyperparameters().extensions.burn_uid().map(|uid| uid.get());
+    all.registry = state.manifest().registry.map(|source| {
+        let mut registry = SharesRegistry::default();
+        (registry.genesis, registry.netuid) = (source.genesis.to_hex(), source.netuid);
+        registry.height = state.external().map(|external| external.point.height);
+        registry
+    });
+    let payments = Payments::of_result(result);
+    let mut amounts: Vec<u64> = result.rows.iter().map(|row| payments.for_mining(row)).collect();
+    amounts.push(result.header.extensions.burned_pay.get());
+    let mut parts = split(BILLION, &amounts);
+    all.burned_ppb = parts.pop().unwrap_or(0);
+    let linked = state.linked_hotkeys();
+    for (row, part) in result.rows.iter().zip(parts).filter(|(_, part)| *part > 0) {
+        // The cut's own operations may have linked or replaced the key that the row names.
+        let uid = state.uid_behind(&state.acting_key(&row.hotkey));
+        let current =
+            uid.and_then(|uid| linked.get(&uid).or(Some(&state.participant(uid)?.hotkey)));
+        let mut share = MinerShare::default();
+        (share.uid, share.share_ppb) = (row.uid.get(), part);
+        share.hotkey = current.unwrap_or(&row.hotkey).to_string();
+        all.shares.push(share);
+    }
+    all
+}

@@ -1,0 +1,118 @@
+//! `POST /v1/weights`, `ganglion set-weights` and `GET /v1/shares`.
+
+use ganglion::api::Explanation;
+use ganglion::api::own_weights::OwnWeights;
+use ganglion::api::shares::Shares;
+use ganglion_types::{Body, Epoch, Item, Operation, PayoutRules, RegistryOp, Uid};
+use serde_json::{Value, json};
+
+use crate::process::{Node, subnet_of_two};
+use crate::run::Ganglion;
+use crate::world::{World, hot, hotkey};
+
+#[test]
+fn a_running_validator_publishes_a_posted_vector_also_after_a_restart() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let tables = "\n[weights]\nexternal = true\n[payout]\nburn_uid = 0\n";
+    home.file("s.toml", &(std::fs::read_to_string(home.path("s.toml")).unwrap() + tables), 0o600);
+    let (_, api) = Node::init(&home, "v", "default", &[]);
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until("a warning about weights", |node| {
+        node.page("/readyz")
+            .is_some_and(|(_, ready)| ready["warnings"].to_string().contains("no weights"))
+    });
+    let rows = node.get("/v1/metagraph").unwrap()["rows"].take();
+    let [own, miner] = [0, 1].map(|uid| rows[uid]["hotkey"].as_str().unwrap().to_owned());
+    let shown = home.ok(&["set-weights", &format!("{own}=1"), &format!("{miner}=3")]);
+    assert!(shown.contains("75.00 %"), "{shown}");
+    let stored = node.get("/v1/weights").unwrap();
+
+    let ended = home.run(&["set-weights", &format!("{miner}=NaN")]);
+    assert!(ended.code != 0 && ended.err.contains("NaN"), "{ended:?}");
+    let without_token = ureq::post(format!("http://{api}/v1/weights")).send_json(json!({}));
+    assert!(matches!(without_token, Err(ureq::Error::StatusCode(401))), "{without_token:?}");
+    assert_eq!(node.get("/v1/weights").unwrap(), stored);
+
+    let stopped = node.epoch().unwrap();
+    drop(node);
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until("weights after the restart", |node| {
+        let updated =
+            node.get("/v1/metagraph").and_then(|all| all["rows"][0]["last_update"].as_u64());
+        updated.is_some_and(|epoch| epoch > stopped + 2)
+    });
+    let shares: Shares = serde_json::from_value(node.get("/v1/shares").unwrap()).unwrap();
+    let [share] = shares.shares.as_slice() else { panic!("{shares:?}") };
+    assert_eq!((&share.hotkey, share.share_ppb + shares.burned_ppb), (&miner, 1_000_000_000));
+    assert!(share.share_ppb.abs_diff(750_000_000) < 10_000, "{shares:?}");
+}
+
+/// The status and message with which validator 0 refuses a request.
+fn refusal(world: &World, request: &Value) -> (Option<u16>, String) {
+    let error = world.client().post::<OwnWeights>("/v1/weights", request, None).unwrap_err();
+    (error.status(), error.to_string())
+}
+
+#[test]
+fn a_bad_vector_is_refused_with_its_cause() {
+    let world = World::changed(&[50, 50], 3, |manifest| {
+        manifest.hyperparameters.extensions.external_weights = true;
+        manifest.hyperparameters.min_allowed_weights = 2;
+    });
+    let by_uid = |uids: Value, values: Value| json!({"uids": uids, "values": values, "epoch": 0});
+    let [known, unknown] = [2, 77].map(|number| hotkey(number).to_string());
+    for (request, cause) in [
+        (json!({"weights": {&known: 1, &unknown: 1}}), "unknown hotkey"),
+        (json!({"weights": {"\u{1b}[2J": 1}}), "\"\\u{1b}[2J\" is not the address"),
+        (json!({"weights": {&known: 1}}), "too few entries: 1, but min_allowed_weights asks for 2"),
+        (by_uid(json!([2, 3]), json!([1, null])), "uid 3 is NaN"),
+        (by_uid(json!([2, 3]), json!([1, -1])), "negative"),
+        (by_uid(json!([2, 2]), json!([1, 1])), "given twice"),
+        (by_uid(json!([2, 5]), json!([1, 1])), "unknown uid 5"),
+        (by_uid(json!([2, 3]), json!([1])), "2 uids but 1 values"),
+        (by_uid(json!([0, 3]), json!([1, 0])), "no other participant"),
+        (json!({"uids": [2, 3], "values": [1, 1]}), "give either"),
+        (json!({"uids": [2, 3], "values": [1, 1], "epoch": 9}), "not certified"),
+        (json!({"uids": [2, 3], "values": [1, 1], "epoch": 0, "valid_for": 0}), "`valid_for`"),
+    ] {
+        let (status, message) = refusal(&world, &request);
+        assert!(status == Some(400) && message.contains(cause), "{request}: {message}");
+    }
+    let (status, message) = refusal(&World::new(&[50], 1), &json!({"weights": {}}));
+    assert!(status == Some(409) && message.contains("rounds"), "{message}");
+}
+
+#[test]
+fn a_miner_that_leaves_does_not_spoil_a_vector_of_the_earlier_metagraph() {
+    let world = World::changed(&[50, 50], 3, |manifest| {
+        manifest.hyperparameters.extensions.external_weights = true;
+        manifest.hyperparameters.min_allowed_weights = 2;
+    });
+    let (signer, valid_until) = (*hotkey(4).as_bytes(), Epoch::new(9));
+    let op = RegistryOp { signer, nonce: 0, valid_until, operation: Operation::Deregister };
+    world.submit(Item::sign(*world.view.state().subnet(), Body::RegistryOp(op), &hot(4)));
+    world.close();
+    // It passes every check. This server has no driver that could store it.
+    let (status, message) = refusal(&world, &json!({"uids": [2, 4], "values": [1, 1], "epoch": 0}));
+    assert!(status == Some(503) && message.contains("did not store"), "{message}");
+}
+
+#[test]
+fn the_shares_are_those_after_the_leader_rule_and_the_burn_uid() {
+    let world = World::changed(&[50, 50], 2, |manifest| {
+        let mut rules = PayoutRules::LEADER;
+        (rules.hold, rules.burn_uid, rules.shares) = (1, Some(Uid::new(0)), [500_000, 0, 0, 0]);
+        manifest.hyperparameters.extensions.payout = Some(rules);
+    });
+    assert_eq!(world.client().get::<Shares>("/v1/shares").unwrap().shares, []);
+    (0..2).for_each(|of| world.weigh(of, &[(0, 65_535), (2, 49_151), (3, 16_384)]));
+    world.close();
+    let shares: Shares = world.client().get("/v1/shares").unwrap();
+    let permille = |ppb: u64| (ppb + 500_000) / 1_000_000;
+    let each: Vec<_> = shares.shares.iter().map(|one| (one.uid, permille(one.share_ppb))).collect();
+    assert!(matches!(each[..], [(2, 437 | 438), (3, 62 | 63)]), "{each:?}");
+    assert_eq!(permille(shares.burned_ppb), 500);
+    let explained: Explanation = world.client().get("/v1/epochs/1/explain").unwrap();
+    assert!(json!(explained).to_string().contains("It is payout.burn_uid"), "{explained:?}");
+}
