@@ -225,7 +225,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
     let stand_in = KeyPair::from_seed(&[1; 32]);
-    let base = Manifest {
+    let mut base = Manifest {
         name: "testnet".into(),
         salt,
         genesis_time: ganglion_base::units::now_ms(),
@@ -246,6 +246,12 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         parent: None,
         registry: None,
     };
+    // The burn uid must be that of a participant.
+    if spec.overrides.iter().any(|one| one.key == "burn_uid") {
+        let has_uid = |node: &&NodeSpec| matches!(node.role, Role::Validator | Role::Miner);
+        let count = spec.nodes.iter().filter(has_uid).count();
+        base.participants.extend((1..count).map(stand_in_miner));
+    }
     let mut document: toml_edit::DocumentMut =
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
     if spec.marking_line.is_some() {
@@ -263,6 +269,13 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         let list = list.map(|problem| as_written(spec, problem)).collect();
         SetupError::Manifest(Problems { file, list })
     })
+}
+
+fn stand_in_miner(uid: usize) -> GenesisParticipant {
+    let seed = ganglion_types::sign::tagged_hash("stand-in", &[&uid.to_be_bytes()]);
+    let key = KeyPair::from_seed(seed.as_bytes());
+    let (hotkey, coldkey) = (key.hotkey(), key.coldkey());
+    GenesisParticipant { hotkey, coldkey, role: Part::Miner, stake: Rao::ZERO, seed_tail: None }
 }
 
 /// A problem of the manifest at the line of the testnet's file that caused it.
@@ -419,6 +432,16 @@ fn address(node: &NodeRecord) -> String {
 mod tests {
     use super::*;
     use crate::spec::Flags;
+
+    #[test]
+    fn the_burn_uid_may_be_any_participant() {
+        let is_valid = |uid: u16| {
+            let text =
+                format!("[testnet]\nvalidators = 2\nminers = 3\n[payout]\nburn_uid = {uid}\n");
+            base_manifest(&Spec::parse("t.toml", &text, &Flags::default()).unwrap()).is_ok()
+        };
+        assert_eq!([0, 4, 5].map(is_valid), [true, true, false]);
+    }
 
     #[test]
     fn what_is_written_is_what_a_node_reads() {
