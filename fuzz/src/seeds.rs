@@ -366,6 +366,19 @@ checkpoint = "1:abababababababababababababababababababababababababababababababab
         "key_file",
         r#"{"version":1,"kind":"hotkey","address":"5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu","public":"8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c","crypto":{"cipher":"none","seed":"0101010101010101010101010101010101010101010101010101010101010101"}}"#,
     ),
+    (
+        "wallet_file",
+        r#"{"secretPhrase":"gauge inhale someone tag width flee father upper kitchen tourist utility learn","ss58Address":"5EeQQpKXXDusJkBRddhAdNhrDnVNgGxYU8K5Pfy2EGWNzv4h","cryptoType":1}"#,
+    ),
+    (
+        "wallet_file",
+        r#"{"secretSeed":"0x72b7e97ee0f897e00faa12a57b4e725c94edeef14857c883df15f618d52e5278","publicKey":"0x722c15467f7357db596bd7cea9b82f68a31b365ffa63c9a6c7a8c219a8db552f"}"#,
+    ),
+    (
+        "wallet_file",
+        r#"{"privateKey":"0x0ec775d7bcf61c671c5556a593eccaa39f6aaf52372f8f41ef5b77ac99594d0d6486dc919c0d99ea4c883e4eecf531883e1b8bf94df006591f256b505adf5db2","accountId":"0x722c15467f7357db596bd7cea9b82f68a31b365ffa63c9a6c7a8c219a8db552f"}"#,
+    ),
+    ("wallet_file", "$NACL01234567890123456789012345678901234567890123456789"),
     ("secret_uri", "//Alice/soft//7///password"),
     (
         "secret_uri",

@@ -4,11 +4,12 @@
 use std::path::Path;
 
 use axum::Router;
+use ganglion_config::wallet::{self, Sr25519Key, WalletError};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
 use crate::http;
 use crate::http::Context;
-use crate::keys::{KeyError, KeyFile};
+use crate::keys::{KeyError, KeyFile, PasswordSource};
 pub use crate::models::fuzzing::{digits, learner};
 pub use crate::worker::fuzzing::{payload, worker_line};
 
@@ -18,6 +19,14 @@ pub use crate::worker::fuzzing::{payload, worker_line};
 /// As [`KeyFile::read`].
 pub fn key_file(text: &str) -> Result<KeyFile, KeyError> {
     KeyFile::parse(Path::new("key"), text)
+}
+
+/// The content of a Bittensor key file, without a password.
+///
+/// # Errors
+/// As [`wallet::decode`].
+pub fn wallet_file(content: &[u8]) -> Result<Sr25519Key, WalletError> {
+    wallet::decode(Path::new("hotkey"), content, &PasswordSource::None)
 }
 
 /// The routes of the server.

@@ -109,6 +109,7 @@ pub const TARGETS: &[Target] = &[
     target!("testnet_toml", "the file of a testnet", text::testnet_toml, 32 * MIB),
     target!("testnet_control", "testnet.json, its socket", text::testnet_control, 16 * MIB),
     target!("key_file", "keys/*.json", text::key_file, DECODER),
+    target!("wallet_file", "Bittensor hotkey files", text::wallet_file, DECODER),
     target!("secret_uri", "the phrase or URI of a key", text::secret_uri, DECODER),
     target!("proof_file", "proofs for `ganglion verify`", text::proof_file, 16 * MIB),
     target!("epoch_dump", "dumps for `ganglion epoch diff`", text::epoch_dump, 16 * MIB),

@@ -84,6 +84,17 @@ pub(super) fn key_file(bytes: &[u8]) {
     }
 }
 
+/// An error is one line and does not repeat the secret of the seeds.
+pub(super) fn wallet_file(bytes: &[u8]) {
+    if let Err(error) = fuzzing::wallet_file(bytes) {
+        let message = error.to_string();
+        assert!(
+            !["\n", "gauge", "72b7e97e"].iter().any(|part| message.contains(part)),
+            "{message}"
+        );
+    }
+}
+
 pub(super) fn secret_uri(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     // Each thousand rounds of key stretching are dear: long paths say nothing new.

@@ -3,7 +3,7 @@
 //! [`settings`] merges flags, environment variables, the settings file and defaults. [`manifest`] and
 //! [`parameters`] read and write a subnet's rules as TOML. [`keys`] handles key files and mnemonics,
 //! [`home`] locates them, [`paths`] expands `~`, [`address`] tests whether an address can sign, and
-//! [`pow`] solves the registration proof of work.
+//! [`pow`] solves the registration proof of work. [`wallet`] reads Bittensor wallets.
 
 pub mod address;
 pub mod home;
@@ -13,3 +13,4 @@ pub mod parameters;
 pub mod paths;
 pub mod pow;
 pub mod settings;
+pub mod wallet;

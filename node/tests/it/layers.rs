@@ -12,7 +12,16 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-types",
         ours: &[],
-        others: &["blake2", "blake3", "bs58", "ed25519-dalek", "hex", "prost", "thiserror"],
+        others: &[
+            "blake2",
+            "blake3",
+            "bs58",
+            "ed25519-dalek",
+            "hex",
+            "prost",
+            "schnorrkel",
+            "thiserror",
+        ],
         build: &["prost-build", "protox"],
     },
     Layer {
@@ -171,6 +180,7 @@ const LAYERS: &[Layer] = &[
             "blake3",
             "chacha20poly1305",
             "clap",
+            "crypto_secretbox",
             "ed25519-dalek",
             "getrandom",
             "hex",
@@ -178,6 +188,7 @@ const LAYERS: &[Layer] = &[
             "multiaddr",
             "pbkdf2",
             "rpassword",
+            "schnorrkel",
             "serde",
             "serde_json",
             "sha2",

@@ -31,8 +31,8 @@ const PASSES_MAX: u32 = 16;
 
 const ASSOCIATED: &[u8] = b"ganglion/1 key file";
 
-const BITTENSOR: &str =
-    "it is from a Bittensor wallet, whose keys are sr25519 by default; Ganglion uses ed25519";
+const BITTENSOR: &str = "it is from a Bittensor wallet, whose keys are sr25519 by default; a node uses an \
+                         ed25519 key, which `ganglion link` links to the wallet's hotkey";
 
 /// A key file as it stands on disk: readable without its password, except for the secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -65,7 +65,7 @@ impl Password {
     }
 
     /// The at most six forms to try on an existing key, the likeliest first.
-    pub(super) fn forms(&self) -> impl Iterator<Item = &[u8]> {
+    pub(crate) fn forms(&self) -> impl Iterator<Item = &[u8]> {
         self.0.iter().map(|form| form.as_bytes())
     }
 

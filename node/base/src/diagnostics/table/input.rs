@@ -84,6 +84,18 @@ area! { KEYS "Keys"
         "Use --password-file FILE.";
     NOTHING_TO_IMPORT "nothing-to-import" "No secret to import was given."
         "Add --mnemonic-file FILE.";
+    NO_SUCH_WALLET "no-such-wallet" "No Bittensor wallet or wallet hotkey has that name."
+        "Check --wallet, --wallet-hotkey and --wallet-path; `btcli wallet list` shows the wallets.";
+    WALLET_DAMAGED "wallet-damaged" "The file is not a valid Bittensor key file."
+        "Restore the file from a backup, or write it again from its phrase with `btcli wallet regen-hotkey`.";
+    WALLET_ENCRYPTION "wallet-encryption" "The Bittensor key file uses an older, unsupported encryption."
+        "Write the hotkey again from its phrase with `btcli wallet regen-hotkey`.";
+    WALLET_SCHEME "wallet-scheme" "The Bittensor key file does not contain an sr25519 key."
+        "Use an sr25519 hotkey. An ed25519 key needs no link: import its phrase with `ganglion keys import`.";
+    WALLET_PUBLIC_ONLY "wallet-public-only" "The Bittensor key file contains no secret key."
+        "Give the hotkey's name without pub.txt, on a machine that has its secret key file.";
+    WALLET_MEMORY "wallet-memory" "There is not enough memory to decrypt the Bittensor key file."
+        "Free 512 MiB of memory, or raise the memory limit of this process.";
     ADDRESS_FORM "address-form" "The address is invalid: a character is wrong or missing."
         "Copy the complete address again.";
 }
