@@ -99,12 +99,16 @@ enum Command {
     /// Publish, delete and list participants' records
     #[command(subcommand)]
     Record(wallet::record::RecordCommand),
+    /// Give a validator the weight vector that it publishes
+    SetWeights(operate::set_weights::SetWeightsArgs),
     /// Deregister a hotkey and release its uid
     Deregister(wallet::membership::DeregisterArgs),
     /// Change a hotkey's role, or renew a validator's task-seed chain
     Serve(wallet::membership::ServeArgs),
     /// Replace the hotkey of a uid
     Rotate(wallet::rotate::RotateArgs),
+    /// Let a node's key act for the hotkey of a Bittensor wallet
+    Link(Box<wallet::link::LinkArgs>),
     /// Show a coldkey's balance, stake and pending amounts
     Wallet(wallet::show::WalletArgs),
     /// Stake a coldkey's balance on one of its validators
@@ -249,6 +253,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Deregister(args) => wallet::membership::deregister(&cli.global, &args),
         Command::Serve(args) => wallet::membership::serve(&cli.global, &args),
         Command::Rotate(args) => wallet::rotate::run(&cli.global, &args),
+        Command::Link(args) => wallet::link::run(&cli.global, &args),
         Command::Wallet(args) => wallet::show::run(&cli.global, &args),
         Command::Stake(args) => wallet::funds::stake(&cli.global, &args),
         Command::Unstake(args) => wallet::funds::unstake(&cli.global, &args),
@@ -275,6 +280,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Doctor(args) => operate::doctor::run(&cli.global, &args),
         Command::Explain(args) => help::explain::run(&cli.global, &args),
         Command::Peers(args) => inspect::peers::run(&cli.global, &args),
+        Command::SetWeights(args) => operate::set_weights::run(&cli.global, &args),
         Command::Weights(args) => inspect::weights::run(&cli.global, &args),
         Command::Run(args) => operate::run::run(&cli.global, &args),
         #[cfg(unix)]

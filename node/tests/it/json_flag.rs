@@ -74,6 +74,9 @@ const LEDGER: &str = "
     deregister --hotkey h20
     task submit --sample 0
     task submit --input [1]
+    link
+    ! link --wallet absent --wallet-path wallets
+    ! set-weights --file absent.json
     record list
     ! record set name value --hotkey h0
     ! record delete name --hotkey h0

@@ -3,7 +3,7 @@
 use clap::Args;
 use comfy_table::{Cell, Color};
 
-use super::{marking, payout};
+use super::{marking, payout, registry};
 use crate::api::competition::MetagraphReport;
 use crate::api::types::MetagraphRow;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash};
@@ -19,6 +19,7 @@ A * after the permit marks a validator that set no weights within the activity c
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
 With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
 Under the leader rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`.
+LINKED is the Bittensor hotkey that the key in HOTKEY acts for; see `ganglion link`.
 
 Examples:
   ganglion metagraph
@@ -38,7 +39,7 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
         return output::print_json(&value);
     }
     let graph: MetagraphReport = client.typed(output::escaped(value))?;
-    output::print(&text(&graph, args.long))
+    output::print(&(text(&graph, args.long) + registry::units_note(&client)))
 }
 
 fn text(report: &MetagraphReport, long: bool) -> String {
@@ -57,10 +58,19 @@ fn text(report: &MetagraphReport, long: bool) -> String {
         heads.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
     heads.extend(standings.map(|_| "STANDING"));
+    let has_links = !report.links.is_empty();
+    heads.extend(has_links.then_some("LINKED"));
     let mut rows = Rows::new(&heads);
     for row in &graph.rows {
         let standing = standings.map(|all| payout::standing_cell(&all, row.uid));
-        rows.add(cells(graph.epoch, row, long, has_factors).into_iter().chain(standing));
+        let linked =
+            has_links.then(|| match report.links.iter().find(|link| link.uid == row.uid) {
+                Some(link) if long => Cell::new(&link.hotkey),
+                Some(link) => Cell::new(short(&link.hotkey)),
+                None => Cell::new(""),
+            });
+        let cells = cells(graph.epoch, row, long, has_factors);
+        rows.add(cells.into_iter().chain(standing).chain(linked));
     }
     let (cut, notes) = (short_hash(&graph.cut), marking::notes(&marked));
     let lines = payout::lines(&report.payout).into_iter();

@@ -12,9 +12,12 @@ use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
 use crate::address::can_sign;
+use crate::api::Client;
 use crate::api::types::{RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
 use crate::cli::exit::Failure;
+use crate::cli::wallet::link;
+use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::config;
 use crate::diagnostics::Code;
@@ -27,13 +30,16 @@ pub(crate) enum RegistryCommand {
     #[command(after_help = "\
 A subnet whose manifest has [registry] takes its participants from there (docs/spec/registry.md).
 A member may set weights if it has a permit on the chain, has stake, and has proven its hotkey with
-an ed25519 signature. The chain does not record these proofs, so list such hotkeys with --proven.
+an ed25519 signature or `ganglion link`. The chain does not record these proofs, so list such
+hotkeys with --proven. A subnet in subtensor's Null consensus mode is refused.
 
 Example:
   ganglion registry show --rpc wss://node.example.org --genesis 0x2f05... --netuid 11")]
     Show(ShowArgs),
     /// Show the registry block that the subnet last adopted and the one this node last read
     #[command(after_help = "\
+Also shows why the node cannot use the chain, if it cannot, and the linked hotkeys.
+
 Example:
   ganglion registry status")]
     Status(ApiArgs),
@@ -57,7 +63,7 @@ pub(crate) struct ShowArgs {
     /// Read the block at this height instead
     #[arg(long, value_name = "HEIGHT", conflicts_with = "every")]
     height: Option<u64>,
-    /// A hotkey proven with an ed25519 signature: an address, or the name of a key file
+    /// A hotkey proven with a signature or a link: an address, or the name of a key file
     #[arg(long, value_name = "HOTKEY")]
     proven: Vec<String>,
 }
@@ -75,12 +81,40 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    output::print(&standing(&client.typed(output::escaped(value))?))
+    let mut text = standing(&client.typed(output::escaped(value))?);
+    // A node of an earlier release has no such route.
+    if let Some(links) = link::fetch(&client).ok().filter(|all| !all.links.is_empty()) {
+        text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links.links)));
+    }
+    output::print(&text)
+}
+
+/// The registry that the node's subnet follows, unless it keeps its own.
+pub(crate) fn followed(client: &Client) -> Result<Option<RegistryView>, Failure> {
+    match unless_busy(|| client.get("/v1/registry")) {
+        Err(error) if error.status() == Some(404) => Ok(None),
+        view => Ok(Some(view?)),
+    }
+}
+
+/// What units are worth in a subnet that follows a chain, as a paragraph; otherwise nothing.
+pub(crate) fn units_note(client: &Client) -> &'static str {
+    match followed(client) {
+        Ok(Some(_)) => {
+            "\nThis subnet follows another chain, which holds the stake and pays the rewards. Units credited\n\
+             here are only a record: an sr25519 coldkey, the default in Bittensor, cannot spend them.\n"
+        }
+        _ => "",
+    }
 }
 
 fn standing(view: &RegistryView) -> String {
     let taken = view.taken.as_ref().map_or_else(
-        || "nothing yet: participants are those of genesis".into(),
+        || {
+            "nothing yet: participants are those of genesis. With [links], over 2/3 of their stake\n          \
+             must first run `ganglion link`"
+                .into()
+        },
         |taken| {
             let RegistryPoint { height, block, digest, permits } = taken;
             format!("block {height}, 0x{block}, {permits} permits\n          digest {digest}")
@@ -154,6 +188,8 @@ fn failed(error: &AnchorError) -> Failure {
         AnchorError::Unreachable(_) => Failure::environment(Code::CHAIN_UNREACHABLE, sentence),
         AnchorError::WrongChain { .. } => Failure::input(Code::CHAIN_OTHER, sentence),
         AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, sentence),
+        // `AnchorError` is released and has no variant for this.
+        _ if sentence.contains("consensus mode") => Failure::check(Code::CHAIN_CONSENSUS, sentence),
         _ => Failure::input(Code::CHAIN_REFUSED, sentence),
     }
 }
@@ -166,8 +202,8 @@ fn key_scheme_warning(registry: &ExternalRegistry) -> Option<String> {
     (hotkeys + coldkeys > 0).then(|| {
         format!(
             "Warning: of {} members, {hotkeys} have a hotkey and {coldkeys} a coldkey that is not \
-             ed25519; Bittensor wallets are sr25519 by default. Such a hotkey cannot take part, and \
-             rewards paid to such a coldkey cannot be spent.",
+             ed25519; Bittensor wallets are sr25519 by default. Such a hotkey needs `ganglion link` to \
+             run a node. Units credited to such a coldkey are only a record and cannot be spent.",
             members.len()
         )
     })

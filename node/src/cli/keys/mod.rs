@@ -24,7 +24,8 @@ use crate::keys::{
 
 /// Shown whenever a key is created or imported.
 const SCHEME_NOTE: &str = "This is an ed25519 key. Bittensor wallets use sr25519 by default, so the same phrase or\n\
-                           seed gives a different address there. Use only the address that Ganglion shows.";
+                           seed gives a different address there. Use only the address that Ganglion shows.\n\
+                           `ganglion link` lets a node's hotkey act for a wallet's hotkey.";
 
 /// Create, import and inspect hotkeys and coldkeys.
 #[derive(Debug, Subcommand)]
@@ -34,7 +35,7 @@ pub(crate) enum KeysCommand {
 The phrase is shown once, on standard error. It is the only copy besides the key file.
 
 Keys are ed25519. Bittensor wallets use sr25519 by default, so the same phrase gives a different
-address there.
+address there. `ganglion link` lets a node's hotkey act for a wallet's hotkey.
 
 Examples:
   ganglion keys new --role hotkey --name v1 --password-file pw.txt
@@ -44,8 +45,8 @@ Examples:
     /// Create a key file from a phrase, a secret seed or a development account
     #[command(after_help = "\
 Keys are ed25519. Bittensor wallets use sr25519 by default, so a wallet's phrase or seed gives a
-different address here, and its key files cannot be imported. Substrate's tools give the same
-address if you choose the scheme ed25519.
+different address here, and its key files cannot be imported: use `ganglion link` instead.
+Substrate's tools give the same address if you choose the scheme ed25519.
 
 Examples:
   ganglion keys import --role coldkey --name old --mnemonic-file phrase.txt

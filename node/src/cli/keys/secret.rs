@@ -10,8 +10,9 @@ use crate::diagnostics::Code;
 use crate::files::{self, FileError};
 use crate::keys::{KeyError, SecretUri, read_secret};
 
-const BITTENSOR_HINT: &str = "Create a key with `ganglion keys new`. Bittensor wallets use sr25519 by \
-    default and Ganglion uses ed25519, so importing the wallet's phrase gives a different address.";
+const BITTENSOR_HINT: &str = "Create a key with `ganglion keys new`, and let it act for the wallet's \
+    hotkey with `ganglion link --wallet NAME`. Bittensor wallets use sr25519 by default and Ganglion \
+    uses ed25519, so importing the wallet's phrase gives a different address.";
 
 const NOT_ASCII_NOTE: &str = "The derivation path or passphrase is not ASCII. It is used byte for byte, so\n\
     another Unicode form of the same text gives a different key. Check the address.";

@@ -40,6 +40,12 @@ pub(crate) fn sentence(operation: &Operation) -> String {
         Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
             format!("submit {commitment} ({size} bytes)")
         }
+        Operation::Extension(ExtensionOp::Link(link)) if link.revoke => {
+            format!("revoke the link of {}", link.hotkey)
+        }
+        Operation::Extension(ExtensionOp::Link(link)) => {
+            format!("link {} to the signer", link.hotkey)
+        }
         Operation::Extension(other) => other.name().replace('_', " "),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {

@@ -117,8 +117,21 @@ impl Journal {
         }))
     }
 
-    /// The operations with this nonce that a command is waiting for or has reported as sent.
+    /// The operations that use this nonce and that a command is waiting for or has reported as sent.
     pub(crate) fn in_flight(&self, nonce: u64) -> Vec<Signed> {
+        let mut found = self.announced(nonce);
+        found.retain(|signed| signed.op.operation.as_link().is_none());
+        found
+    }
+
+    /// The same for links, which all have nonce 0 without using it up.
+    pub(crate) fn links_in_flight(&self) -> Vec<Signed> {
+        let mut found = self.announced(0);
+        found.retain(|signed| signed.op.operation.as_link().is_some());
+        found
+    }
+
+    fn announced(&self, nonce: u64) -> Vec<Signed> {
         let prefix = format!("{nonce:020}-");
         let files = self.files().into_iter().filter(|path| stem(path).starts_with(&prefix));
         let wanted = files.filter(|path| is(path, SENT) || Entry::acquire(path).is_none());

@@ -9,6 +9,7 @@ pub(crate) mod describe;
 pub(crate) mod funds;
 pub(crate) mod hints;
 pub(crate) mod journal;
+pub(crate) mod link;
 pub(crate) mod lookup;
 pub(crate) mod membership;
 pub(crate) mod nonces;

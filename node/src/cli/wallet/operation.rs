@@ -148,6 +148,15 @@ impl<'a> Sender<'a> {
     /// A hotkey of this machine with its uid.
     pub(crate) fn hotkey(&self, name: &str) -> Result<(Signer, MetagraphRow), Failure> {
         let (path, public) = local_key(self.global, KeyKind::Hotkey, name)?;
+        self.hotkey_at(path, public)
+    }
+
+    /// The same for a key file that has been found already.
+    pub(crate) fn hotkey_at(
+        &self,
+        path: PathBuf,
+        public: [u8; 32],
+    ) -> Result<(Signer, MetagraphRow), Failure> {
         let row = self.member(&Hotkey::new(public))?;
         let (nonces, coldkey) = (Nonces::of_hotkey(row.nonce), row.coldkey.clone());
         Ok((Signer { kind: KeyKind::Hotkey, path, public, nonces, coldkey }, row))

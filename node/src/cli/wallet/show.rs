@@ -10,6 +10,7 @@ use crate::api::types::{Account, Waiting};
 use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, units, with_hint};
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
+use crate::cli::inspect::registry::units_note;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
@@ -63,7 +64,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         return output::print_json(&value);
     }
     let account: Account = client.typed(output::escaped(value))?;
-    output::print(&text(&account, Pace::now(&client)?, args.long))
+    output::print(&(text(&account, Pace::now(&client)?, args.long) + units_note(&client)))
 }
 
 fn text(account: &Account, pace: Pace, long: bool) -> String {

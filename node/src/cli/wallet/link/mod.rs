@@ -1,0 +1,177 @@
+//! `ganglion link`: lets a node's key act for the hotkey of a Bittensor wallet, and lists links.
+//!
+//! ```text
+//! wallet ──► linked as asked? ──no──► check ──► both keys sign ──► cut
+//!                  │ yes                                            │
+//!                  └────────► another role wanted? ◄────────────────┘
+//!                                     └──yes──► serve ──► cut
+//! ```
+//! Each step is skipped if the ledger shows it as done, so repeating the command is always safe.
+
+mod report;
+mod steps;
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_config::{paths, wallet};
+use ganglion_types::{Hotkey, Role};
+
+use self::report::Report;
+use self::steps::Linker;
+use super::operation::{SendArgs, Sender, after_success, unless_busy};
+use super::role::{RoleFlag, SeedArgs};
+use crate::api::Client;
+use crate::api::links::{LinkRow, Links};
+use crate::cli::common::address::local_key;
+use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::exit::Failure;
+use crate::cli::inspect::registry::followed;
+use crate::cli::keys::PasswordArgs;
+use crate::cli::{Global, output};
+use crate::keys::{KeyKind, PasswordSource, Prompt};
+
+pub(crate) use report::table;
+
+/// Let a node's key act for the hotkey of a Bittensor wallet, or list the links.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Both keys sign the link, which applies from the epoch after its cut. The node never needs the
+wallet. Repeating the command is safe: it sends only what is still missing.
+
+In a subnet that follows a chain, the node's key takes the uid, stake and permit of the wallet's
+hotkey. If that node runs no worker, it also becomes a validator. In any other subnet the key must
+be registered, and Bittensor code then sees its uid under the wallet's address.
+
+Linking another key replaces the link. A link changes at most once in unbonding_epochs.
+
+Examples:
+  ganglion link --wallet validator --wallet-hotkey default
+  ganglion link --wallet validator --hotkey v2 --role validator --dry-run
+  ganglion link --wallet validator --revoke
+  ganglion link --list")]
+pub(crate) struct LinkArgs {
+    /// Name of the Bittensor wallet; without it, the links are listed
+    #[arg(long, value_name = "NAME")]
+    wallet: Option<String>,
+    /// Name of the hotkey in that wallet
+    #[arg(long, value_name = "NAME", default_value = wallet::DEFAULT_HOTKEY, requires = "wallet")]
+    wallet_hotkey: String,
+    /// Directory of Bittensor's wallets [default: ~/.bittensor/wallets]
+    #[arg(long, value_name = "DIR", requires = "wallet")]
+    wallet_path: Option<PathBuf>,
+    /// File with the password of an encrypted wallet hotkey in its first line
+    #[arg(long, value_name = "FILE", requires = "wallet")]
+    wallet_password_file: Option<PathBuf>,
+    /// Key to link: the name of a local hotkey, or the path of its file [default: the node's]
+    #[arg(long, value_name = "NAME", requires = "wallet")]
+    hotkey: Option<String>,
+    /// End the link; any local hotkey can sign this together with the wallet
+    #[arg(long, requires = "wallet", conflicts_with = "role")]
+    revoke: bool,
+    /// Role to serve in afterwards
+    #[arg(long, value_enum, requires = "wallet")]
+    role: Option<RoleFlag>,
+    #[command(flatten)]
+    seed: SeedArgs,
+    /// List the subnet's links
+    #[arg(long, conflicts_with = "wallet")]
+    list: bool,
+    /// Check the link without signing it; show which rule fails, if any, and when it will pass
+    #[arg(long, requires = "wallet")]
+    dry_run: bool,
+    /// Print the operation's id and do not wait for the cut; repeat the command to set the role
+    #[arg(long, requires = "wallet")]
+    no_wait: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+    #[command(flatten)]
+    password: PasswordArgs,
+}
+
+impl LinkArgs {
+    fn open_wallet(&self, name: &str) -> Result<wallet::Sr25519Key, Failure> {
+        let dir = match &self.wallet_path {
+            Some(dir) => dir.clone(),
+            None => paths::expand_home(Path::new(wallet::DEFAULT_DIRECTORY))?,
+        };
+        // GANGLION_PASSWORD_FILE belongs to the node's key.
+        let file = self.wallet_password_file.clone();
+        let passwords = file.map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File);
+        Ok(wallet::open(&dir, name, &self.wallet_hotkey, &passwords)?)
+    }
+
+    fn sending(&self) -> SendArgs {
+        SendArgs {
+            api: self.api.clone(),
+            dry_run: self.dry_run,
+            force: false,
+            no_wait: self.no_wait,
+            nonce: None,
+            password: self.password.clone(),
+        }
+    }
+}
+
+pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
+    let Some(name) = args.wallet.as_ref().filter(|_| !args.list) else {
+        return report::list(global, &fetch(&args.api.client(global)?)?);
+    };
+    let sending = args.sending();
+    let sender = Sender::new(global, &sending)?;
+    let key_name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
+    let (path, public) = local_key(global, KeyKind::Hotkey, key_name)?;
+    let (wallet, key) = (args.open_wallet(name)?, Hotkey::new(public));
+    let (hotkey, registry) = (wallet.hotkey(), followed(&sender.client)?);
+
+    // A node without a worker cannot mine, and beside a chain a link is of no other use to it.
+    let validates = registry.is_some()
+        && !args.revoke
+        && sender.status.hotkey == key.to_string()
+        && sender.status.worker == "none";
+    let role = args.role.map(Role::from).or_else(|| validates.then_some(Role::Validator));
+    let before = link_of(&sender.client, &hotkey)?;
+    let wanted = (!args.revoke).then(|| key.to_string());
+    let is_done = before.as_ref().is_some_and(|link| link.key == wanted);
+    let replaces = before.and_then(|link| link.key).filter(|_| !is_done);
+    let mut report = Report::new((hotkey, key), args.revoke, replaces, registry.as_ref());
+    let mut linker = Linker::new(&sender, wallet, (path, key), args.revoke);
+    if args.dry_run {
+        let check = if is_done { None } else { Some(linker.check()?) };
+        let serves = role.filter(|role| !linker.has_role(*role));
+        return report.dry_run(global, check.as_ref(), serves, sender.pace());
+    }
+
+    if is_done {
+        linker.forget_earlier_runs()?;
+    } else {
+        report.link = Some(linker.link()?);
+    }
+    if report.is_pending() {
+        if let Some(role) = role.filter(|role| !linker.has_role(*role)) {
+            output::note(&format!(
+                "Repeat this command after the cut to serve as a {}.",
+                role.name()
+            ));
+        }
+        return report.print(global, None, None);
+    }
+    if let Some(role) = role.filter(|role| !linker.has_role(*role)) {
+        output::note(&format!("{hotkey} is linked; asking to serve as a {}.", role.name()));
+        report.serve = Some(linker.serve(role, args.seed)?);
+    }
+    let link = after_success(link_of(&sender.client, &hotkey)).flatten();
+    let row = link.as_ref().and_then(|link| link.uid).and_then(|_| sender.member(&key).ok());
+    report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.as_str()))
+}
+
+/// All links of the node's subnet.
+pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {
+    let hint = "Upgrade the node: its release does not have links.";
+    unless_busy(|| client.get("/v1/links")).map_err(|error| with_hint(error, 404, hint))
+}
+
+fn link_of(client: &Client, hotkey: &Hotkey) -> Result<Option<LinkRow>, Failure> {
+    let hotkey = hotkey.to_string();
+    Ok(fetch(client)?.links.into_iter().find(|link| link.hotkey == hotkey))
+}

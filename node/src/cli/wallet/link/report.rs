@@ -1,0 +1,204 @@
+//! What `ganglion link` prints.
+
+use comfy_table::Cell;
+use ganglion_base::text;
+use ganglion_types::{Hotkey, Role};
+use serde_json::json;
+
+use super::steps::Sent;
+use crate::api::links::{LinkRow, Links};
+use crate::api::types::{OpCheck, RegistryView};
+use crate::cli::common::api::Rows;
+use crate::cli::common::pace::Pace;
+use crate::cli::exit::Failure;
+use crate::cli::wallet::hints::refusal;
+use crate::cli::{Global, output};
+
+/// Where a subnet's participants come from, which decides what a link does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Registry {
+    Own,
+    /// Another chain, of which no snapshot has been adopted yet.
+    Awaited,
+    Adopted,
+}
+
+/// What one run was asked to do, and what it sent.
+pub(super) struct Report {
+    hotkey: Hotkey,
+    key: Hotkey,
+    revoke: bool,
+    /// The key that loses the link, as the node named it.
+    replaces: Option<String>,
+    registry: Registry,
+    pub(super) link: Option<Sent>,
+    pub(super) serve: Option<Sent>,
+}
+
+impl Report {
+    pub(super) fn new(
+        (hotkey, key): (Hotkey, Hotkey),
+        revoke: bool,
+        replaces: Option<String>,
+        registry: Option<&RegistryView>,
+    ) -> Self {
+        let registry = match registry {
+            None => Registry::Own,
+            Some(view) if view.taken.is_none() => Registry::Awaited,
+            Some(_) => Registry::Adopted,
+        };
+        Self { hotkey, key, revoke, replaces, registry, link: None, serve: None }
+    }
+
+    /// Whether the link was sent without waiting for its cut.
+    pub(super) fn is_pending(&self) -> bool {
+        self.link.as_ref().is_some_and(|sent| sent.epoch.is_none())
+    }
+
+    /// `now` and `role` are the link and the key's role after the last cut, where they are known.
+    pub(super) fn print(
+        &self,
+        global: &Global,
+        now: Option<&LinkRow>,
+        role: Option<&str>,
+    ) -> Result<(), Failure> {
+        if global.json {
+            let sent = |sent: &Sent| json!({"id": sent.id, "epoch": sent.epoch});
+            return output::print_json(&json!({
+                "schema": "ganglion/link/1",
+                "hotkey": self.hotkey.to_string(),
+                "key": (!self.revoke).then(|| self.key.to_string()),
+                "replaces": self.replaces,
+                "uid": now.and_then(|link| link.uid),
+                "role": role,
+                "changes_from": now.map(|link| link.changes_from),
+                "link": self.link.as_ref().map(sent),
+                "serve": self.serve.as_ref().map(sent),
+            }));
+        }
+        let mut sent = self.link.iter().chain(&self.serve);
+        let lines = match sent.find(|sent| sent.epoch.is_none()) {
+            Some(pending) => vec![pending.id.clone()],
+            None => self.lines(now, role),
+        };
+        let lines: Vec<_> = lines.iter().map(|line| text::line(line)).collect();
+        output::print(&format!("{}\n", lines.join("\n")))
+    }
+
+    fn lines(&self, now: Option<&LinkRow>, role: Option<&str>) -> Vec<String> {
+        let (hotkey, key) = (self.hotkey, self.key);
+        let from = self.link.as_ref().and_then(|sent| sent.epoch).map(|epoch| epoch + 1);
+        let mut lines = vec![match (self.revoke, from) {
+            (false, Some(from)) => format!("{hotkey} is linked to {key} from epoch {from} on."),
+            (false, None) => format!("{hotkey} is already linked to {key}."),
+            (true, Some(from)) => format!("The link of {hotkey} is revoked from epoch {from} on."),
+            (true, None) => format!("The link of {hotkey} is already revoked."),
+        }];
+        lines.extend(self.replaces.iter().map(|old| format!("{old} no longer acts for it.")));
+        if let (Some(uid), Some(role)) = (now.and_then(|link| link.uid), role) {
+            lines.push(self.meaning(uid, role));
+        }
+        if from.is_none() && self.serve.is_none() {
+            lines.push("Nothing was sent.".into());
+        } else if let Some(link) = now {
+            lines.push(format!("The link can change again from epoch {} on.", link.changes_from));
+        }
+        lines
+    }
+
+    fn meaning(&self, uid: u16, role: &str) -> String {
+        match self.registry {
+            Registry::Own => {
+                format!("Bittensor code sees uid {uid}, a {role}, under the wallet's address.")
+            }
+            Registry::Awaited => "The key takes the hotkey's uid with the chain's first snapshot, \
+                                  which is adopted once over 2/3 of the genesis stake keeps a permit in it."
+                .into(),
+            Registry::Adopted if role == Role::Validator.name() => {
+                format!("The key validates as uid {uid}, with the chain's stake. A new validator gets \
+                     the chain's permit one epoch later.")
+            }
+            Registry::Adopted => {
+                format!("The key holds uid {uid} as a {role}. To validate, add --role validator.")
+            }
+        }
+    }
+
+    /// `check` is `None` if the link is already as asked.
+    pub(super) fn dry_run(
+        &self,
+        global: &Global,
+        check: Option<&OpCheck>,
+        serves: Option<Role>,
+        pace: Pace,
+    ) -> Result<(), Failure> {
+        let (hotkey, key) = (self.hotkey, self.key);
+        let operation = check.map(|_| match self.revoke {
+            true => format!("revoke the link of {hotkey}"),
+            false => format!("link {hotkey} to the signer"),
+        });
+        if global.json {
+            output::print_json(&json!({
+                "schema": "ganglion/dry-run/1",
+                "operation": operation,
+                "signer": key.to_string(),
+                "replaces": self.replaces,
+                "serve": serves.map(Role::name),
+                "check": check,
+            }))?;
+        } else {
+            let verdict = match check {
+                None => "the link is already as asked".into(),
+                Some(check) if check.succeeds => {
+                    format!("it would succeed in epoch {}", check.epoch)
+                }
+                Some(_) => "it would fail".to_owned(),
+            };
+            let fields = [
+                ("would sign", operation),
+                ("would sign", serves.map(|role| format!("serve as a {}", role.name()))),
+                ("as", Some(key.to_string())),
+                ("unlinks", self.replaces.clone()),
+                ("check", Some(verdict)),
+            ];
+            let line = |(name, value): (&str, Option<String>)| {
+                Some(format!("{name:<13}{}\n", text::line(&value?)))
+            };
+            let lines: String = fields.into_iter().filter_map(line).collect();
+            output::print(&format!("{lines}Nothing was signed.\n"))?;
+        }
+        check.filter(|check| !check.succeeds).map_or(Ok(()), |check| Err(refusal(check, pace)))
+    }
+}
+
+pub(super) fn list(global: &Global, links: &Links) -> Result<(), Failure> {
+    let Links { epoch, enabled, links, .. } = links;
+    if global.json {
+        let schema = "ganglion/links/1";
+        return output::print_json(
+            &json!({"schema": schema, "epoch": epoch, "enabled": enabled, "links": links}),
+        );
+    }
+    output::print(&match (links.is_empty(), enabled) {
+        (true, true) => "There are no links. Make one with `ganglion link --wallet NAME`.\n".into(),
+        (true, false) => "There are no links: the subnet does not set links.enabled.\n".into(),
+        (false, _) => table(links),
+    })
+}
+
+/// One row for each link, in order of uid; those that have ended come last.
+pub(crate) fn table(links: &[LinkRow]) -> String {
+    let mut links: Vec<&LinkRow> = links.iter().collect();
+    links.sort_by_key(|link| (link.uid.is_none(), link.uid));
+    let mut rows = Rows::new(&[">UID", "WALLET HOTKEY", "NODE KEY", ">SINCE", ">CHANGES FROM"]);
+    for link in links {
+        rows.add([
+            Cell::new(link.uid.map_or_else(String::new, |uid| uid.to_string())),
+            Cell::new(&link.hotkey),
+            Cell::new(link.key.as_deref().unwrap_or("ended")),
+            Cell::new(link.since),
+            Cell::new(link.changes_from),
+        ]);
+    }
+    rows.render()
+}

@@ -1,0 +1,165 @@
+//! Sends the two operations of `ganglion link`.
+
+use std::path::PathBuf;
+
+use ganglion_config::wallet::Sr25519Key;
+use ganglion_types::link::{LINK_EPOCHS, LinkOp};
+use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, RegistryOp, Role, Signature};
+
+use crate::api::types::{OpCheck, Status};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::cli::wallet::decision::{Fate, Tracker};
+use crate::cli::wallet::hints::refusal;
+use crate::cli::wallet::journal::Journal;
+use crate::cli::wallet::operation::{self, Sender, unless_busy};
+use crate::cli::wallet::role::SeedArgs;
+use crate::cli::wallet::signed::Signed;
+use crate::keys::{KeyFile, KeyKind, KeyPair};
+
+/// An operation that a node has accepted.
+pub(super) struct Sent {
+    pub(super) id: String,
+    /// The epoch in which it took effect; `None` with `--no-wait`.
+    pub(super) epoch: Option<u64>,
+}
+
+/// The two keys of a link, and the node that takes their operations.
+pub(super) struct Linker<'a> {
+    sender: &'a Sender<'a>,
+    journal: Journal,
+    wallet: Sr25519Key,
+    path: PathBuf,
+    key: Hotkey,
+    /// Unlocked when it first has to sign.
+    pair: Option<KeyPair>,
+    revoke: bool,
+}
+
+impl<'a> Linker<'a> {
+    pub(super) fn new(
+        sender: &'a Sender<'a>,
+        wallet: Sr25519Key,
+        (path, key): (PathBuf, Hotkey),
+        revoke: bool,
+    ) -> Self {
+        let journal = sender.journal(key.as_bytes());
+        Self { sender, journal, wallet, path, key, pair: None, revoke }
+    }
+
+    /// What the next cut would make of the link. Nothing is signed.
+    pub(super) fn check(&self) -> Result<OpCheck, Failure> {
+        let draft = LinkOp::new(self.wallet.hotkey(), self.revoke, Signature::new([0; 64]));
+        let op = self.operation(draft, valid_until(self.closing()?));
+        operation::check(&self.sender.client, self.sender.subnet, &op)
+    }
+
+    /// Whether the node's key is known to have a uid with this role.
+    pub(super) fn has_role(&self, role: Role) -> bool {
+        self.sender.member(&self.key).is_ok_and(|row| row.role == role.name())
+    }
+
+    /// Makes or revokes the link.
+    pub(super) fn link(&mut self) -> Result<Sent, Failure> {
+        if let Some(sent) = self.resume()? {
+            return Ok(sent);
+        }
+        let check = self.check()?;
+        if !check.succeeds {
+            return Err(refusal(&check, self.sender.pace()));
+        }
+        let pair = self.unlock()?;
+        // Read after the password prompt, because a link is valid for a few epochs only.
+        let closing = self.closing()?;
+        let (subnet, until) = (self.sender.subnet, valid_until(closing));
+        let link = self.wallet.sign_link(&subnet, &self.key, self.revoke, until);
+        let signed = Signed::new(subnet, self.operation(link, until), &pair, closing)?;
+        let lock = self.journal.lock()?;
+        let entry = self.journal.record(&signed);
+        let mut tracker = self.sender.tracker(&self.journal, signed, entry);
+        let refused = tracker.offer(true);
+        drop(lock);
+        self.finish(tracker, refused.map(Fate::Refused))
+    }
+
+    /// Changes the role of the uid that the node's key holds.
+    pub(super) fn serve(&mut self, role: Role, seed: SeedArgs) -> Result<Sent, Failure> {
+        let pair = self.unlock()?;
+        let (signer, _) = self.sender.hotkey_at(self.path.clone(), *self.key.as_bytes())?;
+        let serve = Operation::Serve { role, seed_tail: seed.tail(role, &pair) };
+        let (tracker, refused) =
+            self.sender.sign_and_offer(&self.journal, (&signer, &pair), &serve)?;
+        self.finish(tracker, refused)
+    }
+
+    /// Removes the records of interrupted runs, now that the ledger shows their result.
+    pub(super) fn forget_earlier_runs(&self) -> Result<(), Failure> {
+        if let Some((_, entry)) = self.journal.adopt(|earlier| self.is_same(earlier))? {
+            entry.remove();
+        }
+        Ok(())
+    }
+
+    /// Follows the operation of an earlier run if it can still take effect. The node would refuse a
+    /// second one while that is pending.
+    fn resume(&self) -> Result<Option<Sent>, Failure> {
+        let closing = self.closing()?;
+        let is_pending = |signed: &Signed| {
+            let is_open = |state: &str| matches!(state, "pending" | "absent");
+            signed.op.valid_until.get() >= closing
+                && signed.status(&self.sender.client).is_ok_and(|op| is_open(&op.state))
+        };
+        let earlier = match self.journal.adopt(|earlier| self.is_same(earlier))? {
+            Some((signed, entry)) if is_pending(&signed) => Some((signed, Some(entry))),
+            ended => {
+                ended.into_iter().for_each(|(_, entry)| entry.remove());
+                let mut sent = self.journal.links_in_flight().into_iter();
+                sent.find(|one| self.is_same(one) && is_pending(one)).map(|one| (one, None))
+            }
+        };
+        let Some((signed, entry)) = earlier else { return Ok(None) };
+        output::note(&format!("An earlier run sent operation {}; following it.", signed.id()));
+        self.finish(self.sender.tracker(&self.journal, signed, entry), None).map(Some)
+    }
+
+    fn is_same(&self, earlier: &Signed) -> bool {
+        let same =
+            |link: &LinkOp| link.hotkey == self.wallet.hotkey() && link.revoke == self.revoke;
+        earlier.op.operation.as_link().is_some_and(same)
+    }
+
+    fn finish(&self, mut tracker: Tracker<'_>, refused: Option<Fate>) -> Result<Sent, Failure> {
+        let fate = refused.map_or_else(|| self.sender.follow(&mut tracker), Ok)?;
+        let id = tracker.signed.id();
+        tracker.close(&fate, "")?;
+        let epoch = match fate {
+            Fate::Decided(decision) => Some(decision.epoch),
+            _ => None,
+        };
+        Ok(Sent { id, epoch })
+    }
+
+    fn unlock(&mut self) -> Result<KeyPair, Failure> {
+        let pair = match self.pair.take() {
+            Some(pair) => pair,
+            None => {
+                KeyFile::load(&self.path, KeyKind::Hotkey, &self.sender.args.password.source())?
+            }
+        };
+        Ok(self.pair.insert(pair).clone())
+    }
+
+    fn closing(&self) -> Result<u64, Failure> {
+        Ok(unless_busy(|| self.sender.client.get::<Status>("/v1/status"))?.closing)
+    }
+
+    fn operation(&self, link: LinkOp, valid_until: Epoch) -> RegistryOp {
+        let operation = Operation::Extension(ExtensionOp::Link(link));
+        RegistryOp { signer: *self.key.as_bytes(), nonce: 0, valid_until, operation }
+    }
+}
+
+/// One epoch less than the limit, so that a peer that is one cut behind admits the link too.
+const fn valid_until(closing: u64) -> Epoch {
+    Epoch::new(closing.saturating_add(LINK_EPOCHS - 1))
+}
