@@ -3,7 +3,7 @@
 use serde_json::value::RawValue;
 
 use crate::protocol::{
-    Features, ForwardReply, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply,
+    Features, ForwardReply, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply, Weigh,
     WorkerInfo,
 };
 use crate::values;
@@ -24,6 +24,13 @@ pub fn worker_line(line: &[u8]) {
     if let Ok(reply) = serde_json::from_str::<ScoreReply>(text) {
         let mut scores = reply.scores.iter().filter_map(|one| values::millionths(one.get()));
         assert!(scores.all(|score| (0..=crate::SCORE_ONE).contains(&score)));
+    }
+    if let Ok(reply) = serde_json::from_str(text) {
+        let table = Weigh::new(Vec::new(), Some("a".into()), 1).check(reply);
+        let mut entries = table.into_iter().flatten().flatten();
+        assert!(
+            entries.all(|(hotkey, weight)| hotkey == "a" && (0.0..=f64::MAX).contains(&weight))
+        );
     }
     let _ = serde_json::from_str::<Features>(text);
     let _ = serde_json::from_str::<Health>(text);

@@ -94,6 +94,7 @@ impl Drop for WakeOnDrop<'_> {
 #[derive(Clone, Debug)]
 pub struct WorkerHandle {
     shared: Arc<Shared>,
+    epoch: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -118,7 +119,14 @@ impl WorkerHandle {
         let (state_in, state) = watch::channel(WorkerState::Starting);
         let (stop, stop_out) = watch::channel(false);
         tokio::spawn(process::supervise(Arc::clone(&link), assigned, state_in, stop_out));
-        Self { shared: Arc::new(Shared { link, round_calls, assignment, state, stop }) }
+        let shared = Arc::new(Shared { link, round_calls, assignment, state, stop });
+        Self { shared, epoch: None }
+    }
+
+    /// A handle to the same worker that adds the parameter `epoch` to its calls.
+    #[must_use]
+    pub fn in_epoch(&self, epoch: u64) -> Self {
+        Self { shared: Arc::clone(&self.shared), epoch: Some(epoch) }
     }
 
     fn spec(&self) -> &WorkerSpec {
@@ -516,10 +524,8 @@ impl WorkerHandle {
             // Declared first, so that it is dropped after the receiver.
             let _wake = WakeOnDrop(&self.shared.link.queue);
             let (reply, result) = oneshot::channel();
-            self.shared
-                .link
-                .queue
-                .push(Call { chunks, ..Call::new(request, deadline, class, reply) })?;
+            let call = Call::new(request, deadline, class, reply);
+            self.shared.link.queue.push(Call { chunks, epoch: self.epoch, ..call })?;
             // An error means that the owning task is gone.
             result.await.unwrap_or(Err(WorkerError::Stopped))
         };

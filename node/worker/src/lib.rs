@@ -34,6 +34,7 @@ pub mod serve;
 mod session;
 mod spec;
 mod values;
+mod weights;
 
 pub use child::search_path;
 pub use error::WorkerError;

@@ -9,6 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
 pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
+pub use crate::weights::{Weigh, WeighedMiner};
 
 /// The version both sides name in `hello`.
 pub const PROTOCOL: u32 = 1;
@@ -38,6 +39,10 @@ pub const CANCEL: &str = "cancel";
 pub const PROBES: &str = "probes";
 /// Feature: the scorer verifies the first answers that it gets, so tasks must come in a random order.
 pub const SAMPLING: &str = "sampling";
+/// Feature: the scorer offers `weigh`, whose result replaces the moving average of its scores.
+pub const WEIGH: &str = "weigh";
+/// Feature: `make_task` reads live data, so equal parameters may give different tasks.
+pub const LIVE_DATA: &str = "live_data";
 
 /// JSON-RPC: the line is not JSON.
 pub const PARSE_ERROR: i64 = -32_700;
@@ -72,6 +77,8 @@ pub(crate) struct RequestParams<'a> {
     pub(crate) request: &'a Request,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) stream: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) epoch: Option<u64>,
 }
 
 /// Anything that may stand on one line, in either direction.
@@ -141,6 +148,7 @@ pub(crate) enum Request {
         start: Option<u32>,
     },
     Score(Score),
+    Weigh(Weigh),
     MakeProbe(MakeProbe),
     ScoreProbe(ScoreProbe),
     Feedback(Feedback),
@@ -155,6 +163,7 @@ impl Request {
             Self::Configure { .. } => "configure",
             Self::MakeTask { .. } => "make_task",
             Self::Score(_) => "score",
+            Self::Weigh(_) => "weigh",
             Self::MakeProbe(_) => "make_probe",
             Self::ScoreProbe(_) => "score_probe",
             Self::Feedback(_) => "feedback",
@@ -497,7 +506,7 @@ mod tests {
             jsonrpc: "2.0",
             id: 7,
             method: hello.method(),
-            params: RequestParams { request: &hello, stream: false },
+            params: RequestParams { request: &hello, stream: false, epoch: None },
         };
         assert_eq!(
             serde_json::to_string(&line).expect("writes"),

@@ -46,6 +46,8 @@ pub(crate) struct Call {
     /// Whether it may have crashed the worker, and therefore must not share it with other calls.
     pub(crate) suspect: bool,
     pub(crate) chunks: Option<Chunks>,
+    /// The epoch of the round that it belongs to.
+    pub(crate) epoch: Option<u64>,
     pub(crate) reply: oneshot::Sender<CallResult>,
 }
 
@@ -56,7 +58,7 @@ impl Call {
         class: Class,
         reply: oneshot::Sender<CallResult>,
     ) -> Self {
-        Self { request, deadline, class, suspect: false, chunks: None, reply }
+        Self { request, deadline, class, suspect: false, chunks: None, epoch: None, reply }
     }
 
     /// Ends the call for its caller while the worker still has it.

@@ -58,6 +58,7 @@ impl JobContext {
             self.failed(count, Failure::Worker(WorkerError::Stopped));
             return Vec::new();
         };
+        let worker = &worker.in_epoch(self.epoch().get());
         let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
         let harmless = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
         let crashed = AtomicBool::new(false);

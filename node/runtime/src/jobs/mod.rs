@@ -10,6 +10,7 @@ mod marking;
 mod mining;
 mod scoring;
 mod validating;
+mod weighing;
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -25,6 +26,7 @@ use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
 use self::validating::Made;
+pub use self::weighing::feature_conflict;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;
@@ -87,6 +89,9 @@ pub async fn run(
         view,
         state,
     };
+    // Aborted when this function ends, so that it keeps no worker alive.
+    let mut start_check = tokio::task::JoinSet::new();
+    start_check.spawn(context.clone().check_features());
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
         context.blobs.bundles.expire(context.state.epoch());
@@ -120,7 +125,13 @@ impl JobContext {
             Job::Score { job, made, responses, deadline_ms } => {
                 let least = if self.is_marking() { 0 } else { 1_000 };
                 let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
-                let (scores, factors) = self.score(made, &responses, deadline).await;
+                let weigher = self.weigher();
+                let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
+                let (scores, factors) = self.score(made, &responses, ends).await;
+                if let Some(worker) = weigher {
+                    let weighed = self.weigh(worker, job, (&responses, &scores), deadline).await;
+                    hand_over(&self.driver, &self.view, since, Input::Extension(weighed));
+                }
                 if !factors.is_empty() {
                     hand_over(
                         &self.driver,

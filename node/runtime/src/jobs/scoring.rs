@@ -110,7 +110,9 @@ impl JobContext {
         let mut scores = tally.into_scores(responses);
         let scored =
             (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
-        self.report(|round| round.scored(scored));
+        // A worker that weighs may keep answers without a score until their truth arrives.
+        let has_pending = self.weigher().is_some() && !responses.is_empty();
+        self.report(|round| round.scored(if has_pending { finished } else { scored }));
         if finished < tasks {
             let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
@@ -138,7 +140,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> Option<Tally> {
-        let worker = self.workers.running()?;
+        let worker = &self.workers.running()?.in_epoch(self.epoch().get());
         let (count, started) = (made.inputs.index.count(), Instant::now());
         // The blobs of all tasks are fetched, or a miner would see which ones are marked.
         let fetched = match self.task().uses_bundles() || self.is_competition() {

@@ -12,7 +12,7 @@ use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
-use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once};
+use super::{CALL_BYTES, JobContext, SHARED_BYTES, calls_at_once, feature_conflict};
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
 
 /// A round's tasks, and the answers that were fetched for them.
@@ -42,6 +42,8 @@ pub(super) enum MakeError {
     Worker(#[from] WorkerError),
     #[error(transparent)]
     Spool(#[from] SpoolError),
+    #[error("{0}")]
+    Conflict(&'static str),
 }
 
 impl JobContext {
@@ -86,6 +88,11 @@ impl JobContext {
         deadline: Instant,
     ) -> Result<(Arc<Bundle>, Bundle), MakeError> {
         calls_at_once(worker, deadline).await?;
+        if let Some(conflict) = feature_conflict(worker, self.state.hyperparameters()) {
+            return Err(MakeError::Conflict(conflict));
+        }
+        // Tasks are drawn again within their own epoch, so a marker passes the author's.
+        let worker = worker.in_epoch(self.epoch().get());
         let each = worker.payloads().input + worker.payloads().secret();
         let step = if worker.makes_task_ranges() { CALL_BYTES as usize / each } else { usize::MAX };
         let step = u32::try_from(step).unwrap_or(count).max(1);
@@ -127,6 +134,9 @@ impl JobContext {
                 Cause::NoTasks,
                 format!("make_task failed: {}. See the node's log", error.detail()),
             ),
+            MakeError::Conflict(conflict) => {
+                (Cause::ScorerFailed, format!("this validator makes no tasks: {conflict}"))
+            }
             MakeError::Spool(error) => (
                 Cause::Storage,
                 format!("the tasks cannot be stored: {error}. Free some disk space"),

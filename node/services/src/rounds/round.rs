@@ -39,6 +39,8 @@ pub struct Round {
     pub(super) sent: bool,
     /// The validator's figures; its miners are in `miners`.
     pub(super) validated: ValidatorRound,
+    /// Whether the validator's worker sets the weights, so that no moving average is involved.
+    pub(super) is_weighed: bool,
     miners: BTreeMap<Hotkey, MinerOutcome>,
 }
 
@@ -66,6 +68,7 @@ impl Round {
             mined: MinerRound::default(),
             sent: false,
             validated: ValidatorRound::default(),
+            is_weighed: false,
             miners: miners.collect(),
         }
     }
@@ -163,6 +166,13 @@ impl Round {
     pub(super) fn miner_scored(&mut self, miner: &Hotkey, score: i64) {
         let score = f64::from(i32::try_from(score).unwrap_or(0)) / 1e6;
         self.miners.entry(*miner).and_modify(|miner| miner.score = Some(score));
+    }
+
+    /// Validator: the worker sets the weights. Miners without a mean score, in millionths, may have
+    /// answers whose truth is still pending.
+    pub fn weighed(&mut self, means: &BTreeMap<Hotkey, i64>) {
+        self.is_weighed = true;
+        means.iter().for_each(|(miner, score)| self.miner_scored(miner, *score));
     }
 
     pub(super) fn problems(&self) -> Vec<RoundProblem> {

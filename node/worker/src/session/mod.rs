@@ -307,8 +307,8 @@ impl Session {
             _ => {}
         }
         let stream = call.chunks.is_some() && self.link.facts().features.has(STREAM);
-        let (params, method) =
-            (RequestParams { request: &call.request, stream }, call.request.method());
+        let params = RequestParams { request: &call.request, stream, epoch: call.epoch };
+        let method = call.request.method();
         let line = RequestLine { jsonrpc: "2.0", id: self.next_id, method, params };
         let bytes_max = self.link.spec.payloads.line();
         let error = match serde_json::to_vec(&line) {

@@ -5,7 +5,17 @@ use crate::rounds::{Cause, Outcome};
 
 const METHOD: Label = words(
     "method",
-    &["hello", "forward", "make_task", "score", "feedback", "health", "make_probe", "score_probe"],
+    &[
+        "hello",
+        "forward",
+        "make_task",
+        "score",
+        "weigh",
+        "feedback",
+        "health",
+        "make_probe",
+        "score_probe",
+    ],
 );
 const ROUTE: Label =
     at_most("route", 64, "the paths of [API.md](API.md), and `none` for unknown ones");

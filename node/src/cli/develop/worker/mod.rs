@@ -5,22 +5,26 @@ mod plan;
 mod play;
 mod report;
 mod submission;
+mod weighing;
 
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use ganglion_config::paths;
+use ganglion_types::Hyperparameters;
 use serde_json::json;
 use tokio::time::interval_at;
 
 use self::plan::{Plan, RoundArgs};
-use self::report::Started;
+use self::report::{DECLARE_LIVE_DATA, Started};
 use self::submission::SubmissionArgs;
+use self::weighing::Weighing;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
 use crate::diagnostics::Code;
 use crate::models::{self, DEFAULT_PACK};
+use crate::worker::protocol::LIVE_DATA;
 use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
 use crate::workers::worker_spec;
 
@@ -76,6 +80,9 @@ With --validator it plays real rounds without a network. The exit code is 1 if a
 call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
 schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks
 of the built-in type.
+
+A validator with the feature live_data need not be deterministic. One with the feature weigh is
+asked for weights after each round, for up to 16 rounds until it gives some.
 
 With --submission it evaluates a competition's submission as validators will: packed, unpacked,
 and loaded by the runner in the sandbox, for one round unless --rounds is given. The limits are
@@ -308,10 +315,13 @@ fn heading(info: &WorkerInfo) -> String {
 
 async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
     let Started { info, .. } = greet(handle).await?;
+    let (handle, mut weighing) = (&handle.in_epoch(1), Weighing::of(handle));
+    let is_live = handle.has_feature(LIVE_DATA);
     let draw = || handle.make_tasks([7; 32], 1, 10);
     let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
-    if tasks != draw().await.map_err(|error| failed("make_task", &error))? {
-        let sentence = "make_task returned different tasks for the same seed";
+    if !is_live && tasks != draw().await.map_err(|error| failed("make_task", &error))? {
+        let sentence =
+            format!("make_task returned different tasks for the same seed. {DECLARE_LIVE_DATA}");
         return Err(Failure::check(Code::WORKER_SEED, sentence));
     }
     for task in &tasks {
@@ -319,7 +329,8 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
         let answers = vec![answer(0, Some(task.secret.clone())), answer(1, None)];
         let scores = handle.score(task.input.clone(), task.secret.clone(), answers).await;
         let scores = scores.map_err(|error| failed("score", &error))?;
-        if scores[0] <= scores[1].or(Some(0)) {
+        let is_pending = scores[0].is_none() && weighing.is_some();
+        if scores[0] <= scores[1].or(Some(0)) && !is_pending {
             return Err(Failure::check(
                 Code::WORKER_SCORE,
                 format!(
@@ -328,11 +339,19 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
             ));
         }
     }
+    if let Some(weighing) = &mut weighing {
+        weighing.weigh(handle, &Hyperparameters::default(), (1, None)).await;
+        if let Some(error) = weighing.errors.first.first() {
+            return Err(Failure::check(Code::WORKER_FAILED, format!("weigh: {error}")));
+        }
+    }
     if global.json {
         let schema = "ganglion/scorer-check/1";
         return output::print_json(&json!({"schema": schema, "name": info.name, "ok": true}));
     }
-    output::print(&format!("{}checked   equal seeds, scores\n", heading(&info)))
+    let seeds = if is_live { "" } else { "equal seeds, " };
+    let weigh = if weighing.is_some() { ", weigh" } else { "" };
+    output::print(&format!("{}checked   {seeds}scores{weigh}\n", heading(&info)))
 }
 
 fn failed(what: &str, error: &WorkerError) -> Failure {

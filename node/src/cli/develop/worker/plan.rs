@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_types::{Competition, Manifest, Phases, Role, TaskSpec};
+use ganglion_types::{Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 
 use crate::cli::exit::Failure;
 use crate::cli::subnet::task::TaskFlags;
@@ -60,6 +60,7 @@ pub(super) struct Plan {
     /// Whether the user gave the times. The default ones are compared with, but not enforced.
     pub(super) enforced: bool,
     pub(super) startup_ms: Option<u64>,
+    pub(super) rules: Hyperparameters,
     /// Limits on a submission.
     pub(super) competition: Competition,
     /// The runner's command, if a testnet file names it.
@@ -80,6 +81,7 @@ impl Plan {
             times: RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &task),
             enforced: false,
             startup_ms: None,
+            rules: Hyperparameters::default(),
             competition: Competition::DEFAULT,
             runner: Vec::new(),
         };
@@ -87,6 +89,7 @@ impl Plan {
         if let Some(manifest) = plan.read_file(args)? {
             plan.competition =
                 manifest.hyperparameters.extensions.competition.unwrap_or(plan.competition);
+            plan.rules = manifest.hyperparameters;
             (task, schedule) = (manifest.task, (manifest.epoch_ms, manifest.phases));
             plan.enforced = true;
         }

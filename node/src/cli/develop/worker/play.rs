@@ -7,17 +7,20 @@ use tokio::time::Instant;
 
 use super::plan::Plan;
 use super::report::{Outcome, Started};
+use super::weighing::{Weighing, check_features};
 use super::{command_of, explain, failed, first_start};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::keys::KeyPair;
 use crate::testnet::trial::start_hint;
-use crate::worker::protocol::ANY_TASK;
+use crate::worker::protocol::{ANY_TASK, LIVE_DATA};
 use crate::worker::{Answer, MadeTask, Role, WorkerError, WorkerHandle};
 use crate::workers::worker_spec;
 
 const DEFAULT_ROUNDS: u32 = 3;
+/// Without `--rounds`, the most rounds that are played until `weigh` gives a weight.
+const WEIGH_ROUNDS: u32 = 16;
 /// Without `--rounds`, no further round begins after this long.
 const PLAY_TIME: Duration = Duration::from_secs(30);
 /// Least time for a call of the validator, and for a round's answers when no schedule is given: a slow
@@ -62,6 +65,11 @@ pub(super) fn hotkey(role: Role) -> String {
     KeyPair::from_seed(&[if role == Role::Miner { 2 } else { 1 }; 32]).hotkey().to_string()
 }
 
+/// The hotkey of a second miner, which never answers.
+pub(super) fn absent_hotkey() -> String {
+    KeyPair::from_seed(&[3; 32]).hotkey().to_string()
+}
+
 pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
     let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
     spec.hotkey = Some(hotkey(role));
@@ -96,7 +104,7 @@ pub(super) async fn make_batch(
         true => (CALL_BYTES / (limits.input + limits.secret())).max(1),
         false => usize::MAX,
     };
-    let mut tasks = Vec::new();
+    let (validator, mut tasks) = (validator.in_epoch(round.into()), Vec::new());
     for start in (0..count).step_by(step) {
         let end = count.min(start.saturating_add(u32::try_from(step).unwrap_or(count)));
         let made = validator.make_tasks_until(*seed.as_bytes(), round.into(), start..end, deadline);
@@ -122,9 +130,12 @@ impl Players {
         let started = <[Started; 2]>::try_from(start(workers, progress).await?);
         let [validator, miner] = started.map_err(|_| anyhow::anyhow!("a worker is missing"))?;
         let task = common_task(plan, &validator, &miner)?;
+        check_features(&self.validator, &plan.rules)?;
         let mut outcome = Outcome::new(task, validator, miner);
+        outcome.live_data = self.validator.has_feature(LIVE_DATA);
+        outcome.weighing = Weighing::of(&self.validator);
         let (began, mut first_batch) = (Instant::now(), Vec::new());
-        for round in 1..=plan.rounds.unwrap_or(DEFAULT_ROUNDS) {
+        for round in 1..=plan.rounds.unwrap_or(WEIGH_ROUNDS) {
             let (tasks, making) = self.make_round(plan, round, &mut outcome, progress).await?;
             let batch_size = usize::try_from(plan.task.batch_size).unwrap_or(usize::MAX);
             if round == 1 {
@@ -136,12 +147,21 @@ impl Players {
             };
             outcome.rounds = round;
             let answers = self.answer(&tasks, limit, making, &mut outcome, progress).await;
+            let (count, scored) = (tasks.len(), outcome.scores.len());
             let mut answered = tasks.into_iter().zip(answers).peekable();
             while answered.peek().is_some() {
                 self.score(plan, answered.by_ref().take(batch_size), &mut outcome, progress).await;
             }
+            if let Some(weighing) = &mut outcome.weighing {
+                let scores = &outcome.scores[scored..];
+                let mean = scores.iter().sum::<i64>() as f64 / 1e6 / count.max(1) as f64;
+                let mean = (!scores.is_empty()).then_some(mean);
+                weighing.weigh(&self.validator, &plan.rules, (round, mean)).await;
+            }
+            let is_waiting = outcome.weighing.as_ref().is_some_and(Weighing::is_waiting);
+            let is_enough = (round >= DEFAULT_ROUNDS && !is_waiting) || began.elapsed() > PLAY_TIME;
             // After a late round the miner may still be busy with it.
-            if outcome.late > 0 || (plan.rounds.is_none() && began.elapsed() > PLAY_TIME) {
+            if outcome.late > 0 || (plan.rounds.is_none() && is_enough) {
                 break;
             }
         }
@@ -191,14 +211,14 @@ impl Players {
         outcome: &mut Outcome,
         progress: &mut ProgressLine,
     ) -> Vec<Option<(Vec<u8>, Duration)>> {
-        let began = Instant::now();
+        let (began, miner) = (Instant::now(), &self.miner.in_epoch(outcome.rounds.into()));
         let ask = |(index, task): (usize, &MadeTask)| {
             let input = task.input.clone();
             async move {
                 let (asked, left) = (Instant::now(), limit.saturating_sub(began.elapsed()));
                 let result = match left.is_zero() {
                     true => Err(WorkerError::Timeout { method: "forward", limit }),
-                    false => self.miner.forward_until(input, None, began + limit).await,
+                    false => miner.forward_until(input, None, began + limit).await,
                 };
                 (index, result, asked.elapsed())
             }
@@ -247,7 +267,8 @@ impl Players {
         progress: &mut ProgressLine,
     ) {
         progress.show(&format!("round {}: scoring", outcome.rounds));
-        let (miner, absent) = (hotkey(Role::Miner), hotkey(Role::Validator));
+        let (miner, absent) = (hotkey(Role::Miner), absent_hotkey());
+        let validator = &self.validator.in_epoch(outcome.rounds.into());
         let began = Instant::now();
         let deadline = began + GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
         let calls = batch.filter_map(|(task, answer)| {
@@ -258,14 +279,19 @@ impl Players {
             let missing =
                 Answer { uid: 1, output: None, latency_ms, error: Some("no answer".into()) };
             let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
-            Some(self.validator.score_until(task, responses, deadline))
+            Some(validator.score_until(task, responses, deadline))
         });
         let at_once = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
         let mut calls = futures::stream::iter(calls).buffer_unordered(at_once.max(1));
         while let Some(scores) = calls.next().await {
             match scores.as_ref().map(|scored| &scored.scores[..]) {
                 Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
-                Ok(_) => outcome.scorer_errors.add("the score is not a number from 0 to 1".into()),
+                Ok(_) => match &mut outcome.weighing {
+                    Some(weighing) => weighing.pending += 1,
+                    None => {
+                        outcome.scorer_errors.add("the score is not a number from 0 to 1".into())
+                    }
+                },
                 Err(error) => outcome.scorer_errors.add(explain(error)),
             }
         }

@@ -7,12 +7,16 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::plan::Plan;
+use super::weighing::Weighing;
 use crate::diagnostics::Code;
 use crate::units;
 use crate::worker::WorkerInfo;
 
 /// Distinct error messages that are kept of one worker.
 const ERRORS_MAX: usize = 3;
+/// Ends the message about tasks that differ between draws.
+pub(super) const DECLARE_LIVE_DATA: &str = "If tasks are built on live data, declare the feature \
+    `live_data`; in Python, @make_task(live_data=True)";
 
 /// A worker that has answered `hello`.
 #[derive(Clone, Debug)]
@@ -24,9 +28,9 @@ pub(super) struct Started {
 /// Failed calls of one worker.
 #[derive(Debug, Default)]
 pub(super) struct Errors {
-    count: u32,
+    pub(super) count: u32,
     /// The first distinct messages.
-    first: Vec<String>,
+    pub(super) first: Vec<String>,
 }
 
 impl Errors {
@@ -66,6 +70,10 @@ pub(super) struct Outcome {
     pub(super) largest_output: usize,
     /// The first task that a second validator process made differently.
     pub(super) first_difference: Option<usize>,
+    /// Whether the validator declares that its tasks may differ between draws.
+    pub(super) live_data: bool,
+    /// `None` if the validator does not offer `weigh`.
+    pub(super) weighing: Option<Weighing>,
 }
 
 /// A reason why the check fails.
@@ -78,14 +86,14 @@ fn count(number: usize) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
 
-fn time(duration: Duration) -> String {
+pub(super) fn time(duration: Duration) -> String {
     match duration.as_secs_f64() {
         seconds if seconds < 1.0 => format!("{:.1} ms", seconds * 1e3),
         seconds => format!("{seconds:.1} s"),
     }
 }
 
-fn ms(duration: Duration) -> f64 {
+pub(super) fn ms(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1e3
 }
 
@@ -109,6 +117,8 @@ impl Outcome {
             largest_input: 0,
             largest_output: 0,
             first_difference: None,
+            live_data: false,
+            weighing: None,
         }
     }
 
@@ -139,7 +149,17 @@ impl Outcome {
     }
 
     fn scorer_fits(&self, plan: &Plan) -> bool {
-        self.scoring <= Duration::from_millis(plan.times.scoring_ms)
+        self.scoring + self.weighing_time() <= Duration::from_millis(plan.times.scoring_ms)
+    }
+
+    fn weighing_time(&self) -> Duration {
+        self.weighing.as_ref().map_or(Duration::ZERO, |weighing| weighing.slowest)
+    }
+
+    /// Whether the validator's own weights pay the miner, or may still do so.
+    fn may_be_weighed(&self) -> bool {
+        let may_pay = |one: &Weighing| one.share.map_or(one.pending > 0, |share| share > 0.0);
+        self.weighing.as_ref().is_some_and(may_pay)
     }
 
     fn miner_schedule(&self, plan: &Plan) -> String {
@@ -161,8 +181,10 @@ impl Outcome {
     fn scorer_schedule(&self, plan: &Plan) -> String {
         let limit = Duration::from_millis(plan.times.scoring_ms);
         let limit_text = units::show_seconds(plan.times.scoring_ms);
-        let took = format!("one miner's batch takes {}", time(self.scoring));
-        let all = self.scoring.saturating_mul(plan.miners);
+        let with = if self.weighing.is_some() { " with weigh" } else { "" };
+        let took = time(self.scoring + self.weighing_time());
+        let took = format!("one miner's batch{with} takes {took}");
+        let all = self.scoring.saturating_mul(plan.miners) + self.weighing_time();
         if !self.scorer_fits(plan) {
             format!("the scorer is too slow for {limit_text}: {took}")
         } else if all > limit {
@@ -186,9 +208,18 @@ impl Outcome {
                 );
             }
         }
-        if let Some(task) = self.first_difference {
+        if let Some(Weighing { errors, calls, .. }) = &self.weighing
+            && let Some(first) = errors.first.first()
+        {
+            let failed = errors.count;
+            add(Code::WORKER_FAILED, format!("weigh failed {failed} of {calls} calls: {first}"));
+        }
+        if let Some(task) = self.first_difference.filter(|_| !self.live_data) {
             let what = "a second validator process made it differently from the same seed";
-            add(Code::WORKER_SEED, format!("make_task is not deterministic: task {task}: {what}"));
+            add(
+                Code::WORKER_SEED,
+                format!("make_task is not deterministic: task {task}: {what}. {DECLARE_LIVE_DATA}"),
+            );
         }
         if self.needed.is_none() || (plan.enforced && !self.miner_fits(plan)) {
             add(Code::WORKER_SLOW, self.miner_schedule(plan));
@@ -196,7 +227,8 @@ impl Outcome {
         if plan.enforced && !self.scorer_fits(plan) {
             add(Code::WORKER_SLOW, self.scorer_schedule(plan));
         }
-        if !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0) {
+        let is_zero = !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0);
+        if is_zero && !self.may_be_weighed() {
             add(Code::WORKER_ZERO, format!("all {} answers scored 0", self.scores.len()));
         }
         problems
@@ -220,10 +252,11 @@ impl Outcome {
         line("played", format!("{rounds} x {validators} x {batch} (rounds, validators, tasks)"));
         let (answered, late, failed) = (self.latencies.len(), self.late, self.miner_errors.count);
         line("answers", format!("{answered} of {}; {late} late, {failed} failed", self.tasks));
-        line(
-            "mean score",
-            self.mean_score(plan).map_or("none".into(), |mean| format!("{mean:.3}")),
-        );
+        let mean = self.mean_score(plan).map_or("none".into(), |mean| format!("{mean:.3}"));
+        let pending = self.weighing.as_ref().map_or(0, |weighing| weighing.pending);
+        let left =
+            if pending > 0 { format!("; {pending} answers left to weigh") } else { String::new() };
+        line("mean score", mean + &left);
         if let Some([median, high, most]) = self.latency().map(|times| times.map(time)) {
             line("latency", format!("{median} median, {high} p95, {most} max"));
             let (rate, at_once) = (self.throughput(), self.miner.info.max_concurrency);
@@ -235,10 +268,15 @@ impl Outcome {
         let input = size(self.largest_input, plan.task.input_limit());
         let output = size(self.largest_output, plan.task.output_limit());
         line("largest", format!("input {input}, answer {output}"));
-        let same = if self.first_difference.is_none() { "" } else { "NOT " };
-        line("make_task", format!("{same}deterministic, {} per batch", time(self.making)));
+        let kind = match (self.live_data, self.first_difference) {
+            (true, _) => "live data",
+            (false, None) => "deterministic",
+            (false, Some(_)) => "NOT deterministic",
+        };
+        line("make_task", format!("{kind}, {} per batch", time(self.making)));
+        self.weighing.iter().for_each(|weighing| line("weigh", weighing.text()));
         line("schedule", self.miner_schedule(plan));
-        if !self.scores.is_empty() {
+        if !self.scores.is_empty() || pending > 0 {
             line("", self.scorer_schedule(plan));
         }
         if !plan.enforced {
@@ -285,14 +323,16 @@ impl Outcome {
             "largest_input_bytes": self.largest_input,
             "largest_output_bytes": self.largest_output,
             "deterministic": self.first_difference.is_none(),
+            "live_data": self.live_data,
             "make_task_ms": ms(self.making),
+            "weigh": self.weighing.as_ref().map(Weighing::json),
             "schedule": {
                 "enforced": plan.enforced,
                 "answer_ms": plan.times.answer_ms,
                 "answer_needed_ms": self.needed.map(ms),
                 "miner_fits": self.miner_fits(plan),
                 "scoring_ms": plan.times.scoring_ms,
-                "scoring_needed_ms": ms(self.scoring),
+                "scoring_needed_ms": ms(self.scoring + self.weighing_time()),
                 "scorer_fits": self.scorer_fits(plan),
             },
         })

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::plan::{Plan, command_words};
-use super::{CheckArgs, failed, play};
+use super::{CheckArgs, failed, play, weighing};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -158,7 +158,7 @@ impl Round<'_> {
         self.progress.show(&format!("round {}: scoring", self.number));
         let time = play::GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
         let (deadline, hotkey) = (Instant::now() + time, play::hotkey(Role::Miner));
-        let mut points = 0;
+        let (validator, mut points) = (validator.in_epoch(self.number.into()), 0);
         for (task, answer) in self.tasks.into_iter().zip(self.answers) {
             let Ok(output) = answer.output else { continue };
             let latency_ms = ms(answer.latency);
@@ -190,6 +190,9 @@ impl Outcome {
         progress: &mut ProgressLine,
     ) -> Result<(), Failure> {
         let started = play::start([("validator", validator)], progress).await?;
+        let mut rules = plan.rules;
+        rules.extensions.competition = Some(plan.competition);
+        weighing::check_features(validator, &rules)?;
         let spec = worker_spec(Vec::new(), Role::Miner, &plan.subnet, &plan.task);
         let mut subnet = Subnet::from(&spec);
         if subnet.task.is_empty() {

@@ -1,0 +1,152 @@
+//! The end of a validator's round with a worker that sets its own weights, and the subnets that
+//! cannot use such a worker.
+
+use std::collections::BTreeMap;
+
+use ganglion_api::own_weights::scale;
+use ganglion_base::units::show_seconds;
+use ganglion_consensus::ledger::{RowRules, State};
+use ganglion_services::rounds::Cause;
+use ganglion_subnet::tasks::mean_scores;
+use ganglion_subnet::{InputExtension, JobId, Response};
+use ganglion_types::{Hotkey, Hyperparameters, Role};
+use ganglion_worker::protocol::{LIVE_DATA, WEIGH, Weigh, WeighedMiner};
+use ganglion_worker::{WorkerError, WorkerHandle};
+use tokio::time::Instant;
+
+use super::JobContext;
+use super::scoring::Scores;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::jobs::weighing";
+
+/// Why a validator's worker that has answered `hello` cannot serve a subnet with these rules.
+#[must_use]
+pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Option<&'static str> {
+    let is_marking = rules.active_marking().is_some();
+    if worker.has_feature(WEIGH) && is_marking {
+        Some(
+            "the worker's feature `weigh` cannot be used with cross-marking, in which the ledger \
+             computes the weights. Remove `weigh` from the worker, or [marking] from the subnet",
+        )
+    } else if worker.has_feature(WEIGH) && rules.extensions.competition.is_some() {
+        Some(
+            "the worker's feature `weigh` cannot be used in a competition, in which each round's \
+             scores are the weights. Remove `weigh` from the worker, or [competition] from the subnet",
+        )
+    } else if worker.has_feature(LIVE_DATA) && is_marking {
+        Some(
+            "the worker's feature `live_data` cannot be used with cross-marking, in which other \
+             validators draw the same tasks again. Draw tasks from the seed alone, or remove \
+             [marking] from the subnet",
+        )
+    } else {
+        None
+    }
+}
+
+/// The end of scoring, if `weigh` must end by `deadline`: a quarter of the time is left for it.
+pub(super) fn scoring_ends(deadline: Instant) -> Instant {
+    deadline - deadline.saturating_duration_since(Instant::now()) / 4
+}
+
+fn burn_hotkey(state: &State) -> Option<Hotkey> {
+    let uid = state.hyperparameters().extensions.payout?.burn_uid?;
+    Some(state.participant(uid)?.hotkey)
+}
+
+impl JobContext {
+    /// Logs a [`feature_conflict`] as soon as a validator's worker has started, before its first round.
+    pub(super) async fn check_features(self) {
+        let own = self.view.read(|now| now.uid()).and_then(|uid| self.state.participant(uid));
+        let is_validator = own.is_some_and(|one| one.role == Role::Validator);
+        let Some(worker) = self.workers.running().filter(|_| is_validator) else { return };
+        if worker.ready(worker.limits().hello).await.is_ok()
+            && let Some(conflict) = feature_conflict(worker, self.state.hyperparameters())
+        {
+            tracing::error!(target: LOG, "this validator will make no tasks: {conflict}");
+        }
+    }
+
+    /// The worker, if it sets its own weights.
+    pub(super) fn weigher(&self) -> Option<&WorkerHandle> {
+        let is_possible = !self.is_marking() && !self.is_competition();
+        self.workers.running().filter(|worker| is_possible && worker.has_feature(WEIGH))
+    }
+
+    /// Asks the worker for its weights, and reports why if it gives no valid result.
+    pub(super) async fn weigh(
+        &self,
+        worker: &WorkerHandle,
+        job: JobId,
+        (responses, scores): (&[Response], &Scores),
+        deadline: Instant,
+    ) -> InputExtension {
+        let means = self.means(responses, scores);
+        self.report(|round| round.weighed(&means));
+        let (call, hotkeys) = self.weigh_call(&means);
+        let error = match worker.in_epoch(self.epoch().get()).weigh(call, deadline).await {
+            Ok(None) => return InputExtension::Weighed { job, values: None },
+            Ok(Some(table)) => match scaled(&table, &hotkeys) {
+                Some(values) => return InputExtension::Weighed { job, values: Some(values) },
+                None => WorkerError::Malformed {
+                    method: "weigh",
+                    what: "its weights cannot be scaled".into(),
+                },
+            },
+            Err(error) => error,
+        };
+        let (cause, what) = match error {
+            WorkerError::Malformed { what, .. } => {
+                (Cause::ScorerFailed, format!("the result of weigh was refused: {what}"))
+            }
+            WorkerError::Timeout { limit, .. } => {
+                let limit = show_seconds(limit.as_millis().try_into().unwrap_or(u64::MAX));
+                (Cause::ScorerSlow, format!("weigh was too slow: it did not finish in {limit}"))
+            }
+            error => (Cause::ScorerFailed, format!("weigh failed: {}", error.detail())),
+        };
+        let message = format!("{what}. The last weights stay until they expire");
+        // The report keeps only one message per cause, which may be about `score`.
+        let logged = cause.with(message.clone()).message;
+        tracing::warn!(target: LOG, epoch = %self.epoch(), "{logged}");
+        self.problem(cause, message);
+        InputExtension::WeighFailed { job }
+    }
+
+    /// The mean score, in millionths, of each miner that has a score for any of its answers.
+    fn means(&self, responses: &[Response], scores: &Scores) -> BTreeMap<Hotkey, i64> {
+        let scored = scores.iter().filter(|(_, row)| row.iter().any(Option::is_some));
+        let scored: Vec<(u16, Hotkey)> = scored
+            .filter_map(|(hotkey, _)| Some((self.state.uid_of(hotkey)?.get(), *hotkey)))
+            .collect();
+        let means = mean_scores(&scored, responses, scores, self.task().equal_answers_expected);
+        means.into_iter().flatten().map(|(hotkey, _, mean)| (hotkey, mean)).collect()
+    }
+
+    /// The call, and the hotkeys that its result may name, by address.
+    fn weigh_call(&self, means: &BTreeMap<Hotkey, i64>) -> (Weigh, BTreeMap<String, Hotkey>) {
+        let (mut miners, mut hotkeys) = (Vec::new(), BTreeMap::new());
+        for (uid, one) in self.state.participants().filter(|(_, one)| one.role == Role::Miner) {
+            let (address, since) = (one.hotkey.to_string(), one.registered_at.get());
+            let score = means.get(&one.hotkey).map(|mean| *mean as f64 / 1e6);
+            hotkeys.insert(address.clone(), one.hotkey);
+            miners.push(WeighedMiner::new(uid.get(), address, since, score));
+        }
+        let burn = burn_hotkey(&self.state);
+        hotkeys.extend(burn.map(|hotkey| (hotkey.to_string(), hotkey)));
+        let own = self.view.read(|now| now.uid());
+        let least = own.map_or(1, |uid| RowRules::to_write(&self.state, uid).least);
+        (Weigh::new(miners, burn.map(|hotkey| hotkey.to_string()), least.into()), hotkeys)
+    }
+}
+
+/// A checked table in the state machine's fixed point.
+fn scaled(
+    table: &[(String, f64)],
+    hotkeys: &BTreeMap<String, Hotkey>,
+) -> Option<Vec<(Hotkey, u64)>> {
+    let values = scale(&table.iter().map(|(_, value)| *value).collect::<Vec<_>>())?;
+    let entries = table.iter().zip(values);
+    entries.map(|((address, _), value)| Some((*hotkeys.get(address)?, value))).collect()
+}

@@ -1,0 +1,109 @@
+//! The part of `worker check` for a validator that sets its own weights.
+
+use std::time::Duration;
+
+use ganglion_types::Hyperparameters;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::explain;
+use super::play::{GENEROUS, absent_hotkey, hotkey};
+use super::report::{Errors, ms, time};
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+use crate::jobs::feature_conflict;
+use crate::worker::protocol::{WEIGH, Weigh, WeighedMiner};
+use crate::worker::{Role, WorkerHandle};
+
+/// Fails if a node would refuse this validator's worker, which has started, under these rules.
+pub(super) fn check_features(
+    validator: &WorkerHandle,
+    rules: &Hyperparameters,
+) -> Result<(), Failure> {
+    feature_conflict(validator, rules)
+        .map_or(Ok(()), |conflict| Err(Failure::check(Code::WORKER_FEATURE, conflict)))
+}
+
+/// What the calls of `weigh` showed.
+#[derive(Debug, Default)]
+pub(super) struct Weighing {
+    pub(super) calls: u32,
+    pub(super) errors: Errors,
+    /// Answers that the scorer left without a score.
+    pub(super) pending: u32,
+    /// The first round with a weight above 0.
+    pub(super) first_round: Option<u32>,
+    /// The miner's share of the last table with a weight above 0.
+    pub(super) share: Option<f64>,
+    /// The longest call.
+    pub(super) slowest: Duration,
+}
+
+impl Weighing {
+    /// `None` if the validator, which has started, does not offer `weigh`.
+    pub(super) fn of(validator: &WorkerHandle) -> Option<Self> {
+        validator.has_feature(WEIGH).then(Self::default)
+    }
+
+    /// Ends a round in which the miner had this mean score, beside one that did not answer.
+    pub(super) async fn weigh(
+        &mut self,
+        validator: &WorkerHandle,
+        rules: &Hyperparameters,
+        (round, score): (u32, Option<f64>),
+    ) {
+        let miner = hotkey(Role::Miner);
+        let miners = vec![
+            WeighedMiner::new(0, miner.clone(), 0, score),
+            WeighedMiner::new(1, absent_hotkey(), 0, None),
+        ];
+        let burn_uid = rules.extensions.payout.and_then(|payout| payout.burn_uid);
+        let burn = burn_uid.map(|_| hotkey(Role::Validator));
+        let call = Weigh::new(miners, burn, rules.min_allowed_weights.into());
+        let began = Instant::now();
+        let result = validator.in_epoch(round.into()).weigh(call, began + GENEROUS).await;
+        self.calls += 1;
+        self.slowest = self.slowest.max(began.elapsed());
+        let table = match result {
+            Ok(table) => table.unwrap_or_default(),
+            Err(error) => return self.errors.add(explain(&error)),
+        };
+        let total: f64 = table.iter().map(|(_, weight)| weight).sum();
+        if total > 0.0 {
+            let own = table.iter().find(|(hotkey, _)| *hotkey == miner);
+            self.share = Some(own.map_or(0.0, |(_, weight)| weight / total));
+            self.first_round.get_or_insert(round);
+        }
+    }
+
+    /// Whether every call has worked, and none has given a weight yet.
+    pub(super) const fn is_waiting(&self) -> bool {
+        self.first_round.is_none() && self.errors.count == 0
+    }
+
+    pub(super) fn text(&self) -> String {
+        let weights = match self.first_round.zip(self.share) {
+            Some((round, share)) => {
+                format!("weights from round {round}; the miner's share is {share:.3}")
+            }
+            None if self.is_waiting() => {
+                "no weight above 0 yet; raise --rounds if the truth comes later".into()
+            }
+            None => "no valid weights".into(),
+        };
+        let (calls, failed, slowest) = (self.calls, self.errors.count, time(self.slowest));
+        format!("{calls} calls, {failed} failed, {slowest} max; {weights}")
+    }
+
+    pub(super) fn json(&self) -> Value {
+        json!({
+            "calls": self.calls,
+            "failed": self.errors.count,
+            "errors": self.errors.first,
+            "pending_answers": self.pending,
+            "first_round_with_weights": self.first_round,
+            "miner_share": self.share,
+            "max_ms": ms(self.slowest),
+        })
+    }
+}
