@@ -286,8 +286,8 @@ impl Value for Link {
     type Proto = proto::LinkRow;
 
     fn to_proto(&self) -> proto::LinkRow {
-        let key = self.key.map(|key| key.as_bytes().to_vec()).unwrap_or_default();
-        message!(LinkRow { key, epoch: self.epoch.get() })
+        let bytes = self.key.map(|key| key.as_bytes().to_vec()).unwrap_or_default();
+        message!(LinkRow { key: bytes, epoch: self.epoch.get() })
     }
 
     fn from_proto(proto: proto::LinkRow) -> Option<Self> {
