@@ -49,8 +49,15 @@ def test_the_manifests_burn_uid_takes_the_burn_together_with_its_own_share(s):
     assert s.sent() == [{2: 65535, 3: 28086}]
 
 
-@pytest.mark.parametrize("burn_uid", [None, 4, 99])
-def test_refuses_to_burn_through_a_uid_that_the_owner_does_not_hold(s, burn_uid):
+@pytest.mark.parametrize("burn_uid", [4, 99])
+def test_a_burn_uid_that_the_owner_does_not_hold_is_not_paid(s, burn_uid):
+    s.node.overrides = {"burn_uid": burn_uid}
+    assert s.run("--once") == 0
+    assert (s.codes("warning"), s.sent()) == (["burn-uid"], [VECTOR])
+
+
+@pytest.mark.parametrize("burn_uid", [None, 4])
+def test_refuses_to_burn_if_the_owner_has_no_uid(s, burn_uid):
     s.chain.names[0] = "newcomer"
     s.node.overrides = {"burn_uid": burn_uid}
     assert s.run("--once") == 1
@@ -78,6 +85,12 @@ def test_refuses_a_maximum_weight_that_would_clip_a_share(s, limit, sent):
     s.chain.max_weight = limit
     s.run("--once")
     assert (s.sent(), s.codes()) == (sent, [] if sent else ["max-weight"])
+
+
+def test_warns_when_everything_is_burned(s):
+    s.node.shares, s.node.burned = {}, 10**9
+    assert s.run("--once") == 0
+    assert (s.codes("warning"), s.sent()) == (["all-burned"], [{0: 65535}])
 
 
 def test_warns_that_the_chain_ignores_a_validators_own_share(s):

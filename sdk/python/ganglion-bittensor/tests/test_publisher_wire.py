@@ -5,6 +5,7 @@ names, types and shapes which the publisher relies on are those of a current cha
 """
 
 import gzip
+import itertools
 import json
 import threading
 from pathlib import Path
@@ -19,7 +20,6 @@ from websockets.sync.server import serve
 from publisher_support import GENESIS, NETUID, SDK_9, Scenario, change
 
 METADATA = Path(__file__).parents[4] / "chain/tests/golden/subtensor-461-metadata.scale.gz"
-HEAD = "0x" + "11" * 32
 
 pytestmark = pytest.mark.skipif(SDK_9, reason="SDK 9 predates this runtime")
 
@@ -31,6 +31,8 @@ class Wire:
         self.chain = chain
         self.calls = []
         self.extrinsic = None
+        # No hash repeats, because the SDK reloads all types whenever it recognises one.
+        self.hashes = (f"0x{number:064x}" for number in itertools.count(1))
         self.raw = gzip.decompress(METADATA.read_bytes())
         self.codec = RuntimeConfigurationObject(ss58_format=42)
         self.codec.update_type_registry(load_type_registry_preset("core"))
@@ -95,12 +97,13 @@ class Wire:
         return "subscription"
 
     def answer(self, method, params):
-        header = {"parentHash": HEAD, "number": hex(self.chain.block), "digest": {"logs": []}}
+        head = next(self.hashes)
+        header = {"parentHash": head, "number": hex(self.chain.block), "digest": {"logs": []}}
         constants = {
             "rpc_methods": {"methods": ["account_nextIndex", "state_getStorageAt"]},
-            "chain_getHead": HEAD,
-            "chain_getFinalizedHead": HEAD,
-            "chain_getBlockHash": "0x" + GENESIS if params == [0] else HEAD,
+            "chain_getHead": head,
+            "chain_getFinalizedHead": head,
+            "chain_getBlockHash": "0x" + GENESIS if params == [0] else head,
             "chain_getHeader": header,
             "chain_getBlock": {"block": {"header": header, "extrinsics": [self.extrinsic]}},
             "state_getRuntimeVersion": {"specVersion": 461, "transactionVersion": 1},
@@ -119,7 +122,7 @@ class Wire:
                 continue
             socket.send(json.dumps({"id": request["id"], "result": result}))
             if result == "subscription":
-                update = {"subscription": result, "result": {"inBlock": HEAD}}
+                update = {"subscription": result, "result": {"inBlock": next(self.hashes)}}
                 socket.send(json.dumps({"params": update}))
 
 

@@ -9,6 +9,7 @@ from .chain import Chain
 from .problems import Misconfigured, Problem, chain_error
 from .report import Report
 from .reveals import Reveals
+from .shares import Shares
 from .source import Source
 from .vector import Subnet, Vector, build
 from .wallet import Signer
@@ -109,7 +110,7 @@ class Publisher:
             gap = max(gap, subnet.tempo // _COMMITS_PER_TEMPO + 1)
         wait = max(0, gap - idle) if subnet.last_update[view.uid] else 0
         if self._mode is Mode.DRY_RUN:
-            self._warn(view, vector)
+            self._warn(view, shares, vector)
             verb = "commit" if subnet.commit_reveal else "set"
             message = f"would {verb} epoch {vector.epoch} at block {subnet.block + wait} or later"
             self._report.vector("dry-run", message, vector, block=subnet.block + wait)
@@ -130,7 +131,7 @@ class Publisher:
                 f"epoch {shares.epoch} became too old while {self._chain.name} was being read. "
                 "Use a faster chain node, or raise --max-age",
             )
-        self._warn(view, vector)
+        self._warn(view, shares, vector)
         return self._commit(view, vector) if subnet.commit_reveal else self._set(view, vector)
 
     def _view(self, genesis: str) -> _View:
@@ -145,7 +146,16 @@ class Publisher:
             return self._reveals.newest().entries == vector.entries
         return vector.is_stored(view.row, view.subnet)
 
-    def _warn(self, view: _View, vector: Vector) -> None:
+    def _warn(self, view: _View, shares: Shares, vector: Vector) -> None:
+        if shares.burn_uid is not None and not view.subnet.burns(shares.burn_uid):
+            message = (
+                f"the chain would pay payout.burn_uid {shares.burn_uid}, which is not the subnet "
+                "owner's. Burned shares go to the owner's uid instead"
+            )
+            self._report.event("warning", message, code="burn-uid")
+        if not shares.by_hotkey:
+            message = f"epoch {shares.epoch} burns all of the miners' pay; see `ganglion metagraph`"
+            self._report.event("warning", message, code="all-burned")
         if vector.departed:
             message = f"burning the shares of hotkeys that left the chain: {len(vector.departed)}"
             self._report.event("warning", message, code="departed", hotkeys=vector.departed)

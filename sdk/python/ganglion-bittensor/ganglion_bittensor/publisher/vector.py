@@ -31,6 +31,12 @@ class Subnet:
     def uid(self, hotkey: str) -> int | None:
         return self.hotkeys.index(hotkey) if hotkey in self.hotkeys else None
 
+    def burns(self, uid: int) -> bool:
+        """Whether the chain withholds the incentive of `uid`, as it does for the owner's."""
+        return uid < len(self.hotkeys) and (
+            self.hotkeys[uid] == self.owner_hotkey or self.coldkeys[uid] == self.owner_coldkey
+        )
+
 
 @dataclass(frozen=True)
 class Entry:
@@ -83,8 +89,8 @@ def build(shares: Shares, subnet: Subnet) -> Vector:
     if subnet.max_weight * total < U16_MAX * U16_MAX:
         raise Problem(
             "max-weight",
-            f"epoch {shares.epoch} gives one uid {U16_MAX / total:.2%}, but the subnet's "
-            f"max_weight_limit is {subnet.max_weight / U16_MAX:.2%}. Clipping would change the "
+            f"epoch {shares.epoch} gives one uid {U16_MAX / total:.3%}, but the subnet's "
+            f"max_weight_limit is {subnet.max_weight / U16_MAX:.3%}. Clipping would change the "
             "certified shares; ask the subnet's owner to raise the limit",
         )
 
@@ -96,22 +102,14 @@ def build(shares: Shares, subnet: Subnet) -> Vector:
 
 
 def _burn_uid(shares: Shares, subnet: Subnet) -> int:
-    """A uid whose incentive the chain withholds, which it does only for the owner's hotkeys."""
+    """The manifest's burn uid if the chain would burn its incentive, or else the owner's uid."""
     uid = shares.burn_uid
-    if uid is None:
+    if uid is None or not subnet.burns(uid):
         uid = subnet.uid(subnet.owner_hotkey)
-        if uid is None:
-            raise Problem(
-                "no-burn-uid",
-                f"cannot burn a share of epoch {shares.epoch}: the manifest has no "
-                "payout.burn_uid, and the subnet owner's hotkey has no uid. Register that hotkey",
-            )
-    elif uid >= len(subnet.hotkeys) or (
-        subnet.hotkeys[uid] != subnet.owner_hotkey and subnet.coldkeys[uid] != subnet.owner_coldkey
-    ):
+    if uid is None:
         raise Problem(
             "no-burn-uid",
-            f"cannot burn a share of epoch {shares.epoch}: payout.burn_uid is {uid}, which the "
-            "subnet's owner does not hold, so the chain would not burn it. Revise payout.burn_uid",
+            f"cannot burn a share of epoch {shares.epoch}: the subnet owner's hotkey has no uid, "
+            "and payout.burn_uid names no other uid of the owner. Register the owner's hotkey",
         )
     return uid
