@@ -61,7 +61,9 @@ class Project:
         launch = ["ganglion-bittensor", "run", "--loopback", "--home", str(self.testnet)]
         script = ["--node", "observer", str(Path(__file__).resolve().with_name("caller.py"))]
         arguments = [str(self.testnet / "wallets"), VALIDATORS[0], str(len(MINERS)), str(output)]
-        return self.start(launch + script + arguments, GANGLION_BINARY=self.binary, READ_ONLY="1")
+        log = self.stack.enter_context((self.root / "caller.log").open("w"))
+        env = {"GANGLION_BINARY": self.binary, "READ_ONLY": "1"}
+        return self.start(launch + script + arguments, log, subprocess.STDOUT, **env)
 
     def run(self) -> tuple[dict[str, Any], dict[str, Any]]:
         """The testnet's report, and the outcomes of the calls that were made while it ran."""
@@ -80,8 +82,8 @@ class Project:
         return json.loads(report.read_text()), json.loads(calls.read_text())
 
     def show_logs(self) -> None:
-        for log in sorted(self.testnet.glob("nodes/*/*log")):
-            if log.name in ("log", "neuron.log"):
+        for name in ("log", "neuron.log", "caller.log"):
+            for log in sorted(self.root.rglob(name)):
                 tail = log.read_text(errors="replace").splitlines()[-20:]
                 print(f"-- {log}", *tail, sep="\n", file=sys.stderr)
 

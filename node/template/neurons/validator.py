@@ -17,6 +17,9 @@ async def evaluate(dendrite: bt.Dendrite, axons: list[bt.AxonInfo]) -> list[floa
     """Sends one task to all axons, and scores each answer against the shortest."""
     cities = [(random.random(), random.random()) for _ in range(CITIES)]
     replies = await dendrite(list(axons), Route(cities=cities), timeout=5, deserialize=False)
+    for axon, reply in zip(axons, replies, strict=True):
+        if not reply.is_success:
+            bt.logging.warning(f"{axon.hotkey} did not answer: {reply.dendrite.status_message}")
     orders = [reply.order or [] for reply in replies]
     lengths = [length(cities, one) if sorted(one) == list(range(CITIES)) else 0 for one in orders]
     best = min(filter(None, lengths), default=0)
@@ -35,6 +38,9 @@ async def score(
     ]
     axons = [metagraph.axons[uid] for uid in uids]
     results = [await evaluate(dendrite, axons) for _ in range(TASKS)]
+    # Axons close idle connections, and the dendrite would remember every request.
+    await dendrite.aclose_session()
+    dendrite.synapse_history.clear()
     scores = {uid: sum(one[at] for one in results) / TASKS for at, uid in enumerate(uids)}
     for uid, value in scores.items():
         bt.logging.info(f"uid {uid} committed {promised[uid]!r} and scores {value:.3f}")

@@ -51,7 +51,7 @@ impl Start {
             Some(_) => Ok(()),
             None => {
                 let names = std::mem::take(&mut self.waiting);
-                screen.note(&format!("starting {} more nodes and their workers", names.len()));
+                screen.note(&format!("starting {} more nodes", names.len()));
                 launch(fleet, &names)
             }
         }
