@@ -26,7 +26,7 @@ for step; do
         ganglion_sdk ganglion-node/hatch_build.py ../../node/template)
       (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor)
       ;;
-    test) "$bin/python" -m pytest -q "$sdk" ;;
+    test) "$bin/python" -m pytest -q "$sdk/tests" ;;
     *) echo "unknown step $step: expected lint, types or test" >&2; exit 2 ;;
   esac
 done

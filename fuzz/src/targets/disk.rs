@@ -14,6 +14,7 @@ use ganglion_storage::watermark::WatermarkFile;
 use ganglion_storage::{Logged, SEGMENT_EPOCHS, Store};
 use ganglion_subnet::hidden::SealedRows;
 use ganglion_subnet::scores::Scores;
+use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Certificate, Epoch, Round};
 
 use super::ledger::{WORLD, World};
@@ -242,6 +243,9 @@ pub(super) fn local_values(bytes: &[u8]) {
     }
     if let Some(sealed) = SealedRows::from_bytes(bytes) {
         assert_eq!(SealedRows::from_bytes(&sealed.to_bytes()), Some(sealed));
+    }
+    if let Some(vector) = Supplied::from_bytes(bytes) {
+        assert_eq!(Supplied::from_bytes(&vector.to_bytes()), Some(vector));
     }
 }
 

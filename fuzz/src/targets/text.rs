@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use arbitrary::Unstructured;
+use ganglion::api::own_weights;
 use ganglion::api::{Explanation, Ledger, about, history, types as api};
 use ganglion::audit::Dump;
 use ganglion::history::{HistoryFile, Local};
@@ -147,6 +148,11 @@ pub(super) fn http_body(bytes: &[u8]) {
     if let Ok(body) = serde_json::from_slice::<api::TaskCall>(bytes) {
         let _ = body.input.to_string();
     }
+    if let Ok(body) = serde_json::from_slice::<own_weights::SetWeights>(bytes) {
+        let values: Vec<f64> = body.values.into_iter().flatten().flatten().collect();
+        let scaled = own_weights::scale(&values).unwrap_or_default();
+        assert!(scaled.iter().all(|value| *value <= ganglion_types::average::ONE));
+    }
 }
 
 pub(super) fn api_answer(bytes: &[u8]) {
@@ -170,7 +176,11 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<ganglion::api::LeaderAnswer>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
-    let _ = serde_json::from_slice::<about::SubnetInfo>(bytes);
+    let _ = serde_json::from_slice::<about::SubnetReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::competition::MetagraphReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::links::Links>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::shares::Shares>(bytes);
+    let _ = serde_json::from_slice::<own_weights::OwnWeights>(bytes);
     let _ = serde_json::from_slice::<history::ParticipantHistory>(bytes);
     let _ = serde_json::from_slice::<history::RecentHistory>(bytes);
     let _ = serde_json::from_slice::<history::Payouts>(bytes);

@@ -21,7 +21,7 @@ const FILE_BYTES: u64 = 1 << 20;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The subnet's manifest must have `external = true` in [weights]. The node keeps the vector across
-restarts, and publishes it in every epoch until it is replaced or expires. Values may have any scale.
+restarts, and publishes it in every epoch until it is replaced or expires. Any scale will do.
 
 A file has {\"HOTKEY\": VALUE, ...}, or {\"uids\": [...], \"values\": [...], \"epoch\": N} with the epoch
 of the metagraph that the uids are from.

@@ -177,7 +177,7 @@ area! { RULES "Ledger rules"
     RULE_NO_LINKS "rule-no-links" "The subnet does not have links."
         "Ask the committee to enable them with `ganglion subnet revise links.enabled=true`.";
     RULE_ALREADY_LINKED "rule-already-linked" "The hotkey is already linked to this key."
-        "Nothing needs to be done.";
+        "Run `ganglion link --list` to see the link.";
     RULE_NOT_LINKED "rule-not-linked" "The hotkey has no link to revoke."
         "Check --wallet and --wallet-hotkey.";
     RULE_LINK_TOO_SOON "rule-link-too-soon" "The link changed too recently."
