@@ -7,6 +7,7 @@
 //! ├── control.sock     where it takes orders
 //! ├── subnet.toml      the manifest
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
+//! ├── operations/      the journal of commands that sent operations
 //! ├── wallets/NAME/    a neuron's Bittensor wallet
 //! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; neuron.log, neuron/
 //! ```
@@ -123,7 +124,7 @@ impl Layout {
     /// # Errors
     /// When something cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys", "logs", "wallets"] {
+        for name in ["nodes", "keys", "logs", "wallets", "operations"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {
@@ -212,7 +213,8 @@ mod tests {
         drop(Lock::take(&layout).unwrap());
         assert!(!layout.is_foreign().unwrap());
         let mine = layout.dir().join("mine");
-        for path in [&layout.state(), &mine, &layout.node("a").join("log")] {
+        let made = ["testnet.json", "nodes/a/log", "wallets/a/coldkey", "operations/a/lock"];
+        for path in made.map(|name| layout.dir().join(name)).iter().chain([&mine]) {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, "x").unwrap();
         }
