@@ -7,10 +7,16 @@ readonly BITTENSOR_PYTHON="$OUT/python-bittensor"
 step_bittensor() {
     [[ -n $wheels_built ]] || step_wheels
     venv "$BITTENSOR_PYTHON"
-    local bin="$BITTENSOR_PYTHON/bin" ours=("$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl)
+    local dir bin="$BITTENSOR_PYTHON/bin" ours=("$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl)
     limited 900 "$bin/pip" install --quiet bittensor==10.5.0 pytest "$OUT"/wheels/*.whl "${ours[@]}"
     # The version number is the same in every build.
     run "$bin/pip" install --quiet --force-reinstall --no-deps "${ours[@]}"
+    # Installs mypy, and checks the packages themselves.
+    [[ -x $TOOLS/bin/mypy ]] || run sdk/python/check.sh "$TOOLS" types
+    for dir in node/template/neurons scripts/bittensor; do
+        run "$TOOLS/bin/mypy" --strict --implicit-reexport --untyped-calls-exclude bittensor \
+            --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
+    done
     limited 600 "$bin/pytest" -q sdk/python/ganglion-bittensor
     limited 600 "$bin/python" scripts/bittensor/check.py "$binary"
 }

@@ -17,7 +17,8 @@ step_ruff() {
     run sdk/python/check.sh "$TOOLS" lint
 }
 
-# All Python source that ruff checks, except tests. Each directory is a program of its own.
+# All Python source that ruff checks, except tests and what the step "bittensor" checks. Each
+# directory is a program of its own.
 step_mypy() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" types
@@ -25,7 +26,7 @@ step_mypy() {
         -r examples/chat/requirements.txt pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
-        grep '\.py$' | grep -Ev '^(sdk/python|node/template)/|(^|/)tests/')
+        grep '\.py$' | grep -Ev '^(sdk/python|node/template|scripts/bittensor)/|(^|/)tests/')
     for dir in $(xargs dirname <<<"$sources" | sort -u); do
         mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
         run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"
