@@ -9,8 +9,8 @@ use crate::error::ApiError;
 
 /// The `GET` routes of the published explorer. A new route is private until it is listed here.
 ///
-/// Left out are metrics, scores and round reports, which would show a validator's weights before it
-/// reveals them, and routes that replay epochs or query a chain on demand.
+/// Left out are metrics, scores, vectors and round reports, which would show a validator's weights
+/// before it reveals them, and routes that replay epochs or query a chain on demand.
 const PUBLIC: &[&str] = &[
     "/healthz",
     "/v1/accounts/{coldkey}",

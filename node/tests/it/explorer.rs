@@ -208,6 +208,7 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
         "/metrics",
         "/readyz",
         "scores",
+        "weights",
         "rounds",
         "replay",
         "stages",

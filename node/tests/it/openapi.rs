@@ -92,7 +92,8 @@ fn every_answer_has_the_form_that_is_told() {
     let mut seen = BTreeSet::new();
     for (method, path) in document.operations().into_iter().filter(|(method, _)| method == "get") {
         let (status, head, body) = get(&world, &filled(&path, &id));
-        let of_this_world = path.starts_with("/v1/anchors") || path == "/v1/registry";
+        let is_absent = ["/v1/registry", "/v1/weights"].contains(&path.as_str());
+        let of_this_world = path.starts_with("/v1/anchors") || is_absent;
         let expected = if of_this_world { 404 } else { 200 };
         // It is not a competition either.
         let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };
@@ -118,6 +119,7 @@ fn every_answer_has_the_form_that_is_told() {
         ("/v1/tasks", r#"{"input": [1]}"#, 200),
         ("/v1/tasks", r#"{"input": [1], "miners": 17}"#, 400),
         ("/v1/forks", "{}", 400),
+        ("/v1/weights", r#"{"weights": {}}"#, 409),
         ("/v1/anchors/retry", "{}", 404),
     ] {
         let (status, _, body) = post(&world, path, kind, body);

@@ -30,7 +30,7 @@ area! { EPOCHS "Epochs, proofs and snapshots"
         "Give registered hotkeys, or uids with their metagraph's epoch, each with a finite number of at least 0. \
          JSON has no NaN.";
     WEIGHTS_NOT_EXTERNAL "weights-not-external" "The subnet has rounds, so it takes no weight vector."
-        "Return the vector from the worker method `weigh`, or create a subnet with `subnet new --external-weights`.";
+        "Use the worker method `weigh`, or create a subnet with `subnet new --external-weights`.";
     WEIGHTS_NO_PERMIT "weights-no-permit" "The node is not a validator with a permit, so it cannot publish weights."
         "Send them to a validator's node. Beside a chain, run `ganglion link --role validator` first.";
     WEIGHTS_PRUNED "weights-pruned" "This node does not store the weights of that epoch."

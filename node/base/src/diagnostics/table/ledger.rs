@@ -191,7 +191,7 @@ area! { RULES "Ledger rules"
     RULE_LINK_SLASHED "rule-link-slashed" "The key that acted for the hotkey was slashed."
         "Wait for unbonding_epochs, then link a new key.";
     RULE_LAST_LINK "rule-last-link" "Revoking the link would leave no validator."
-        "Link another key in its place.";
+        "Run `ganglion link` with another key instead.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."
