@@ -7,8 +7,8 @@ use std::path::Path;
 use super::Code;
 
 /// The verbs that a hint may begin with.
-const VERBS: &str = "Add Answer Ask Build Check Choose Commit Compare Copy Correct Create Delegate Derive Discard \
-    Do Download Enable Export Find Fix Follow Forward Free Fund Get Give Import Inspect Install Keep \
+const VERBS: &str = "Activate Add Answer Ask Build Check Choose Commit Compare Copy Correct Create Delegate Derive \
+    Discard Do Download Enable Export Find Fix Follow Forward Free Fund Get Give Import Inspect Install Keep \
     Leave List Listen Lower Make Mount Omit Pass Put Query Raise Read Register Remount Remove \
     Repeat Restart Restore Restrict Reveal Run Run: Scale Score Select Send Set Sign Sort Spread \
     Start Stop Submit Test Try Use Wait Write";

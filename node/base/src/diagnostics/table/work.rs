@@ -19,7 +19,7 @@ area! { WORKERS "Workers and tasks"
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
     WORKER_FEATURE "worker-feature" "The worker has a feature that the subnet's rules exclude."
-        "A worker with `weigh` needs a subnet without [marking] and [competition], and one with `live_data` a subnet \
+        "Use `weigh` in a subnet without [marking] and [competition], and `live_data` in a subnet \
          without [marking]; see docs/spec/worker.md.";
     WORKER_SCORE "worker-score" "The worker scores the correct answer no higher than a missing one."
         "Score the correct answer above 0 and above a missing answer.";
