@@ -5,6 +5,7 @@ const OPEN_MESSAGES: &str = "
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
+    ManifestRequest ManifestResponse
 ";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {

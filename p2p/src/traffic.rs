@@ -324,6 +324,11 @@ impl Service {
                 let request = proto::Request { request: inner };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
+            // Anyone may fetch the manifest.
+            Some(Request::Extension(asked)) if asked.manifest.is_some() => {
+                let request = proto::Request { request: Some(Request::Extension(asked)) };
+                self.queue_upload(Upload { asker, request, permits }, now);
+            }
             // Anyone may fetch a submission. A report is small, and must not wait behind parts.
             Some(Request::Extension(proto::ExtensionRequest {
                 submission: Some(asked), ..

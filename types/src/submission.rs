@@ -125,13 +125,16 @@ pub fn part(size: u64, number: u32) -> Option<Range<u64>> {
 
 impl From<proto::SubmissionRequest> for proto::request::Request {
     fn from(request: proto::SubmissionRequest) -> Self {
-        Self::Extension(proto::ExtensionRequest { submission: Some(request) })
+        Self::Extension(proto::ExtensionRequest { submission: Some(request), ..Default::default() })
     }
 }
 
 impl From<proto::SubmissionResponse> for proto::response::Response {
     fn from(response: proto::SubmissionResponse) -> Self {
-        Self::Extension(proto::ExtensionResponse { submission: Some(response) })
+        Self::Extension(proto::ExtensionResponse {
+            submission: Some(response),
+            ..Default::default()
+        })
     }
 }
 

@@ -3,6 +3,7 @@
 mod api;
 mod epochs;
 mod input;
+mod joining;
 mod ledger;
 mod node;
 mod work;
@@ -10,12 +11,13 @@ mod work;
 use super::code::Area;
 
 /// Every area, in the order of `docs/ERRORS.md`.
-pub(super) const AREAS: [Area; 16] = [
+pub(super) const AREAS: [Area; 17] = [
     input::USAGE,
     input::FILES,
     input::KEYS,
     input::HISTORY,
     input::SETTINGS,
+    joining::JOINING,
     node::NODE,
     node::DOCTOR,
     api::API,
