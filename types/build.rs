@@ -2,10 +2,12 @@
 
 /// Messages that may gain fields and variants without breaking a program.
 const OPEN_MESSAGES: &str = "
+    ManifestExtensions Succession CarriedMember CarriedAmount CarriedRow
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
-    ManifestRequest ManifestResponse
+    ScoresRequest ScoresResponse ScoreRow ScoreReason
+    ManifestRequest ManifestResponse PackageRequest PackageResponse
 ";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {

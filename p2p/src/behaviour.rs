@@ -18,6 +18,10 @@ use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
 use crate::{calls, gossip, nat, request};
 
+/// Follows the version in `identify`. Peers send the requests named here only to nodes that name
+/// them, because a node charges for a request that it does not know.
+const AGENT_FEATURES: &str = "+scores";
+
 /// Connections over `max_peers`: newcomers that only learn records, and second connections of peers
 /// that dialed each other at once.
 pub const SPARE_CONNECTIONS: usize = 32;
@@ -89,7 +93,7 @@ pub(crate) fn build(
     let (subnet, peer) = (&checked.config.subnet, keypair.public().to_peer_id());
     let limits = connection_limits(checked.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
-        .with_agent_version(format!("ganglion/{}", env!("CARGO_PKG_VERSION")))
+        .with_agent_version(format!("ganglion/{} {AGENT_FEATURES}", env!("CARGO_PKG_VERSION")))
         .with_push_listen_addr_updates(true)
         // Addresses come from signed records.
         .with_cache_size(0);
