@@ -324,8 +324,10 @@ impl Service {
                 let request = proto::Request { request: inner };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }
-            // Anyone may fetch the manifest.
-            Some(Request::Extension(asked)) if asked.manifest.is_some() => {
+            // Anyone may fetch the manifest and the package.
+            Some(Request::Extension(asked))
+                if asked.manifest.is_some() || asked.package.is_some() =>
+            {
                 let request = proto::Request { request: Some(Request::Extension(asked)) };
                 self.queue_upload(Upload { asker, request, permits }, now);
             }

@@ -41,6 +41,7 @@ pub mod marking;
 pub mod memo;
 pub mod merkle;
 pub mod op;
+pub mod package;
 pub mod parameters;
 pub mod peer;
 mod preimage;

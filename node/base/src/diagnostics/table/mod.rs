@@ -6,18 +6,21 @@ mod input;
 mod joining;
 mod ledger;
 mod node;
+mod packages;
+mod relaunch;
 mod work;
 
 use super::code::Area;
 
 /// Every area, in the order of `docs/ERRORS.md`.
-pub(super) const AREAS: [Area; 17] = [
+pub(super) const AREAS: [Area; 19] = [
     input::USAGE,
     input::FILES,
     input::KEYS,
     input::HISTORY,
     input::SETTINGS,
     joining::JOINING,
+    relaunch::RELAUNCH,
     node::NODE,
     node::DOCTOR,
     api::API,
@@ -27,6 +30,7 @@ pub(super) const AREAS: [Area; 17] = [
     epochs::ARCHIVES,
     epochs::ANCHORS,
     work::WORKERS,
+    packages::PACKAGES,
     work::VECTORS,
     work::TESTNETS,
 ];

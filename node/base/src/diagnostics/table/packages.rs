@@ -1,0 +1,18 @@
+//! Error codes for packages and upgrades.
+
+use crate::diagnostics::code::{Area, Code, area};
+
+area! { PACKAGES "Packages"
+    PACKAGE_PROJECT "package-project" "A project's ganglion.toml is missing or invalid."
+        "Correct ganglion.toml; docs/spec/packages.md lists its fields.";
+    PACKAGE_CONTENT "package-content" "A package's files cannot be packed or unpacked."
+        "Leave the file out with `include` or `exclude` in ganglion.toml, or correct it.";
+    PACKAGE_UNKNOWN "package-unknown" "The subnet has no package, or none with this digest."
+        "List the current and the proposed packages with `ganglion package show`.";
+    PACKAGE_TRANSFER "package-transfer" "A node does not hold a package, cannot store it, or sent other bytes."
+        "Check `ganglion package show` and the node's free disk space, then repeat the command.";
+    PACKAGE_CONSENT "package-consent" "The record of the packages that a node may run is invalid."
+        "Remove the file, then give the consent again with `ganglion package allow`.";
+    UPGRADE_CONFLICT "upgrade-conflict" "A revision of the task params would undo an upgrade or remove the package."
+        "Wait until the pending revision is in force or has lapsed, or name the package with --package.";
+}
