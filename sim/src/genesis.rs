@@ -102,6 +102,7 @@ pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {
         accounts,
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     };
     with_optional_rules(manifest, plan)

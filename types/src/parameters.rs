@@ -92,6 +92,7 @@ impl Parameters {
             accounts: Vec::new(),
             name: String::new(),
             task: manifest.task.clone(),
+            extensions: manifest.extensions.clone(),
             ..*manifest
         };
         changed.parameter_violations()
@@ -300,6 +301,19 @@ macro_rules! competition {
     };
 }
 
+/// A field of `[committee]` or `[rewards]`.
+macro_rules! lifecycle {
+    ($number:literal, $table:ident, $field:ident) => {
+        Parameter {
+            number: $number,
+            name: concat!(stringify!($table), ".", stringify!($field)),
+            class: ParameterClass::Committee,
+            read: |all| all.hyperparameters.extensions.$table.$field.to_word(),
+            write: |all, word| all.hyperparameters.extensions.$table.$field.put(word),
+        }
+    };
+}
+
 impl Parameter {
     /// Every parameter, rising by number.
     pub const ALL: &[Self] = &[
@@ -386,6 +400,11 @@ impl Parameter {
         competition!(147, "scratch", scratch_bytes),
         payout!(150, "burn_uid", burn_uid),
         parameter!(151, "links.enabled", Committee, hyperparameters.extensions.links),
+        lifecycle!(160, committee, absence_epochs),
+        lifecycle!(161, committee, entry_limit),
+        lifecycle!(162, committee, approval),
+        lifecycle!(163, rewards, halving_epochs),
+        lifecycle!(164, rewards, restaking),
     ];
 
     /// The parameter of a number.

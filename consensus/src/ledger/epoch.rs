@@ -9,7 +9,7 @@ use super::contest::{self, Evaluations, ResultExtensions};
 use super::marking::{self, Assessment};
 use super::result::{EpochResult, ResultHeader, ResultRow};
 use super::split::split;
-use super::stake::sum;
+use super::stake::{add, sum};
 use super::state::{Participant, State};
 use crate::yuma::{self, EpochInput, EpochOutput, YumaError};
 
@@ -147,15 +147,21 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let commits: Option<Vec<u64>> = hidden.then(|| {
         (0..state.uid_count()).map(|uid| oldest(Uid::new(uid)).unwrap_or(u64::MAX)).collect()
     });
+    let mut stake = field(Participant::stake_weight, 0);
+    for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
+        if state.is_unseated(uid) {
+            *stake = 0;
+        }
+    }
     let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
         last_mechanism_step_block: state.chain.last_mechanism_step.get(),
         last_update: &field(|one| one.last_update.get(), block),
         block_at_registration: &field(|one| one.registered_at.get(), block),
-        stake: &field(Participant::stake_weight, 0),
+        stake: &stake,
         stake_frac: None,
-        owner_uid: state.owner_uid().map(Uid::get),
+        owner_uid: state.owner_uid().filter(|uid| !state.is_unseated(*uid)).map(Uid::get),
         validator_permit: &permits,
         weights: &state.weights,
         bonds: &state.bonds,
@@ -285,15 +291,19 @@ impl Payment {
 
 /// Credits what the result says. The supply stays below 2^62, so no balance can overflow.
 fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
-    let mut credit = |coldkey, amount: Rao| {
+    let credit = |state: &mut State, coldkey, amount: Rao| {
         if !amount.is_zero() {
             state.credit(coldkey, amount);
         }
     };
     for payment in &payments {
-        credit(payment.owner, payment.kept);
+        let restaking = state.participant(payment.uid).filter(|_| state.restakes(payment.uid));
+        match restaking.map(|one| one.hotkey) {
+            Some(hotkey) => add(&mut state.entering, (hotkey, payment.owner), payment.kept),
+            None => credit(state, payment.owner, payment.kept),
+        }
         for (coldkey, amount) in &payment.delegators {
-            credit(*coldkey, *amount);
+            credit(state, *coldkey, *amount);
         }
     }
     if let Some(owner) = state.manifest.owner.filter(|_| !header.owner_part.is_zero()) {

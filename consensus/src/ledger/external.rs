@@ -56,6 +56,7 @@ impl State {
             external.permits.contains(uid)
                 && one.stake_weight() > 0
                 && !self.was_slashed(&one.hotkey)
+                && !self.is_unseated(*uid)
         };
         let permitted = self.participants().filter(may);
         let mut ranked: Vec<(Reverse<u64>, Uid)> =
@@ -79,6 +80,7 @@ impl State {
                 && !member.stake.is_zero()
                 && known.is_some_and(|one| one.role == Role::Validator)
                 && !self.was_slashed(&member.hotkey)
+                && self.is_present_as(&member.hotkey, member.uid)
         };
         let remaining: BTreeSet<Hotkey> = self
             .acting_members(registry)
@@ -92,6 +94,15 @@ impl State {
         let kept = self.committee().into_iter().filter(|one| remaining.contains(&one.hotkey));
         let total = u128::from(self.committee_stake().get());
         stake_of(kept.map(|one| one.stake.get())).saturating_mul(3) > total.saturating_mul(2)
+    }
+
+    /// Whether absence lets a hotkey have a permit under a snapshot's uid. A hotkey that moves to
+    /// another uid loses its heartbeat, and so keeps only a permit that it has.
+    fn is_present_as(&self, hotkey: &Hotkey, next: Uid) -> bool {
+        self.uid_of(hotkey).is_some_and(|uid| {
+            let has_permit = self.participant(uid).is_some_and(|one| one.permit);
+            has_permit || self.absent_from(uid).is_none() || (uid == next && !self.is_unseated(uid))
+        })
     }
 
     /// Makes the participants those of a snapshot, in `epoch`. A hotkey that has a uid here keeps role, seed and nonce; a uid

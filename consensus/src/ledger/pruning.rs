@@ -10,16 +10,21 @@ impl State {
     /// payment, epoch of registration and uid, sparing newcomers as long as there are enough others.
     /// With `[payout]`, incentive replaces payment; paid former leaders and queued submissions go last.
     ///
-    /// Never taken are members of the committee, the owner's uid, the burn uid, the leader, submissions on
-    /// trial, and uids that were registered in the last epochs.
+    /// Never taken are members of the committee, unseated validators whose stake would earn a permit, the
+    /// owner's uid, the burn uid, the leader, submissions on trial, and uids that were registered in the last epochs.
     #[must_use]
     pub fn prunable(&self) -> Option<Uid> {
         let (rules, epoch) = (self.hyperparameters(), self.next_epoch());
-        let protected = [self.owner_uid(), self.leader_uid(), rules.extensions.burn_uid()];
+        let mut protected = self.reserved_uids();
+        let special = [self.owner_uid(), self.leader_uid(), rules.extensions.burn_uid()];
+        protected.extend(special.into_iter().flatten());
         let (mut immune, mut others) = (Vec::new(), Vec::new());
         let (mut former, mut queued) = (Vec::new(), Vec::new());
         for (uid, one) in self.participants() {
-            if one.is_member() || protected.contains(&Some(uid)) || epoch < one.leaves_from() {
+            if one.is_member() || protected.contains(&uid) || epoch < one.leaves_from() {
+                continue;
+            }
+            if self.is_freshly_carried(one) {
                 continue;
             }
             let age = epoch.get().saturating_sub(one.registered_at.get());

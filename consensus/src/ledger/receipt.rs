@@ -282,6 +282,23 @@ pub enum ExtensionRefusal {
     /// A revocation that would leave nobody to close the next epoch.
     #[error("the hotkey is the last validator with a permit: replace its link instead")]
     LastLink,
+    /// A heartbeat that the rules do not ask for.
+    #[error("no heartbeat is due from this hotkey")]
+    NoHeartbeat,
+    /// `committee.approval` is false.
+    #[error("the subnet admits validators without approval")]
+    NoApproval,
+    /// Stake for a validator that the committee has not approved.
+    #[error("the committee has not admitted this validator, so it cannot receive stake")]
+    NotAdmitted,
+    /// An approval of a validator that needs none.
+    #[error("the validator is already admitted")]
+    AlreadyAdmitted,
+    /// `rewards.restaking` is false.
+    #[error(
+        "the subnet has no restaking: the committee can enable it by revising rewards.restaking"
+    )]
+    NoRestaking,
 }
 
 impl ExtensionRefusal {
@@ -305,6 +322,11 @@ impl ExtensionRefusal {
             Self::KeyInUse => "key_in_use",
             Self::LinkSlashed => "link_slashed",
             Self::LastLink => "last_link",
+            Self::NoHeartbeat => "no_heartbeat",
+            Self::NoApproval => "no_approval",
+            Self::NotAdmitted => "not_admitted",
+            Self::AlreadyAdmitted => "already_admitted",
+            Self::NoRestaking => "no_restaking",
         }
     }
 }

@@ -13,7 +13,7 @@ use super::external::stake_of;
 use super::sizes::{KindCounts, Saying, required, within_capacity};
 use super::state::State;
 
-/// Registrations that one list may name, and other operations of hotkeys: a quarter of its operations each.
+/// Registrations that one list may name, its heartbeats, and other operations of hotkeys: a quarter of its operations each.
 const LIST_TENANCIES: usize = limits::LIST_OPERATIONS / 4;
 
 /// What a member lists of the items it holds, in a fixed order: the same items give the same list.
@@ -22,7 +22,7 @@ const LIST_TENANCIES: usize = limits::LIST_OPERATIONS / 4;
 /// highest number, and alike of each commit its reveal; evidence, one piece per offender, that of
 /// agreement first, against the most stake first, at most [`limits::LIST_EVIDENCE`]; registrations by work, one per hotkey, at
 /// most a quarter of [`limits::LIST_OPERATIONS`]; what members say of another chain's registry, at most half of it, the most stake
-/// first, and the snapshots that more than 1/3 of stake speaks of; operations of hotkeys by their [standing](super::Standing), at
+/// first, and the snapshots that more than 1/3 of stake speaks of; heartbeats, at most a quarter; operations of hotkeys by their [standing](super::Standing), at
 /// most a quarter; then accounts by holding. The largest come first, each giving one operation in turn, by nonce. Of these, what one
 /// cut has room for in [`limits::CUT_BYTES`].
 #[must_use]
@@ -36,6 +36,7 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     chosen.extend(pool.weights());
     let mut operations = pool.registrations();
     operations.extend(pool.registry(state));
+    operations.extend(pool.heartbeats(state));
     let room = limits::LIST_OPERATIONS.saturating_sub(operations.len());
     let standings = state.priorities(&at_stake);
     operations.extend(in_turns(&pool.hotkeys, &standings, room.min(LIST_TENANCIES)));
@@ -104,6 +105,7 @@ struct Pool {
     /// What members say of another chain's registry, one word each.
     observations: BTreeMap<Hotkey, (ItemId, ExternalPoint)>,
     snapshots: BTreeMap<Digest, ItemId>,
+    heartbeats: BTreeMap<Hotkey, ItemId>,
 }
 
 impl Pool {
@@ -134,6 +136,10 @@ impl Pool {
             }
             Operation::ProvideRegistry { registry } => {
                 let held = self.snapshots.entry(registry.digest()).or_insert(id);
+                *held = id.min(*held);
+            }
+            operation if operation.is_heartbeat() => {
+                let held = self.heartbeats.entry(signer).or_insert(id);
                 *held = id.min(*held);
             }
             operation => {
@@ -200,6 +206,18 @@ impl Pool {
         });
         let ranked: BTreeSet<_> = ranked.collect();
         ranked.into_iter().take(limits::LIST_EVIDENCE).map(|(_, _, id)| id).collect()
+    }
+
+    /// Members come first, the one closest to losing its seat at the front; then others by stake.
+    fn heartbeats(&self, state: &State) -> Vec<ItemId> {
+        let ranked = self.heartbeats.iter().filter_map(|(hotkey, id)| {
+            let uid = state.uid_of(hotkey)?;
+            let one = state.participant(uid)?;
+            let deadline = state.absent_from(uid).filter(|_| one.is_member());
+            Some((deadline.is_none(), deadline, Reverse(one.stake), *id))
+        });
+        let ranked: BTreeSet<_> = ranked.collect();
+        ranked.into_iter().take(LIST_TENANCIES).map(|(.., id)| id).collect()
     }
 
     fn registrations(&self) -> Vec<ItemId> {

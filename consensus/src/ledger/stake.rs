@@ -67,7 +67,7 @@ fn of_uid(uid: Uid) -> RangeInclusive<(Uid, Coldkey)> {
 }
 
 /// Keys of one hotkey.
-fn of_hotkey(hotkey: Hotkey) -> RangeInclusive<(Hotkey, Coldkey)> {
+pub(super) fn of_hotkey(hotkey: Hotkey) -> RangeInclusive<(Hotkey, Coldkey)> {
     (hotkey, Coldkey::new([0; 32]))..=(hotkey, Coldkey::new([0xff; 32]))
 }
 

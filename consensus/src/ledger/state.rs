@@ -20,6 +20,7 @@ use super::marking::MarkingRecord;
 use super::records::Record;
 use super::result::EpochResult;
 use super::revision::Revision;
+use super::seats::Seat;
 use crate::yuma::SparseRow;
 
 /// Cuts before the last one that a registration's proof of work may be bound to.
@@ -200,6 +201,7 @@ pub struct State {
     pub(super) submissions: BTreeMap<Uid, Submission>,
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
+    pub(super) seats: BTreeMap<Uid, Seat>,
     /// Derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
 }
@@ -238,7 +240,7 @@ impl State {
             accounts.insert(*coldkey, Account { balance: *balance, nonce: 0 });
         }
         let rules = &manifest.hyperparameters;
-        let mut state = Self {
+        let state = Self {
             subnet: manifest.subnet_id(),
             head: CutId::default(),
             chain: Chain {
@@ -273,10 +275,12 @@ impl State {
             submissions: BTreeMap::new(),
             records: BTreeMap::new(),
             links: BTreeMap::new(),
+            seats: BTreeMap::new(),
             uids: index(&slots),
             slots,
             manifest,
         };
+        let mut state = state.inherit()?;
         state.head = state.cut_zero().id();
         Ok(state)
     }
@@ -533,6 +537,7 @@ impl State {
         self.silence(uid);
         self.forget_marking(uid);
         self.forget_contest(uid);
+        self.seats.remove(&uid);
         self.records.retain(|(of, _), _| *of != uid);
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
             *value = 0;

@@ -61,6 +61,7 @@ fn manifest(with_miner: bool) -> Manifest {
         accounts: Vec::new(),
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }

@@ -244,6 +244,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         accounts: Vec::new(),
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     };
     // The burn uid must be that of a participant.

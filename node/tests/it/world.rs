@@ -87,6 +87,7 @@ pub(crate) fn manifest(stakes: &[u64], miners: u8, rules: Hyperparameters) -> Ma
         accounts,
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }
@@ -485,6 +486,11 @@ impl World {
         let server = http::Server::new(self.context.clone()).with_explorer(explorer, Some(public));
         runtime.spawn(server.serve(api, std::future::pending()));
         addresses
+    }
+
+    /// Removes the results before an epoch, as `history_epochs` does.
+    pub(crate) fn prune_results(&self, before: u64) {
+        while self.chain.lock().unwrap().store.prune_history(before).unwrap() > 0 {}
     }
 
     /// What was stored.

@@ -63,6 +63,7 @@ impl Subnet {
             accounts: Vec::new(),
             owner: None,
             parent: None,
+            extensions: ganglion_types::manifest::ManifestExtensions::default(),
             registry: None,
         };
         let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;

@@ -71,6 +71,7 @@ pub(super) fn manifest(options: &Options, case: Case, validators: &[Validator]) 
         accounts: Vec::new(),
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }

@@ -58,6 +58,7 @@ pub(super) fn manifest(options: &Options) -> Manifest {
         accounts: Vec::new(),
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }

@@ -88,6 +88,7 @@ impl Subnet {
             accounts: Vec::new(),
             owner: None,
             parent: None,
+            extensions: ganglion_types::manifest::ManifestExtensions::default(),
             registry: None,
         }
     }

@@ -1,6 +1,9 @@
 //! Canonical encoding of a manifest. The subnet id is the hash of these bytes.
 
-use super::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Role, TaskSpec};
+use super::{
+    ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, ManifestExtensions, Phases, Role,
+    TaskSpec,
+};
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey};
 use crate::registry::RegistrySource;
@@ -35,6 +38,7 @@ impl Canonical for Manifest {
             owner: self.owner.map(|key| key.as_bytes().to_vec()).unwrap_or_default(),
             parent: self.parent.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
             registry: self.registry.map(RegistrySource::to_proto),
+            extensions: self.extensions.to_proto(),
         }
     }
 
@@ -74,6 +78,7 @@ impl Canonical for Manifest {
             owner: optional("owner", &proto.owner, Coldkey::new)?,
             parent: optional("parent", &proto.parent, CutId::new)?,
             registry: proto.registry.map(RegistrySource::from_proto).transpose()?,
+            extensions: ManifestExtensions::from_proto(proto.extensions.unwrap_or_default())?,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use super::rules::reject;
 use super::{Manifest, Violation};
-use crate::extensions::MILLION;
+use crate::extensions::{CommitteeRules, MILLION};
 use crate::{Competition, Extensions, PayoutRules, Uid};
 
 const MIB: u64 = 1 << 20;
@@ -30,6 +30,24 @@ impl Manifest {
         if let Some(uid) = extensions.burn_uid() {
             self.check_burn_uid(uid, found);
         }
+        self.check_lifecycle(found);
+    }
+
+    fn check_lifecycle(&self, found: &mut Vec<Violation>) {
+        let Extensions { committee, rewards, .. } = self.hyperparameters.extensions;
+        let periods = CommitteeRules::ABSENCE_MIN..=CommitteeRules::ABSENCE_MAX;
+        if committee.absence_epochs > 0 && !periods.contains(&committee.absence_epochs) {
+            let rule = "must be 0, or 8 to 1000000 epochs";
+            reject(found, "committee.absence_epochs", rule, "use 100");
+        }
+        for (field, is_on) in
+            [("committee.approval", committee.approval), ("rewards.restaking", rewards.restaking)]
+        {
+            if is_on && self.registry.is_some() {
+                let rule = "cannot be combined with [registry], whose chain decides the stake";
+                reject(found, field, rule, "set it to false");
+            }
+        }
     }
 
     fn check_external_weights(&self, found: &mut Vec<Violation>) {
@@ -56,8 +74,10 @@ impl Manifest {
         }
         let (limit, rule) = match (self.registry, self.participants.len()) {
             (Some(_), _) => (crate::limits::UIDS, "must be below 4096"),
-            // A revision is checked without participants.
-            (None, 0) => (rules.max_allowed_uids.into(), "must be below max_allowed_uids"),
+            // A revision is checked without participants, and a successor inherits its result.
+            (None, count) if count == 0 || self.succession().is_some() => {
+                (rules.max_allowed_uids.into(), "must be below max_allowed_uids")
+            }
             (None, count) => (count, "must be the uid of a genesis participant"),
         };
         if uid.index() >= limit {
@@ -215,6 +235,7 @@ mod tests {
             ("payout.hold", 0, "payout.hold"),
             ("payout.share_1", 0, "payout.shares"),
             ("payout.share_2", 1, "payout.shares"),
+            ("committee.absence_epochs", 7, "committee.absence_epochs"),
             ("records.per_uid", 9, "records.per_uid"),
             ("competition.trials", 0, "competition.trials"),
             ("competition.trials", 4, "competition.time_limit"),

@@ -8,9 +8,14 @@ mod encoding;
 mod extension_rules;
 mod marking_rules;
 mod rules;
+mod succession;
+mod succession_rules;
 
 pub use consensus_mode::{ConsensusMode, UnknownConsensusMode};
 pub use rules::Violation;
+pub use succession::{
+    AmountKind, CarriedAmount, CarriedMember, CarriedRow, ManifestExtensions, Succession,
+};
 
 use crate::codec::{Canonical, DecodeError};
 use crate::ids::{Coldkey, CutId, Digest, Hotkey, SubnetId};
@@ -333,7 +338,7 @@ pub struct Manifest {
     pub task: TaskSpec,
     /// The rules' numbers.
     pub hyperparameters: Hyperparameters,
-    /// Genesis participants, uid by position.
+    /// Genesis participants; see [`Self::participants_by_uid`].
     pub participants: Vec<GenesisParticipant>,
     /// Genesis balances, strictly rising by coldkey.
     pub accounts: Vec<(Coldkey, Rao)>,
@@ -343,6 +348,8 @@ pub struct Manifest {
     pub parent: Option<CutId>,
     /// The chain that registers participants; `None` for the subnet's own ledger.
     pub registry: Option<RegistrySource>,
+    /// All other optional parts; see [`Self::succession`].
+    pub extensions: ManifestExtensions,
 }
 
 impl Manifest {
@@ -388,6 +395,7 @@ mod tests {
             accounts: vec![(coldkey, Rao::new(7))],
             owner: None,
             parent: None,
+            extensions: ManifestExtensions::default(),
             registry: None,
         }
     }

@@ -29,6 +29,7 @@ impl Manifest {
         self.check_parameters(&mut found);
         self.check_participants(&mut found);
         self.check_supply(&mut found);
+        self.check_succession(&mut found);
         found
     }
     /// The rules that hyperparameters, epoch length and phases break, whoever takes part: what a
@@ -314,6 +315,8 @@ impl Manifest {
         }
         let mut hotkeys = BTreeSet::new();
         let mut validators: usize = 0;
+        // A running ledger has validators without stake or permit, and miners with stake.
+        let is_new = self.succession().is_none();
         for (uid, one) in self.participants.iter().enumerate() {
             let mut bad = |field: &str, rule: &str, hint: &str| {
                 reject(found, &format!("participants[{uid}].{field}"), rule, hint);
@@ -338,7 +341,7 @@ impl Manifest {
             match one.role {
                 Role::Validator => {
                     validators = validators.saturating_add(1);
-                    if one.stake.is_zero() {
+                    if is_new && one.stake.is_zero() {
                         bad("stake", "must be above 0 for a validator", "set a stake above 0");
                     }
                     if one.seed_tail.is_none() {
@@ -347,7 +350,7 @@ impl Manifest {
                     }
                 }
                 Role::Miner => {
-                    if !one.stake.is_zero() || one.seed_tail.is_some() {
+                    if (is_new && !one.stake.is_zero()) || one.seed_tail.is_some() {
                         bad("stake", "a miner must not have stake or seed_tail", "remove them");
                     }
                 }
@@ -356,7 +359,7 @@ impl Manifest {
         let rule = "must list 1 to hyperparameters.max_validators validators";
         if validators == 0 {
             reject(found, "participants", rule, "add a [[validator]] table");
-        } else if validators > usize::from(self.hyperparameters.max_validators) {
+        } else if is_new && validators > usize::from(self.hyperparameters.max_validators) {
             reject(found, "participants", rule, "raise max_validators or remove validators");
         }
     }
@@ -381,10 +384,7 @@ impl Manifest {
                 "sort the accounts and merge duplicates",
             );
         }
-        let amounts = self.participants.iter().map(|one| one.stake);
-        let mut all = amounts.chain(self.accounts.iter().map(|account| account.1));
-        let supply = all.try_fold(Rao::ZERO, Rao::checked_add);
-        if supply.is_none_or(|supply| supply >= Rao::SUPPLY_MAX) {
+        if self.genesis_supply() >= u128::from(Rao::SUPPLY_MAX.get()) {
             let rule = "stakes and balances must total less than 4611686018 units";
             reject(found, "supply", rule, "lower the genesis stakes and balances");
         }

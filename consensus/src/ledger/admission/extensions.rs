@@ -1,10 +1,11 @@
-//! Admissibility of records, submissions and links.
+//! Admissibility of the operations of the optional rules.
 
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Epoch, ExtensionOp, Hotkey, RegistryOp};
+use ganglion_types::{Coldkey, Epoch, ExtensionOp, Hotkey, RegistryOp};
 
 use super::super::receipt::ExtensionRefusal;
+use super::super::seats::HEARTBEAT_EPOCHS;
 use super::super::state::State;
 use super::Inadmissible;
 
@@ -13,14 +14,30 @@ pub(super) fn admit_link(
     op: &RegistryOp,
     link: &LinkOp,
 ) -> Result<(), Inadmissible> {
+    admit_without_nonce(state, op, LINK_EPOCHS)?;
+    state.check_link(&Hotkey::new(op.signer), link).map_err(Inadmissible::Extension)
+}
+
+pub(super) fn admit_heartbeat(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
+    admit_without_nonce(state, op, HEARTBEAT_EPOCHS)?;
+    let due = state.uid_of(&Hotkey::new(op.signer)).and_then(|uid| state.heartbeat_due(uid));
+    require(due.is_some_and(|due| due <= state.next_epoch()), ExtensionRefusal::NoHeartbeat)
+}
+
+/// An operation without a nonce may be valid for only a few epochs.
+fn admit_without_nonce(state: &State, op: &RegistryOp, epochs: u64) -> Result<(), Inadmissible> {
     if op.nonce != 0 {
         return Err(Inadmissible::RegistrationNonce);
     }
-    let latest = Epoch::new(state.next_epoch().get().saturating_add(LINK_EPOCHS));
+    let latest = Epoch::new(state.next_epoch().get().saturating_add(epochs));
     if op.valid_until > latest {
         return Err(Inadmissible::TooFarAhead { valid_until: op.valid_until, latest });
     }
-    state.check_link(&Hotkey::new(op.signer), link).map_err(Inadmissible::Extension)
+    Ok(())
+}
+
+const fn require(is_met: bool, refusal: ExtensionRefusal) -> Result<(), Inadmissible> {
+    if is_met { Ok(()) } else { Err(Inadmissible::Extension(refusal)) }
 }
 
 pub(super) fn admit_extension(
@@ -30,11 +47,19 @@ pub(super) fn admit_extension(
 ) -> Result<(), Inadmissible> {
     let rules = state.hyperparameters().extensions;
     let refuse = |refusal| Err(Inadmissible::Extension(refusal));
+    let coldkey = Coldkey::new(op.signer);
     let ExtensionOp::Submit { commitment, size, pow_nonce } = *extension else {
-        return if rules.records_per_uid > 0 {
-            Ok(())
-        } else {
-            refuse(ExtensionRefusal::NoRecords)
+        return match extension {
+            ExtensionOp::Admit { .. } if !state.may_approve(&coldkey) => {
+                Err(Inadmissible::NoVoice { coldkey })
+            }
+            ExtensionOp::Admit { .. } => {
+                require(rules.committee.approval, ExtensionRefusal::NoApproval)
+            }
+            ExtensionOp::Restake { .. } => {
+                require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
+            }
+            _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
         };
     };
     let Some((competition, difficulty)) = rules.competition.zip(state.submission_difficulty())

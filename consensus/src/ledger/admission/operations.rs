@@ -8,7 +8,7 @@ use ganglion_types::{
 
 use super::super::revision::REVISION_AHEAD_MAX;
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
-use super::extensions::{admit_extension, admit_link};
+use super::extensions::{admit_extension, admit_heartbeat, admit_link};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
 pub(in crate::ledger) fn admit_operation(
@@ -31,6 +31,9 @@ pub(in crate::ledger) fn admit_operation(
     }
     if let Some(link) = op.operation.as_link() {
         return admit_link(state, op, link);
+    }
+    if op.operation.is_heartbeat() {
+        return admit_heartbeat(state, op);
     }
     if state.follows() && changes_registry(&op.operation) {
         return Err(Inadmissible::RegisteredElsewhere);

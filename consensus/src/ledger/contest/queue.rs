@@ -100,7 +100,7 @@ impl SubmissionStatus {
 
 impl Submission {
     /// Discards the comparisons made so far.
-    pub(super) fn restart(&mut self) {
+    pub(in crate::ledger) fn restart(&mut self) {
         (self.epochs, self.lead) = (0, 0);
         self.tallies.clear();
     }
@@ -117,9 +117,11 @@ impl State {
     #[must_use]
     pub fn queue(&self) -> Vec<Uid> {
         let pending = self.submissions.iter().filter(|(_, one)| one.status.is_pending());
-        let mut queue: Vec<_> = pending.map(|(uid, one)| (one.submitted_at, *uid)).collect();
+        let carried = self.carried_places();
+        let mut queue: Vec<_> =
+            pending.map(|(uid, one)| (one.submitted_at, carried.get(uid), *uid)).collect();
         queue.sort_unstable();
-        queue.into_iter().map(|(_, uid)| uid).collect()
+        queue.into_iter().map(|(.., uid)| uid).collect()
     }
 
     /// The uids whose submissions validators run in the next epoch: the leader, then the trials in order.

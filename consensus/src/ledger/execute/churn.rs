@@ -15,6 +15,7 @@ impl Execution {
     /// Moves what waits, shared out if it is more than an epoch has room for, then releases what is
     /// due and forgets hotkeys that can no longer be called to account, and accounts without anything.
     pub(super) fn churn(&mut self) {
+        self.state.refund_excess();
         let capacity = if injected::is(Bug::ChurnUnbounded) {
             u64::MAX
         } else {

@@ -30,6 +30,7 @@ mod operations;
 mod registrations;
 mod reveals;
 mod revisions;
+mod seats;
 mod stake;
 mod weights;
 
@@ -162,12 +163,15 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.commit(&inputs.commits);
     run.expire();
     run.compare_sheets(state);
+    run.hear(&inputs.heartbeats);
+    run.state.unseat_absent();
     let weights = run.state.derived_weights();
     let mut closed = run.close().map_err(ExecuteError::Yuma)?;
     run.execute_operations(&inputs);
     run.follow(state, &inputs);
     run.relieve();
     run.churn();
+    run.halve_emission();
     run.revise();
     run.state.advance_queue();
     run.state.chain.epoch = run.epoch;
@@ -204,11 +208,12 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
 /// What becomes of an admissible operation that is executed alone, with all that comes before it.
 pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, YumaError> {
     let mut run = Execution::new(state, state.chain.time);
-    run.expire();
-    run.close()?;
     let mut inputs = Inputs::default();
     let id = ItemId::default();
     inputs.operation(state, id, op);
+    run.expire();
+    run.hear(&inputs.heartbeats);
+    run.close()?;
     run.execute_operations(&inputs);
     Ok(run.receipts.remove(&id).unwrap_or(Outcome::Applied))
 }
@@ -246,6 +251,8 @@ struct Inputs<'a> {
     tenancies: BTreeMap<Hotkey, Queue<'a>>,
     /// By id, each with its signer.
     links: BTreeMap<ItemId, (Hotkey, &'a LinkOp)>,
+    /// The signers, by id.
+    heartbeats: BTreeMap<ItemId, Hotkey>,
     /// By work, then by id.
     registrations: BTreeMap<(Digest, ItemId), Registration>,
     /// Of another chain's registry.
@@ -298,6 +305,10 @@ impl<'a> Inputs<'a> {
         }
         if let Some(link) = op.operation.as_link() {
             self.links.insert(id, (Hotkey::new(op.signer), link));
+            return;
+        }
+        if op.operation.is_heartbeat() {
+            self.heartbeats.insert(id, Hotkey::new(op.signer));
             return;
         }
         match &op.operation {

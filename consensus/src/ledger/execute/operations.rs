@@ -78,6 +78,10 @@ impl Execution {
                 self.propose(by, *effective, &[], Some(params))
             }
             Operation::Approve { revision } => self.approve(by, *revision),
+            Operation::Extension(ExtensionOp::Admit { hotkey }) => self.admit(by, hotkey),
+            Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
+                self.restake(by, hotkey, *on)
+            }
             // Signed by hotkeys; registrations by work and what is said of another chain have an order of their own.
             Operation::Register { .. }
             | Operation::Deregister

@@ -7,6 +7,7 @@ use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
 use super::super::receipt::Failure;
 use super::super::revision::{OWNER_REVISIONS_MAX, REVISION_EPOCHS, REVISIONS_MAX, Revision};
+use super::super::state::State;
 use super::Execution;
 
 impl Execution {
@@ -70,6 +71,8 @@ impl Execution {
     /// Counts approvals, lets old proposals lapse, and puts in force what holds from the next epoch
     /// on.
     pub(super) fn revise(&mut self) {
+        let absence = |state: &State| state.hyperparameters().extensions.committee.absence_epochs;
+        let period = absence(&self.state);
         let (epoch, voices) = (self.epoch, self.state.eligible_voters());
         for number in self.state.revisions.keys().copied().collect::<Vec<_>>() {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
@@ -92,6 +95,9 @@ impl Execution {
                 (None, _) if epoch.get() >= lapses => {}
                 _ => drop(self.state.revisions.insert(number, revision)),
             }
+        }
+        if absence(&self.state) != period {
+            self.state.restart_absence();
         }
     }
 }

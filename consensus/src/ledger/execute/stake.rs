@@ -2,7 +2,7 @@
 
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
 
-use super::super::receipt::Failure;
+use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::stake::{add, sum};
 use super::super::state::Participant;
 use super::Execution;
@@ -20,7 +20,7 @@ impl Execution {
         amount: Rao,
     ) -> Result<(), Failure> {
         let uid = self.owned(by, hotkey)?;
-        self.validator(uid, hotkey)?;
+        self.admitted(uid, hotkey)?;
         self.enter(by, hotkey, amount)
     }
 
@@ -41,7 +41,7 @@ impl Execution {
         amount: Rao,
     ) -> Result<(), Failure> {
         let uid = self.others(by, hotkey)?;
-        self.validator(uid, hotkey)?;
+        self.admitted(uid, hotkey)?;
         self.affordable(by, amount)?;
         let waiting = self.state.entering().get(&(*hotkey, *by)).copied().unwrap_or_default();
         let held = self.state.staked_by(uid, by).get().saturating_add(waiting.get());
@@ -150,7 +150,13 @@ impl Execution {
         member && !self.state.participants().any(stays)
     }
 
-    fn validator(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
+    fn admitted(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
+        self.validator(uid, hotkey)?;
+        let refused = Failure::Extension(ExtensionRefusal::NotAdmitted);
+        if self.state.is_admitted(uid) { Ok(()) } else { Err(refused) }
+    }
+
+    pub(super) fn validator(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
         match self.state.participant(uid) {
             Some(one) if one.role == Role::Validator => Ok(()),
             _ => Err(Failure::NotValidator { hotkey: *hotkey }),

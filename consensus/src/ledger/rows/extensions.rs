@@ -1,9 +1,10 @@
-//! The rows of the leader, submissions, records and links. They share the chain table, under key prefixes.
+//! The rows of the leader, submissions, records, links and seats. They share the chain table, under key
+//! prefixes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
-use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Role, Uid, proto};
+use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limits, proto};
 
 use super::super::contest::{
     FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally,
@@ -11,6 +12,7 @@ use super::super::contest::{
 use super::super::links::Link;
 use super::super::message;
 use super::super::records::Record;
+use super::super::seats::Seat;
 use super::super::state::State;
 use super::keys::Key;
 use super::values::Value;
@@ -20,6 +22,7 @@ const LEAD: u8 = 3;
 const SUBMISSION: u8 = 4;
 const RECORD: u8 = 5;
 const LINK: u8 = 6;
+const SEAT: u8 = 7;
 
 /// The key of one of these rows.
 pub(super) enum ExtensionKey {
@@ -27,6 +30,7 @@ pub(super) enum ExtensionKey {
     Submission(Uid),
     Record(Uid, String),
     Link(Hotkey),
+    Seat(Uid),
 }
 
 impl ExtensionKey {
@@ -40,6 +44,7 @@ impl ExtensionKey {
                 Some(Self::Record(Uid::from_key(uid)?, name.to_owned()))
             }
             (&LINK, hotkey) => Hotkey::from_slice(hotkey).map(Self::Link),
+            (&SEAT, uid) => Uid::from_key(uid).map(Self::Seat),
             _ => None,
         }
     }
@@ -50,6 +55,7 @@ impl ExtensionKey {
             Self::Submission(uid) => [&[SUBMISSION][..], &uid.to_key()].concat(),
             Self::Record(uid, name) => [&[RECORD][..], &uid.to_key(), name.as_bytes()].concat(),
             Self::Link(hotkey) => [&[LINK][..], hotkey.as_bytes()].concat(),
+            Self::Seat(uid) => [&[SEAT][..], &uid.to_key()].concat(),
         }
     }
 
@@ -59,6 +65,7 @@ impl ExtensionKey {
             Self::Submission(uid) => format!("the submission of uid {uid}"),
             Self::Record(uid, name) => format!("record {name} of uid {uid}"),
             Self::Link(hotkey) => format!("the link of {hotkey}"),
+            Self::Seat(uid) => format!("the seat of uid {uid}"),
         }
     }
 
@@ -74,12 +81,15 @@ pub(super) struct ExtensionRows {
     pub(super) submissions: BTreeMap<Uid, Submission>,
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
+    pub(super) seats: BTreeMap<Uid, Seat>,
 }
 
 impl ExtensionRows {
     pub(super) fn put(&mut self, key: ExtensionKey, bytes: &[u8]) -> Result<(), &'static str> {
         match key {
-            ExtensionKey::Lead if bytes.is_empty() => return Err("is empty"),
+            ExtensionKey::Lead | ExtensionKey::Seat(_) if bytes.is_empty() => {
+                return Err("is empty");
+            }
             ExtensionKey::Lead => self.lead = Value::from_bytes(bytes)?,
             ExtensionKey::Submission(uid) => {
                 self.submissions.insert(uid, Value::from_bytes(bytes)?);
@@ -89,6 +99,9 @@ impl ExtensionRows {
             }
             ExtensionKey::Link(hotkey) => {
                 self.links.insert(hotkey, Value::from_bytes(bytes)?);
+            }
+            ExtensionKey::Seat(uid) => {
+                self.seats.insert(uid, Value::from_bytes(bytes)?);
             }
         }
         Ok(())
@@ -107,7 +120,8 @@ impl State {
             (ExtensionKey::Record(*uid, name.clone()), Cell::Record(one))
         });
         let links = self.links.iter().map(|(of, one)| (ExtensionKey::Link(*of), Cell::Link(one)));
-        let rows = lead.into_iter().chain(submissions).chain(records).chain(links);
+        let seats = self.seats.iter().map(|(uid, one)| (ExtensionKey::Seat(*uid), Cell::Seat(one)));
+        let rows = lead.into_iter().chain(submissions).chain(records).chain(links).chain(seats);
         Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
     }
 
@@ -139,6 +153,9 @@ impl State {
             if link.key.is_some_and(|key| !keys.insert(key)) {
                 return Err(ExtensionKey::Link(*hotkey).error("has the key of another link"));
             }
+        }
+        if let Some(uid) = self.seats.keys().find(|uid| is_vacant(uid)) {
+            return Err(ExtensionKey::Seat(*uid).error("belongs to a vacant uid"));
         }
         let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
         match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {
@@ -292,5 +309,28 @@ impl Value for Link {
 
     fn from_proto(proto: proto::LinkRow) -> Option<Self> {
         Some(Self { key: Hotkey::from_slice(&proto.key), epoch: epoch(proto.epoch)? })
+    }
+}
+
+impl Value for Seat {
+    type Proto = proto::SeatRow;
+
+    fn to_proto(&self) -> proto::SeatRow {
+        message!(SeatRow {
+            heard: self.heard.map_or(0, Epoch::get),
+            admitted: self.admitted,
+            approvals: self.approvals.iter().map(|one| one.as_bytes().to_vec()).collect(),
+            restakes: self.restakes,
+        })
+    }
+
+    fn from_proto(proto: proto::SeatRow) -> Option<Self> {
+        let approvals = proto.approvals.iter().take(limits::COMMITTEE);
+        Some(Self {
+            heard: epoch(proto.heard),
+            admitted: proto.admitted,
+            approvals: approvals.map(|one| Coldkey::from_slice(one)).collect::<Option<_>>()?,
+            restakes: proto.restakes,
+        })
     }
 }

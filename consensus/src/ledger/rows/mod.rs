@@ -22,6 +22,7 @@ use super::links::Link;
 use super::marking::MarkingRecord;
 use super::records::Record;
 use super::revision::Revision;
+use super::seats::Seat;
 use super::state::{Account, Chain, Participant, State};
 use crate::yuma::SparseRow;
 
@@ -40,7 +41,7 @@ use values::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Table {
     /// One row with an empty key: [`Chain`]. If the manifest has a consensus mode, the last epoch's
-    /// consensus is a second row, with the key `0x02`. The leader, submissions, records and links follow.
+    /// consensus is a second row, with the key `0x02`. The leader, submissions, records, links and seats follow.
     Chain,
     /// By coldkey: [`Account`].
     Accounts,
@@ -248,6 +249,7 @@ enum Cell<'a> {
     Submission(&'a Submission),
     Record(&'a Record),
     Link(&'a Link),
+    Seat(&'a Seat),
 }
 
 impl Cell<'_> {
@@ -270,6 +272,7 @@ impl Cell<'_> {
             Self::Submission(value) => value.to_bytes(),
             Self::Record(value) => value.to_bytes(),
             Self::Link(value) => value.to_bytes(),
+            Self::Seat(value) => value.to_bytes(),
         }
     }
 }

@@ -113,6 +113,7 @@ impl Reader {
             submissions: self.extensions.submissions,
             records: self.extensions.records,
             links: self.extensions.links,
+            seats: self.extensions.seats,
             uids: index(&slots),
             slots,
             manifest,

@@ -10,6 +10,7 @@ pub mod fields;
 pub mod marking;
 pub mod params;
 mod parse;
+mod relaunch;
 mod render;
 pub mod round;
 mod timetable;
@@ -25,8 +26,9 @@ pub use parse::{Genesis, parse, parse_genesis};
 pub use render::{render, render_genesis};
 pub use timetable::{Committee, Moment, timetable};
 
-/// A manifest of 4096 participants takes about 1.3 MiB.
-const BYTES_MAX: u64 = 8 * 1024 * 1024;
+/// A manifest of 4096 participants takes about 1.3 MiB. A successor adds about 100 bytes for each account
+/// and 180 for each delegation.
+pub const BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// Why a file is no manifest that can be run.
 #[derive(Debug, thiserror::Error)]
@@ -205,6 +207,7 @@ mod tests {
                 },
                 owner: owned.then(|| participants[0].coldkey),
                 parent: owned.then(|| CutId::new(salt.repeat(2).try_into().unwrap())),
+                extensions: ganglion_types::manifest::ManifestExtensions::default(),
                 registry: owned.then(|| RegistrySource {
                     genesis: Digest::new(salt.repeat(2).try_into().unwrap()),
                     netuid: 65_535,

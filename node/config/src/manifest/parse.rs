@@ -1,12 +1,13 @@
 //! Parses TOML into a validated manifest.
 
 use ganglion_base::document::{Field, Notes, Problems, Section, take};
+use ganglion_types::manifest::CarriedMember;
 use ganglion_types::{
     Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao,
     RegistrySource, Role, TaskSpec, limits,
 };
 
-use super::{extensions, fields, marking, params};
+use super::{extensions, fields, marking, params, relaunch};
 
 /// Who and what a subnet begins with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,7 +39,8 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     hyperparameters.registry_max_uids = max_uids.flatten();
     hyperparameters.marking = marking::read(notes_ref, &mut root, task.batch_size);
     hyperparameters.extensions = extensions::read(notes_ref, &mut root);
-    let (genesis, paths) = read_genesis(notes_ref, &mut root);
+    let succession = relaunch::read(notes_ref, &mut root);
+    let (genesis, members, paths) = read_genesis(notes_ref, &mut root, succession.is_some());
     root.finish(notes_ref);
 
     // A field that could not be read gets a harmless value here, so that the rules about all the
@@ -55,6 +57,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
         accounts: genesis.accounts,
         owner,
         parent: parent.map(CutId::new),
+        extensions: relaunch::extensions(succession, members),
         registry,
     };
     for violation in manifest.violations() {
@@ -73,7 +76,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
 pub fn parse_genesis(file: &str, text: &str) -> Result<Genesis, Problems> {
     let (document, mut notes) = Notes::parse(file, text)?;
     let mut root = Section::root(&document);
-    let (genesis, _) = read_genesis(&mut notes, &mut root);
+    let (genesis, ..) = read_genesis(&mut notes, &mut root, false);
     root.finish(&mut notes);
     if notes.is_clean() { Ok(genesis) } else { Err(notes.into_problems(file)) }
 }
@@ -250,19 +253,26 @@ fn read_registry(
     Some((RegistrySource { genesis, netuid: netuid?, every: every? }, max_uids))
 }
 
-/// Reads the genesis tables, and where in the file each uid stands, such as `validator[0]`.
-fn read_genesis(notes: &mut Notes, root: &mut Section<'_>) -> (Genesis, Vec<String>) {
+/// Reads the genesis tables, what a successor's participants have besides, and where in the file each
+/// participant stands, such as `validator[0]`.
+fn read_genesis(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    is_successor: bool,
+) -> (Genesis, Vec<CarriedMember>, Vec<String>) {
     let mut placed = Vec::new();
     for (key, role) in [("validator", Role::Validator), ("miner", Role::Miner)] {
-        for (index, (place, table)) in root.tables(notes, key).into_iter().enumerate() {
-            let participant = read_participant(notes, table, role);
-            placed.push((place, format!("{key}[{index}]"), participant));
+        for (index, (place, mut table)) in root.tables(notes, key).into_iter().enumerate() {
+            let member = is_successor.then(|| relaunch::read_member(notes, &mut table));
+            let participant = read_participant(notes, table, role, is_successor);
+            placed.push((place, member, format!("{key}[{index}]"), participant));
         }
     }
     // Uids are given in the order of the file, whatever the order of roles in it.
     placed.sort_by_key(|(place, ..)| *place);
+    let members = placed.iter().filter_map(|(_, member, ..)| *member).collect();
     let (paths, participants) =
-        placed.into_iter().map(|(_, path, participant)| (path, participant)).unzip();
+        placed.into_iter().map(|(.., path, participant)| (path, participant)).unzip();
 
     let mut accounts: Vec<(Coldkey, Rao)> = Vec::new();
     for (index, (_, mut table)) in root.tables(notes, "account").into_iter().enumerate() {
@@ -279,16 +289,23 @@ fn read_genesis(notes: &mut Notes, root: &mut Section<'_>) -> (Genesis, Vec<Stri
             ),
         }
     }
-    (Genesis { participants, accounts }, paths)
+    (Genesis { participants, accounts }, members, paths)
 }
 
-fn read_participant(notes: &mut Notes, mut table: Section<'_>, role: Role) -> GenesisParticipant {
+fn read_participant(
+    notes: &mut Notes,
+    mut table: Section<'_>,
+    role: Role,
+    is_successor: bool,
+) -> GenesisParticipant {
     let hotkey = table.require(notes, &fields::HOTKEY, take::parsed::<Hotkey>);
     let coldkey = table.require(notes, &fields::COLDKEY, take::parsed::<Coldkey>);
     let (mut stake, mut seed_tail) = (None, None);
     if role == Role::Validator {
         stake = table.require(notes, &fields::STAKE, take::amount);
         seed_tail = table.require(notes, &fields::SEED_TAIL, take::bytes);
+    } else if is_successor {
+        stake = table.read(notes, &fields::STAKE, take::amount);
     }
     table.finish(notes);
     GenesisParticipant {

@@ -7,7 +7,7 @@ use ganglion_base::units;
 use ganglion_types::ids::hex;
 use ganglion_types::{GenesisParticipant, Manifest, Role};
 
-use super::{Committee, Genesis, fields, params, timetable};
+use super::{Committee, Genesis, fields, params, relaunch, timetable};
 
 /// The manifest as TOML that [`super::parse()`] reads back to the same manifest, with a comment on
 /// every field: what it does, unit, bounds, default.
@@ -27,6 +27,15 @@ pub fn render(manifest: &Manifest) -> String {
     marking(&mut text, manifest);
     extensions(&mut text, manifest);
     registry(&mut text, manifest);
+    if let Some(succession) = manifest.succession() {
+        relaunch::render(&mut text, succession);
+        for (one, member) in manifest.participants.iter().zip(&succession.members) {
+            participant_table(&mut text, one, "carried over");
+            relaunch::render_member(&mut text, member);
+        }
+        let accounts = Genesis { participants: Vec::new(), accounts: manifest.accounts.clone() };
+        return text + &render_genesis(&accounts);
+    }
     text.push('\n');
     comment(
         &mut text,
@@ -81,7 +90,7 @@ fn participant_table(text: &mut String, participant: &GenesisParticipant, about:
     let GenesisParticipant { hotkey, coldkey, role, stake, seed_tail } = participant;
     let _ = write!(text, "\n[[{}]] # {about}\nhotkey = \"{hotkey}\"\n", role.name());
     let _ = writeln!(text, "coldkey = \"{coldkey}\"");
-    if *role == Role::Validator {
+    if *role == Role::Validator || !stake.is_zero() {
         let _ = writeln!(text, "stake = {stake}");
     }
     if let Some(tail) = seed_tail {

@@ -150,6 +150,7 @@ mod tests {
                 accounts: Vec::new(),
                 owner: None,
                 parent: None,
+                extensions: ganglion_types::manifest::ManifestExtensions::default(),
                 registry: None,
             };
             prop_assert_eq!(manifest.parameter_violations(), []);

@@ -32,9 +32,6 @@ fn show(state: &Ledger) -> Shown {
     // The supply stays below 2^62.
     let amount = |part: u128| Amount(u64::try_from(part).unwrap_or(u64::MAX));
     let parts = state.supply_parts();
-    let manifest = state.manifest();
-    let stakes = manifest.participants.iter().map(|one| one.stake.get());
-    let balances = manifest.accounts.iter().map(|(_, balance)| balance.get());
     let chain = state.chain();
     Shown {
         epoch: state.epoch().get(),
@@ -48,7 +45,7 @@ fn show(state: &Ledger) -> Shown {
         entering_rao: amount(parts.entering),
         unbonding_rao: amount(parts.unbonding),
         supply_rao: amount(parts.total()),
-        genesis_rao: Amount(stakes.chain(balances).fold(0, u64::saturating_add)),
+        genesis_rao: amount(state.manifest().genesis_supply()),
         emitted_rao: Amount(chain.emitted.get()),
         burned_rao: Amount(chain.burned.get()),
         slashed_rao: Amount(chain.slashed.get()),

@@ -271,6 +271,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         accounts: genesis.accounts,
         owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: args.registry.source(),
     };
     if args.marking {

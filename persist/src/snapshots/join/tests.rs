@@ -142,6 +142,7 @@ fn manifest() -> Arc<Manifest> {
         accounts: vec![(coldkey, Rao::new(Rao::PER_UNIT))],
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     })
 }

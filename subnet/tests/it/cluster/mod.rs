@@ -185,6 +185,7 @@ pub(crate) fn manifest(stakes: &[u64], miners: usize) -> Manifest {
         accounts: vec![(coldkey(101), Rao::new(50 * Rao::PER_UNIT))],
         owner: None,
         parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }

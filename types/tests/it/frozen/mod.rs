@@ -262,6 +262,7 @@ fn manifest() -> Manifest {
         accounts: vec![(coldkey(101), Rao::new(7))],
         owner: Some(coldkey(101)),
         parent: Some(CutId::new([9; 32])),
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     }
 }

@@ -1,0 +1,61 @@
+//! Keeps a new validator below a third of the committee's stake (`docs/spec/seats.md`).
+
+use std::collections::BTreeSet;
+
+use ganglion_types::{Coldkey, Hotkey, Rao, Uid};
+
+use super::split::split;
+use super::stake::{of_hotkey, sum, take};
+use super::state::State;
+
+impl State {
+    /// The most stake that may still enter a uid; `None` if it has no limit.
+    ///
+    /// A validator is below a third while it has less than half of what the other members have.
+    #[must_use]
+    pub fn entry_room(&self, uid: Uid) -> Option<Rao> {
+        let is_on = self.hyperparameters().extensions.committee.entry_limit && !self.follows();
+        let one = self.participant(uid).filter(|_| is_on && !self.is_founder(uid))?;
+        let members = self.committee().into_iter().filter(|other| other.hotkey != one.hotkey);
+        let mut stakes: Vec<Rao> = members.map(|other| other.stake).collect();
+        if !one.is_member() {
+            // In a full committee it would take the seat of the smallest member.
+            stakes.sort_unstable_by(|a, b| b.cmp(a));
+            stakes.truncate(self.hyperparameters().max_validators.saturating_sub(1).into());
+        }
+        let others = sum(stakes.into_iter()).get();
+        Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(one.stake.get())))
+    }
+
+    /// Refunds the entering amounts that exceed the limit. The owner's amount has precedence, so that
+    /// a delegator cannot displace it, and the delegators share the rest.
+    pub(super) fn refund_excess(&mut self) {
+        let hotkeys: BTreeSet<Hotkey> = self.entering.keys().map(|(hotkey, _)| *hotkey).collect();
+        for hotkey in hotkeys {
+            let Some(uid) = self.uid_of(&hotkey) else { continue };
+            let Some((room, one)) = self.entry_room(uid).zip(self.participant(uid)) else {
+                continue;
+            };
+            let queued = self.entering.range(of_hotkey(hotkey));
+            let (own, delegated): (Vec<_>, Vec<_>) = queued
+                .map(|((_, coldkey), amount)| (*coldkey, amount.get()))
+                .partition(|(coldkey, _)| *coldkey == one.coldkey);
+            let room = self.refund_above(hotkey, &own, room.get());
+            self.refund_above(hotkey, &delegated, room);
+        }
+    }
+
+    /// Reduces the amounts in proportion until they fit into `room`, and returns the room left.
+    fn refund_above(&mut self, hotkey: Hotkey, queued: &[(Coldkey, u64)], room: u64) -> u64 {
+        let amounts: Vec<u64> = queued.iter().map(|(_, amount)| *amount).collect();
+        let total = amounts.iter().copied().fold(0, u64::saturating_add);
+        if total > room {
+            for ((coldkey, amount), kept) in queued.iter().zip(split(room, &amounts)) {
+                let excess = Rao::new(amount.saturating_sub(kept));
+                take(&mut self.entering, &(hotkey, *coldkey), excess);
+                self.credit(*coldkey, excess);
+            }
+        }
+        room.saturating_sub(total)
+    }
+}

@@ -1,0 +1,47 @@
+//! The operations and the end-of-epoch step of `[committee]` and `[rewards]`.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::{Coldkey, Hotkey, ItemId, Rao};
+
+use super::super::receipt::{Failure, Outcome};
+use super::Execution;
+
+impl Execution {
+    pub(super) fn hear(&mut self, heartbeats: &BTreeMap<ItemId, Hotkey>) {
+        for (id, hotkey) in heartbeats {
+            let gone = Outcome::Failed(Failure::NotRegistered { hotkey: *hotkey });
+            let outcome = if self.state.hear(hotkey) { Outcome::Applied } else { gone };
+            self.receipts.insert(*id, outcome);
+        }
+    }
+
+    pub(super) fn admit(&mut self, by: &Coldkey, hotkey: &Hotkey) -> Result<(), Failure> {
+        let uid = self.state.uid_of(hotkey).ok_or(Failure::NotRegistered { hotkey: *hotkey })?;
+        self.validator(uid, hotkey)?;
+        self.state.approve_admission(*by, uid).map_err(Failure::Extension)
+    }
+
+    pub(super) fn restake(
+        &mut self,
+        by: &Coldkey,
+        hotkey: &Hotkey,
+        on: bool,
+    ) -> Result<(), Failure> {
+        let uid = self.owned(by, hotkey)?;
+        if on {
+            self.validator(uid, hotkey)?;
+        }
+        self.state.change_seat(uid, |seat| seat.restakes = on);
+        Ok(())
+    }
+
+    /// Halves the parameter itself, so that everything that reads it has the emission in force.
+    pub(super) fn halve_emission(&mut self) {
+        let rules = &mut self.state.parameters.hyperparameters;
+        let period = rules.extensions.rewards.halving_epochs.into();
+        if self.epoch.get().checked_rem(period) == Some(0) {
+            rules.emission = Rao::new(rules.emission.get() / 2);
+        }
+    }
+}

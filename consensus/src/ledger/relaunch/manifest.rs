@@ -1,0 +1,152 @@
+//! Derives a successor's manifest from the parent's last state.
+
+use std::collections::BTreeSet;
+
+use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedMember, CarriedRow, Succession};
+use ganglion_types::{
+    Coldkey, Digest, Epoch, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role,
+    TaskSpec, Uid,
+};
+
+use super::super::contest::{Lead, Reign, SubmissionStatus};
+use super::super::state::State;
+use super::RelaunchError;
+
+const FIRST: Epoch = Epoch::GENESIS.next();
+
+impl State {
+    /// The manifest of the subnet that continues this state, with the stake on the hotkeys in `without`
+    /// unbonding. It depends on nothing else, so operators with the same arguments get the same id.
+    ///
+    /// # Errors
+    /// See [`RelaunchError`].
+    pub fn successor(
+        &self,
+        without: &BTreeSet<Hotkey>,
+        genesis_time: u64,
+    ) -> Result<Manifest, RelaunchError> {
+        if self.follows() {
+            return Err(RelaunchError::Registry);
+        }
+        let mut state = self.clone();
+        for hotkey in without {
+            let staked = |uid: &Uid| self.participant(*uid).is_some_and(|one| !one.stake.is_zero());
+            let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;
+            state.unbond_all(uid);
+        }
+        if state.committee().is_empty() {
+            return Err(RelaunchError::NoCommittee);
+        }
+        let members = state.participants();
+        let members = members.map(|(uid, one)| CarriedMember::new(uid, one.permit, one.take));
+        let mut succession = Succession::default();
+        (succession.subnet, succession.epoch) = (self.subnet, self.epoch());
+        succession.without = without.iter().copied().collect();
+        succession.members = members.collect();
+        succession.amounts = state.carried_amounts();
+        succession.queue = state.queue();
+        state.restart_epochs();
+        succession.rows = state.carried_rows();
+        let balances = state.accounts.iter().map(|(coldkey, one)| (*coldkey, one.balance));
+        Ok(Manifest {
+            name: self.manifest.name.clone(),
+            salt: self.manifest.salt,
+            genesis_time,
+            epoch_ms: self.timing().epoch_ms,
+            phases: self.timing().phases,
+            task: TaskSpec { params: self.task_params.clone(), ..self.manifest.task.clone() },
+            hyperparameters: self.carried_rules(),
+            participants: state.carried_participants(),
+            accounts: balances.collect(),
+            owner: self.manifest.owner,
+            parent: Some(self.head),
+            registry: None,
+            extensions: succession.into(),
+        })
+    }
+
+    fn carried_rules(&self) -> Hyperparameters {
+        let rules = *self.hyperparameters();
+        // A revision can set more than a manifest's file can express. Either value means "never".
+        let activity_cutoff = rules.activity_cutoff.min(i64::MAX.unsigned_abs());
+        Hyperparameters { activity_cutoff, ..rules }
+    }
+
+    /// Unbonds all stake on a uid and refunds what was entering. The registration stays.
+    fn unbond_all(&mut self, uid: Uid) {
+        let Some(one) = self.participant(uid).copied() else { return };
+        let (own, epoch) = (self.own_stake(uid), self.epoch());
+        for coldkey in self.delegators(uid).into_keys() {
+            self.send_away(uid, coldkey, epoch);
+        }
+        self.return_entering(one.hotkey);
+        self.leaving.remove(&(uid, one.coldkey));
+        self.unbond(one.hotkey, one.coldkey, own, epoch);
+        if let Some(one) = self.participant_mut(uid) {
+            (one.stake, one.permit) = (Rao::ZERO, false);
+        }
+    }
+
+    /// The next elements of the parent's seed chains may be public. No chain leads to the zero tail, so
+    /// every validator's node registers a new one in the first epoch.
+    fn carried_participants(&self) -> Vec<GenesisParticipant> {
+        let carried = self.participants().map(|(_, one)| GenesisParticipant {
+            hotkey: one.hotkey,
+            coldkey: one.coldkey,
+            role: one.role,
+            stake: one.stake,
+            seed_tail: (one.role == Role::Validator).then_some(Digest::ZERO),
+        });
+        carried.collect()
+    }
+
+    fn carried_amounts(&self) -> Vec<CarriedAmount> {
+        let on_uid = |kind, (uid, coldkey): &(Uid, Coldkey), amount: &Rao| {
+            Some(CarriedAmount::new(kind, self.participant(*uid)?.hotkey, *coldkey, *amount))
+        };
+        let delegated = self.delegations.iter();
+        let delegated = delegated.filter_map(|(key, one)| on_uid(AmountKind::Delegated, key, one));
+        let leaving = self.leaving.iter();
+        let leaving = leaving.filter_map(|(key, one)| on_uid(AmountKind::Leaving, key, one));
+        let entering = self.entering.iter().map(|((hotkey, coldkey), amount)| {
+            CarriedAmount::new(AmountKind::Entering, *hotkey, *coldkey, *amount)
+        });
+        let unbonding = self.unbonding.iter().map(|((release, hotkey, coldkey), amount)| {
+            let wait = Epoch::new(release.get().saturating_sub(self.epoch().get()));
+            CarriedAmount::new(AmountKind::Unbonding(wait), *hotkey, *coldkey, *amount)
+        });
+        let mut all: Vec<_> = delegated.chain(entering).chain(leaving).chain(unbonding).collect();
+        all.sort_unstable();
+        all
+    }
+
+    /// Rewrites the epochs in the rows that are carried, and drops what rests on the parent's weights.
+    fn restart_epochs(&mut self) {
+        let restart = |one: &Reign| Reign { since: FIRST, until: one.until.map(|_| FIRST), ..*one };
+        self.lead = Lead {
+            leader: self.lead.leader.as_ref().map(restart),
+            former: self.lead.former.iter().map(restart).collect(),
+            ..Lead::default()
+        };
+        for one in self.submissions.values_mut() {
+            if one.status.is_pending() {
+                one.status = SubmissionStatus::Queued;
+                one.restart();
+            }
+            (one.submitted_at, one.starts) = (Epoch::GENESIS, None);
+            one.decided_at = one.decided_at.map(|_| FIRST);
+        }
+        self.records.values_mut().for_each(|record| record.epoch = Epoch::GENESIS);
+        self.links.retain(|_, link| link.key.is_some());
+        self.links.values_mut().for_each(|link| link.epoch = FIRST);
+        // A hotkey that was rotated out never signs for the successor, so it must not answer for its uid there.
+        self.former.retain(|_, one| one.successor.is_none());
+        self.former.values_mut().for_each(|one| one.epoch = Epoch::GENESIS);
+    }
+
+    fn carried_rows(&self) -> Vec<CarriedRow> {
+        let rows = self.rows().into_iter();
+        let rows = rows.filter(|((table, key), _)| CarriedRow::is_allowed(*table, key));
+        rows.map(|((table, key), value)| CarriedRow::new(table, key, value)).collect()
+    }
+}

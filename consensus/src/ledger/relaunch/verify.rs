@@ -1,0 +1,133 @@
+//! Checks a successor's manifest against a copy of the parent's state.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use ganglion_types::{CutId, Epoch, Manifest, Parameter, Parameters, SubnetId};
+
+use super::super::rows::Table;
+use super::super::state::State;
+use super::RelaunchError;
+
+/// Why a manifest is not the successor of a state.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum SuccessorError {
+    /// It has no `[relaunch]`.
+    #[error("the manifest is not a successor: it has no [relaunch] table")]
+    NotSuccessor,
+    /// It continues another subnet.
+    #[error("the manifest continues subnet {named}, not {ours}")]
+    OtherParent {
+        /// Its parent.
+        named: SubnetId,
+        /// The subnet of the state.
+        ours: SubnetId,
+    },
+    /// It continues another epoch.
+    #[error("the manifest continues epoch {named}, but the last certified epoch here is {ours}")]
+    OtherEpoch {
+        /// The epoch that it names.
+        named: Epoch,
+        /// The epoch of the state.
+        ours: Epoch,
+    },
+    /// It continues another cut of the same epoch.
+    #[error("the manifest continues cut {named}, but the certified cut here is {ours}")]
+    OtherCut {
+        /// The cut that it names.
+        named: CutId,
+        /// The last cut of the state.
+        ours: CutId,
+    },
+    /// The state has no successor without the hotkeys that it names.
+    #[error(transparent)]
+    Relaunch(#[from] RelaunchError),
+    /// Its contents differ. There is at least one difference, and each is a phrase.
+    #[error("the manifest differs from the parent's last certified state")]
+    Differs(Vec<String>),
+}
+
+impl State {
+    /// Checks that `manifest` is [the successor](Self::successor) of this state. Its author chooses only the
+    /// genesis time and the validators that are left out.
+    ///
+    /// # Errors
+    /// See [`SuccessorError`].
+    pub fn check_successor(&self, manifest: &Manifest) -> Result<(), SuccessorError> {
+        let succession = manifest.succession().ok_or(SuccessorError::NotSuccessor)?;
+        if succession.subnet != self.subnet {
+            return Err(SuccessorError::OtherParent {
+                named: succession.subnet,
+                ours: self.subnet,
+            });
+        }
+        if succession.epoch != self.epoch() {
+            return Err(SuccessorError::OtherEpoch { named: succession.epoch, ours: self.epoch() });
+        }
+        let named = manifest.parent.unwrap_or_default();
+        if named != self.head {
+            return Err(SuccessorError::OtherCut { named, ours: self.head });
+        }
+        let without = succession.without.iter().copied().collect();
+        let expected = self.successor(&without, manifest.genesis_time)?;
+        if expected == *manifest {
+            return Ok(());
+        }
+        let mut found = field_differences(manifest, &expected);
+        found.extend(ledger_differences(manifest, &expected));
+        if found.is_empty() {
+            found.push("the carried ledger is listed in another form".into());
+        }
+        Err(SuccessorError::Differs(found))
+    }
+}
+
+fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
+    let queue = |manifest: &Manifest| manifest.succession().map(|one| one.queue.clone());
+    let (ours, theirs) = (Parameters::of(expected), Parameters::of(given));
+    let parameters = Parameter::ALL.iter().filter_map(|one| {
+        let (ours, theirs) = (ours.get(one.number)?, theirs.get(one.number)?);
+        (ours != theirs).then(|| format!("{} is {theirs} instead of {ours}", one.name))
+    });
+    let fields = [
+        ("name", given.name == expected.name),
+        ("salt", given.salt == expected.salt),
+        ("owner", given.owner == expected.owner),
+        ("[task]", given.task == expected.task),
+        ("[registry]", given.registry == expected.registry),
+        ("the order of the queued submissions", queue(given) == queue(expected)),
+    ];
+    let fields = fields.into_iter().filter(|(_, is_equal)| !is_equal);
+    fields.map(|(field, _)| format!("{field} differs")).chain(parameters).collect()
+}
+
+/// The accounts whose totals differ, then the rows of the genesis states that do.
+fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
+    let genesis = |manifest: &Manifest| State::genesis(Arc::new(manifest.clone()));
+    let (theirs, ours) = match (genesis(given), genesis(expected)) {
+        (Ok(theirs), Ok(ours)) => (theirs, ours),
+        (Err(broken), _) | (_, Err(broken)) => {
+            return broken.into_iter().map(|one| format!("{} {}", one.field, one.rule)).collect();
+        }
+    };
+    let mut found = Vec::new();
+    let (their_totals, our_totals) = (theirs.totals(), ours.totals());
+    for coldkey in their_totals.keys().chain(our_totals.keys()).collect::<BTreeSet<_>>() {
+        let [theirs, ours] =
+            [&their_totals, &our_totals].map(|all| all.get(coldkey).copied().unwrap_or_default());
+        if theirs != ours {
+            found.push(format!("account {coldkey} owns {theirs} units instead of {ours}"));
+        }
+    }
+    for (number, key, value) in theirs.changed_rows(&ours) {
+        let Some(table) = Table::from_number(number) else { continue };
+        let change = if value.is_some() { "is added or changed" } else { "is missing" };
+        found.push(format!(
+            "the row of {} in table {} {change}",
+            table.show_key(&key),
+            table.name()
+        ));
+    }
+    found
+}

@@ -1,0 +1,187 @@
+//! Heartbeats, absence and admission of validators (`docs/spec/seats.md`).
+//!
+//! A validator is unseated by withholding its permit, so the committee keeps its definition.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
+
+use super::receipt::ExtensionRefusal;
+use super::stake::sum;
+use super::state::{Participant, State};
+
+/// Epochs after the one being closed for which a heartbeat may be valid. This bounds a replay.
+pub const HEARTBEAT_EPOCHS: u64 = 2;
+
+/// What `[committee]` and `[rewards]` store about a uid. The default has no row.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Seat {
+    /// The epoch of its last heartbeat or, for a member, of a later change of `absence_epochs`.
+    pub heard: Option<Epoch>,
+    /// Whether the committee approved it.
+    pub admitted: bool,
+    /// The coldkeys that approve it, until it is admitted.
+    pub approvals: BTreeSet<Coldkey>,
+    /// Whether its owner's pay is staked automatically.
+    pub restakes: bool,
+}
+
+impl State {
+    /// The row of a uid, if it has one.
+    #[must_use]
+    pub fn seat_of(&self, uid: Uid) -> Option<&Seat> {
+        self.seats.get(&uid)
+    }
+
+    /// Changes the row of a uid, and removes it if it then says nothing.
+    pub(super) fn change_seat(&mut self, uid: Uid, change: impl FnOnce(&mut Seat)) {
+        let mut seat = self.seats.remove(&uid).unwrap_or_default();
+        change(&mut seat);
+        if seat != Seat::default() {
+            self.seats.insert(uid, seat);
+        }
+    }
+
+    /// The epoch from which a validator's absence counts; `None` if it has never been present.
+    fn present_at(&self, uid: Uid) -> Option<Epoch> {
+        let one = self.participant(uid)?;
+        self.seats.get(&uid).and_then(|seat| seat.heard).or(one.permit.then_some(one.registered_at))
+    }
+
+    /// The first epoch that may contain the next heartbeat of a uid. `None` if it needs none: the
+    /// rule is off, or it is not a validator with stake.
+    #[must_use]
+    pub fn heartbeat_due(&self, uid: Uid) -> Option<Epoch> {
+        let rules = self.hyperparameters().extensions.committee;
+        if rules.absence_epochs == 0 || self.participant(uid)?.stake_weight() == 0 {
+            return None;
+        }
+        let next = |at: Epoch| Epoch::new(at.get().saturating_add(rules.heartbeat_interval()));
+        Some(self.present_at(uid).map_or(Epoch::GENESIS, next))
+    }
+
+    /// The epoch at whose end a uid loses its permit unless a heartbeat is included by then.
+    /// `None` if the rule is off.
+    #[must_use]
+    pub fn absent_from(&self, uid: Uid) -> Option<Epoch> {
+        let period = u64::from(self.hyperparameters().extensions.committee.absence_epochs);
+        let end = |at: Epoch| Epoch::new(at.get().saturating_add(period));
+        (period > 0).then(|| self.present_at(uid).map_or(Epoch::GENESIS, end))
+    }
+
+    fn is_overdue(&self, uid: Uid) -> bool {
+        self.absent_from(uid).is_some_and(|from| from <= self.next_epoch())
+    }
+
+    /// Whether a uid has no permit, and gets none until a cut contains its heartbeat.
+    #[must_use]
+    pub fn is_unseated(&self, uid: Uid) -> bool {
+        self.participant(uid).is_some_and(|one| !one.permit) && self.is_overdue(uid)
+    }
+
+    /// Takes the permits of members whose heartbeat is overdue, the longest absent first.
+    ///
+    /// Over 2/3 of the stake certifies each epoch, so less than a third can really be absent. No more
+    /// than that is unseated at once, which also keeps the committee from becoming empty.
+    pub(super) fn unseat_absent(&mut self) {
+        let members = self.participants().filter(|(_, one)| one.is_member());
+        let overdue = members.filter(|(uid, _)| self.is_overdue(*uid));
+        let overdue: BTreeSet<_> =
+            overdue.map(|(uid, one)| (self.present_at(uid), uid, one.stake)).collect();
+        let (total, mut unseated) = (self.committee_stake().get(), 0_u64);
+        for (_, uid, stake) in overdue {
+            let more = unseated.saturating_add(stake.get());
+            if let Some(one) = self.participant_mut(uid).filter(|_| more.saturating_mul(3) < total)
+            {
+                (one.permit, unseated) = (false, more);
+            }
+        }
+    }
+
+    /// Gives every permit holder a whole period, because its last heartbeat followed another one.
+    pub(super) fn restart_absence(&mut self) {
+        let is_on = self.hyperparameters().extensions.committee.absence_epochs > 0;
+        let holders = self.participants().filter(|(_, one)| one.permit).map(|(uid, _)| uid);
+        let epoch = self.next_epoch();
+        for uid in holders.collect::<Vec<_>>() {
+            self.change_seat(uid, |seat| seat.heard = is_on.then_some(epoch));
+        }
+    }
+
+    /// The unseated validators whose stake would earn a permit. Registrations do not prune them.
+    pub(super) fn reserved_uids(&self) -> BTreeSet<Uid> {
+        if self.hyperparameters().extensions.committee.absence_epochs == 0 {
+            return BTreeSet::new();
+        }
+        let staked = self.participants().filter(|(_, one)| one.stake_weight() > 0);
+        let ranked: BTreeSet<_> = staked.map(|(uid, one)| (Reverse(one.stake), uid)).collect();
+        let permits = self.hyperparameters().max_validators.into();
+        ranked.into_iter().take(permits).map(|(_, uid)| uid).collect()
+    }
+
+    /// Whether a uid is still held by a validator that had stake at genesis.
+    #[must_use]
+    pub fn is_founder(&self, uid: Uid) -> bool {
+        let founded = |one: &Participant| {
+            let entry = self.manifest.participants.get(uid.index());
+            one.registered_at == Epoch::GENESIS
+                && entry.is_some_and(|entry| entry.role == Role::Validator)
+        };
+        self.participant(uid).is_some_and(founded)
+    }
+
+    /// Whether a uid may receive stake. One that has stake needs no approval.
+    #[must_use]
+    pub fn is_admitted(&self, uid: Uid) -> bool {
+        !self.hyperparameters().extensions.committee.approval
+            || self.is_founder(uid)
+            || self.participant(uid).is_some_and(|one| !one.stake.is_zero())
+            || self.seats.get(&uid).is_some_and(|seat| seat.admitted)
+    }
+
+    /// The stake of the members whose coldkeys approve the admission of a uid.
+    #[must_use]
+    pub fn admission_support(&self, uid: Uid) -> Rao {
+        let Some(seat) = self.seats.get(&uid) else { return Rao::ZERO };
+        let members = self.participants().filter(|(_, one)| one.is_member());
+        let approving = members.filter(|(_, one)| seat.approvals.contains(&one.coldkey));
+        sum(approving.map(|(_, one)| one.stake))
+    }
+
+    /// Records an approval, and admits the uid if over 2/3 of the committee's stake now approves.
+    pub(super) fn approve_admission(
+        &mut self,
+        by: Coldkey,
+        uid: Uid,
+    ) -> Result<(), ExtensionRefusal> {
+        if self.is_admitted(uid) {
+            return Err(ExtensionRefusal::AlreadyAdmitted);
+        }
+        let voters = self.eligible_voters();
+        self.change_seat(uid, |seat| {
+            seat.approvals.insert(by);
+            seat.approvals.retain(|coldkey| voters.contains(coldkey));
+        });
+        let [support, total] = [self.admission_support(uid), self.committee_stake()].map(Rao::get);
+        if support.saturating_mul(3) > total.saturating_mul(2) {
+            self.change_seat(uid, |seat| (seat.admitted, seat.approvals) = (true, BTreeSet::new()));
+        }
+        Ok(())
+    }
+
+    /// Records a heartbeat. Returns `false` if the hotkey lost its uid earlier in this cut.
+    pub(super) fn hear(&mut self, hotkey: &Hotkey) -> bool {
+        let (uid, epoch) = (self.uid_of(hotkey), self.next_epoch());
+        uid.map(|uid| self.change_seat(uid, |seat| seat.heard = Some(epoch))).is_some()
+    }
+
+    /// Whether the pay of a uid's owner becomes entering stake.
+    #[must_use]
+    pub fn restakes(&self, uid: Uid) -> bool {
+        self.hyperparameters().extensions.rewards.restaking
+            && self.seats.get(&uid).is_some_and(|seat| seat.restakes)
+            && self.participant(uid).is_some_and(|one| one.stake_weight() > 0)
+    }
+}

@@ -1,0 +1,253 @@
+//! What a successor's manifest carries over from its parent (`docs/spec/relaunch.md`).
+
+use std::sync::Arc;
+
+use super::{GenesisParticipant, Manifest};
+use crate::codec::{self, DecodeError};
+use crate::ids::{Coldkey, Epoch, Hotkey, SubnetId, Uid};
+use crate::{Rao, limits, proto};
+
+/// The optional parts of a manifest that are not parameters. The default adds no bytes to the id.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ManifestExtensions {
+    /// Present if the subnet continues the ledger of another one.
+    pub succession: Option<Arc<Succession>>,
+}
+
+/// The parent of a subnet, and the part of its ledger that the other manifest fields cannot express.
+/// [`Manifest::parent`] is the parent's last cut.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Succession {
+    /// The parent.
+    pub subnet: SubnetId,
+    /// The epoch of its last cut.
+    pub epoch: Epoch,
+    /// The validators whose stake began to unbond with the relaunch, strictly ascending.
+    pub without: Vec<Hotkey>,
+    /// One for each of [`Manifest::participants`], strictly ascending by uid.
+    pub members: Vec<CarriedMember>,
+    /// Strictly ascending by kind, hotkey and coldkey.
+    pub amounts: Vec<CarriedAmount>,
+    /// State rows without funds, such as the leader's and the records, strictly ascending by table and key.
+    pub rows: Vec<CarriedRow>,
+    /// The uids whose submissions wait for a trial, in order.
+    pub queue: Vec<Uid>,
+}
+
+/// What a participant keeps besides its keys, role and stake.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CarriedMember {
+    /// Its uid in the parent.
+    pub uid: Uid,
+    /// Whether it has a validator permit.
+    pub permit: bool,
+    /// The owner's share of what delegated stake earns, /65535.
+    pub take: u16,
+}
+
+/// The form that a [`CarriedAmount`] is in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum AmountKind {
+    /// Delegated, and part of the hotkey's stake.
+    Delegated,
+    /// Queued to become stake.
+    Entering,
+    /// Queued to leave, and still part of the hotkey's stake.
+    Leaving,
+    /// Returns to the balance at the end of this epoch of the successor.
+    Unbonding(Epoch),
+}
+
+/// An amount that a coldkey has on a hotkey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct CarriedAmount {
+    /// Its form.
+    pub kind: AmountKind,
+    /// The hotkey that it is or was staked on.
+    pub hotkey: Hotkey,
+    /// Its owner.
+    pub coldkey: Coldkey,
+    /// Above 0.
+    pub amount: Rao,
+}
+
+/// A row of the genesis state (`docs/spec/ledger.md`, "State rows").
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct CarriedRow {
+    /// The number of its table.
+    pub table: u8,
+    /// Its key.
+    pub key: Vec<u8>,
+    /// Its canonical value.
+    pub value: Vec<u8>,
+}
+
+impl CarriedMember {
+    /// Takes the fields in their order.
+    #[must_use]
+    pub const fn new(uid: Uid, permit: bool, take: u16) -> Self {
+        Self { uid, permit, take }
+    }
+}
+
+impl CarriedAmount {
+    /// Takes the fields in their order.
+    #[must_use]
+    pub const fn new(kind: AmountKind, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) -> Self {
+        Self { kind, hotkey, coldkey, amount }
+    }
+}
+
+impl CarriedRow {
+    /// Takes the fields in their order.
+    #[must_use]
+    pub const fn new(table: u8, key: Vec<u8>, value: Vec<u8>) -> Self {
+        Self { table, key, value }
+    }
+
+    /// Whether a manifest may carry a row with this table and key: an optional row of the chain table, or a former hotkey.
+    #[must_use]
+    pub const fn is_allowed(table: u8, key: &[u8]) -> bool {
+        matches!((table, key), (1, [3..=u8::MAX, ..]) | (11, _))
+    }
+}
+
+impl AmountKind {
+    /// The name in the manifest's file and in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Delegated => "delegated",
+            Self::Entering => "entering",
+            Self::Leaving => "leaving",
+            Self::Unbonding(_) => "unbonding",
+        }
+    }
+}
+
+impl Succession {
+    /// The amounts that are neither balance nor stake: those that enter or unbond.
+    pub fn in_transit(&self) -> impl Iterator<Item = Rao> {
+        let counts = |kind| matches!(kind, AmountKind::Entering | AmountKind::Unbonding(_));
+        self.amounts.iter().filter(move |one| counts(one.kind)).map(|one| one.amount)
+    }
+
+    fn to_proto(&self) -> proto::Succession {
+        let members = self.members.iter().map(|one| proto::CarriedMember {
+            uid: one.uid.get().into(),
+            permit: one.permit,
+            take: one.take.into(),
+        });
+        let amounts = self.amounts.iter().map(|one| {
+            let (kind, release) = match one.kind {
+                AmountKind::Delegated => (1, 0),
+                AmountKind::Entering => (2, 0),
+                AmountKind::Leaving => (3, 0),
+                AmountKind::Unbonding(release) => (4, release.get()),
+            };
+            proto::CarriedAmount {
+                kind,
+                release,
+                hotkey: one.hotkey.as_bytes().to_vec(),
+                coldkey: one.coldkey.as_bytes().to_vec(),
+                amount: one.amount.get(),
+            }
+        });
+        let rows = self.rows.iter().map(|one| proto::CarriedRow {
+            table: one.table.into(),
+            key: one.key.clone(),
+            value: one.value.clone(),
+        });
+        proto::Succession {
+            subnet: self.subnet.as_bytes().to_vec(),
+            epoch: self.epoch.get(),
+            without: self.without.iter().map(|key| key.as_bytes().to_vec()).collect(),
+            members: members.collect(),
+            amounts: amounts.collect(),
+            rows: rows.collect(),
+            queue: self.queue.iter().map(|uid| uid.get().into()).collect(),
+        }
+    }
+
+    fn from_proto(proto: proto::Succession) -> Result<Self, DecodeError> {
+        let uid = |number| codec::u16_field("uid", number).map(Uid::new);
+        let members = proto.members.into_iter().map(|one| {
+            Ok(CarriedMember::new(uid(one.uid)?, one.permit, codec::u16_field("take", one.take)?))
+        });
+        let amounts = proto.amounts.into_iter().map(|one| {
+            let kind = match one.kind {
+                1 => AmountKind::Delegated,
+                2 => AmountKind::Entering,
+                3 => AmountKind::Leaving,
+                4 => AmountKind::Unbonding(Epoch::new(one.release)),
+                _ => return Err(DecodeError::field("kind", "must be 1 to 4")),
+            };
+            let hotkey = codec::hash32("hotkey", &one.hotkey, Hotkey::new)?;
+            let coldkey = codec::hash32("coldkey", &one.coldkey, Coldkey::new)?;
+            Ok(CarriedAmount::new(kind, hotkey, coldkey, Rao::new(one.amount)))
+        });
+        let rows = proto.rows.into_iter().map(|one| match u8::try_from(one.table) {
+            Ok(table) => Ok(CarriedRow::new(table, one.key, one.value)),
+            Err(_) => Err(DecodeError::field("table", "must be below 256")),
+        });
+        Ok(Self {
+            subnet: codec::hash32("subnet", &proto.subnet, SubnetId::new)?,
+            epoch: Epoch::new(proto.epoch),
+            without: codec::rising_ids("without", &proto.without, limits::UIDS, Hotkey::new)?,
+            members: members.collect::<Result<_, DecodeError>>()?,
+            amounts: amounts.collect::<Result<_, _>>()?,
+            rows: rows.collect::<Result<_, _>>()?,
+            queue: proto.queue.into_iter().map(uid).collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl From<Succession> for ManifestExtensions {
+    fn from(succession: Succession) -> Self {
+        Self { succession: Some(Arc::new(succession)) }
+    }
+}
+
+impl ManifestExtensions {
+    pub(super) fn to_proto(&self) -> Option<proto::ManifestExtensions> {
+        let succession = self.succession.as_ref()?;
+        Some(proto::ManifestExtensions { succession: Some(succession.to_proto()) })
+    }
+
+    pub(super) fn from_proto(proto: proto::ManifestExtensions) -> Result<Self, DecodeError> {
+        let succession = proto.succession.map(Succession::from_proto).transpose()?;
+        Ok(Self { succession: succession.map(Arc::new) })
+    }
+}
+
+impl Manifest {
+    /// What the subnet carries over from its parent; `None` unless it is a successor.
+    #[must_use]
+    pub fn succession(&self) -> Option<&Succession> {
+        self.extensions.succession.as_deref()
+    }
+
+    /// The genesis participants with their uids, which are their positions except in a successor.
+    pub fn participants_by_uid(&self) -> impl Iterator<Item = (Uid, &GenesisParticipant)> {
+        let members = self.succession().map_or(&[][..], |succession| &succession.members);
+        (0..=u16::MAX).zip(&self.participants).map(move |(place, one)| {
+            (members.get(usize::from(place)).map_or(Uid::new(place), |member| member.uid), one)
+        })
+    }
+
+    /// The stakes, balances and amounts in transit at genesis, in rao.
+    #[must_use]
+    pub fn genesis_supply(&self) -> u128 {
+        let stakes = self.participants.iter().map(|one| one.stake);
+        let balances = self.accounts.iter().map(|account| account.1);
+        let in_transit = self.succession().into_iter().flat_map(Succession::in_transit);
+        let all = stakes.chain(balances).chain(in_transit);
+        all.fold(0, |sum: u128, amount| sum.saturating_add(amount.get().into()))
+    }
+}
