@@ -49,8 +49,6 @@ const LOOKUP: Duration = Duration::from_secs(300);
 const ENOUGH: usize = 4;
 /// Head start of the peer with the lower id, so that two do not dial each other at once.
 const YIELD: Duration = Duration::from_millis(400);
-/// A peer of another subnet is left alone for so long.
-const FOREIGN: Duration = Duration::from_secs(600);
 /// Characters kept of what a peer says it runs.
 const AGENT: usize = 64;
 
@@ -450,10 +448,9 @@ impl Service {
     pub(crate) fn on_identified(&mut self, peer: PeerId, info: identify::Info, now: Instant) {
         if info.protocol_version != crate::topics::identity_protocol(&self.subnet) {
             metrics::connection("foreign_subnet");
-            self.peers.wait_until(&peer, now + FOREIGN);
-            let _ = self.swarm.disconnect_peer_id(peer);
-            return;
+            return self.on_foreign(peer, &info.protocol_version, now);
         }
+        self.outcomes.on_admitted(&peer);
         self.swarm.behaviour_mut().admit(peer);
         let held = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
         let Some(connected) = held else { return };

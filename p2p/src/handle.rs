@@ -13,6 +13,7 @@ use ganglion_types::{Hotkey, Item, limits, proto};
 use crate::bucket::Bucket;
 use crate::calls::{Channels, Opened};
 use crate::counts::Counted;
+use crate::dial_outcomes::Mismatch;
 use crate::nat::Reach;
 use crate::request;
 use crate::topics::Topic;
@@ -316,6 +317,8 @@ pub(crate) struct Snapshot {
     pub(crate) peers: Arc<Vec<PeerInfo>>,
     pub(crate) listen: Arc<Vec<String>>,
     pub(crate) reach: Reach,
+    pub(crate) mismatches: Vec<Mismatch>,
+    pub(crate) unreachable: Vec<Hotkey>,
 }
 
 #[derive(Debug)]
@@ -343,6 +346,7 @@ pub struct Handle {
 pub(crate) struct Shared {
     pub(crate) hotkey: Hotkey,
     pub(crate) peer_id: String,
+    pub(crate) external: Vec<String>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) answers: mpsc::Sender<Answer>,
     pub(crate) snapshot: watch::Receiver<Snapshot>,
@@ -534,6 +538,12 @@ impl Handle {
     #[must_use]
     pub fn listen_addresses(&self) -> Vec<String> {
         self.shared.snapshot.borrow().listen.as_ref().clone()
+    }
+
+    /// The addresses of [`crate::Config::external`].
+    #[must_use]
+    pub fn external_addresses(&self) -> Vec<String> {
+        self.shared.external.clone()
     }
 
     /// Whether others can connect to this node, as far as it knows.

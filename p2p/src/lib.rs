@@ -61,6 +61,7 @@ mod circuit;
 mod config;
 mod connections;
 mod counts;
+mod dial_outcomes;
 mod discovery;
 mod forwarding;
 mod frame;
@@ -89,6 +90,7 @@ mod wire;
 
 pub use calls::{Call, CallError, IncomingCall};
 pub use config::{Config, Nat, Relay, StartError};
+pub use dial_outcomes::{Mismatch, MismatchKind};
 pub use handle::{
     Direction, Event, Fault, Handle, MessageToken, PeerInfo, PublishError, RequestError, RequestId,
     ResponseToken, StopReason, Verdict,

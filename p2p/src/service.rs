@@ -20,6 +20,7 @@ use crate::behaviour::{self, Behaviour, BehaviourEvent};
 use crate::config::{self, Checked, Config, StartError};
 use crate::connections::dial_label;
 use crate::counts::{Counted, Counting, Counts};
+use crate::dial_outcomes::DialOutcomes;
 use crate::discovery::{Discovery, unix_seconds};
 use crate::gossip::{PENDING_MAX, Pending, Unsent};
 use crate::handle::{
@@ -111,6 +112,7 @@ pub(crate) struct Service {
     /// Whether this node announces that it is connected to all of them.
     pub(crate) is_direct: bool,
     pub(crate) discovery: Discovery,
+    pub(crate) outcomes: DialOutcomes,
     pub(crate) pending: Pending,
     pub(crate) unsent: Unsent,
     pub(crate) inbound: Inbound,
@@ -161,6 +163,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
         shared: Arc::new(Shared {
             hotkey: service.hotkey,
             peer_id: service.peer_id.to_base58(),
+            external: service.external.iter().map(ToString::to_string).collect(),
             commands,
             answers,
             snapshot: snapshots,
@@ -222,6 +225,7 @@ impl Service {
             preferred: HashSet::new(),
             is_direct: false,
             discovery: Discovery::new(now),
+            outcomes: DialOutcomes::default(),
             pending: Pending::new(now),
             unsent: Unsent::default(),
             inbound: Inbound::default(),
@@ -329,6 +333,7 @@ impl Service {
         self.expire_inbound(now);
         self.expire_answers(now);
         self.expire_uploads(now);
+        self.expire_outcomes(now);
         self.end_forgotten(now);
         self.publish_unsent();
         self.discover(now);
@@ -451,6 +456,7 @@ impl Service {
                 tracing::debug!(?peer_id, %error, "dial failed");
                 if let Some(peer) = peer_id {
                     self.peers.on_dial_failed(&peer, connection_id, now);
+                    self.on_dial_error(peer, &error, now);
                 }
             }
             SwarmEvent::IncomingConnectionError { error, send_back_addr, .. } => {
@@ -562,7 +568,9 @@ impl Service {
         let listen = self.listening.iter().chain(self.nat.circuits());
         let listen = Arc::new(listen.map(ToString::to_string).collect());
         let reach = self.nat.reach();
-        self.snapshot.send_replace(Snapshot { peers: Arc::new(peers), listen, reach });
+        let (mismatches, unreachable) = (self.outcomes.mismatches(), self.outcomes.unreachable());
+        let peers = Arc::new(peers);
+        self.snapshot.send_replace(Snapshot { peers, listen, reach, mismatches, unreachable });
     }
 }
 

@@ -168,6 +168,7 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Explanation>(bytes).map(|told| told.to_text());
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::rounds::RoundsWithScores>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::Records>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionReports>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionTerms>(bytes);
@@ -176,15 +177,21 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<ganglion::api::LeaderAnswer>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::condition::StatusReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::invitation::InvitationReport>(bytes);
     let _ = serde_json::from_slice::<about::SubnetReport>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::competition::MetagraphReport>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::links::Links>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::seats::Seats>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::shares::Shares>(bytes);
     let _ = serde_json::from_slice::<own_weights::OwnWeights>(bytes);
     let _ = serde_json::from_slice::<history::ParticipantHistory>(bytes);
     let _ = serde_json::from_slice::<history::RecentHistory>(bytes);
     let _ = serde_json::from_slice::<history::Payouts>(bytes);
     let _ = serde_json::from_slice::<history::Signers>(bytes);
+    let _ = serde_json::from_slice::<history::EpochCut>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::account_history::AccountHistory>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::account_history::Earnings>(bytes);
 }
 
 /// A history that is not as its hotkey signed it is refused, and one that is gives what was written.

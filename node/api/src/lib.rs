@@ -4,13 +4,16 @@
 //! uses it to query a node.
 
 pub mod about;
+pub mod account_history;
 mod accounts;
 mod amount;
 mod anchors;
 mod client;
 pub mod competition;
+pub mod condition;
 mod explanation;
 pub mod history;
+pub mod invitation;
 #[cfg(feature = "consensus")]
 mod leaderboard;
 mod ledger;
@@ -20,12 +23,14 @@ mod marking;
 mod marking_reason;
 mod miners;
 pub mod own_weights;
+pub mod package;
 mod payout_text;
 mod registry;
 mod revisions;
 pub mod rounds;
 #[cfg(feature = "consensus")]
 mod row_report;
+pub mod seats;
 pub mod shares;
 mod stages;
 pub mod submissions;
@@ -39,5 +44,5 @@ pub use ledger::Ledger;
 pub use marking::show_fraction;
 pub use miners::{AskMiners, LeaderAnswer};
 pub use registry::Seen;
-pub use task_params::params_json;
+pub use task_params::{params_json, worker_params};
 pub use token::{ApiToken, TokenError};

@@ -83,7 +83,8 @@ pub struct Status {
     /// Snapshot sync progress, while joining from a snapshot.
     #[serde(default)]
     pub joining: Option<JoinStatus>,
-    /// Stake of the validators whose lists arrived in the last epoch.
+    /// Stake whose lists or votes this node received for its last certified epoch; 0 until it certifies
+    /// one after a start. For the stake that is online now, use `presence`.
     pub stake_seen_rao: Amount,
     /// Total stake of the committee.
     pub stake_total_rao: Amount,
@@ -280,7 +281,7 @@ pub struct EpochSummary {
     pub round: u32,
     /// Number of signers of the certificate stored on this node.
     pub signers: usize,
-    /// Current stake of those signers. `/v1/epochs/{epoch}/signers` has their stake in the epoch.
+    /// Stake of those signers in the epoch.
     pub signed_rao: Amount,
     /// Lists cited.
     pub lists: usize,

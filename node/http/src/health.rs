@@ -7,12 +7,14 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
+use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
+use ganglion_services::condition::{Condition, missing_text};
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
-use ganglion_types::{Coldkey, Rao};
+use ganglion_types::Coldkey;
 
 use super::access::Access;
 use super::{App, Shared, WorkerHealth};
@@ -21,6 +23,9 @@ use super::{App, Shared, WorkerHealth};
 const STILL: Duration = Duration::from_secs(15);
 /// Above what it may take to open its store again, which alone gets five minutes.
 const STUCK: Duration = Duration::from_secs(600);
+
+const NO_PEERS: &str = "no peer is connected. Check that the configured bootnodes are running and \
+                        reachable, and that `listen` is not on loopback if they are on other machines";
 
 /// Liveness probe: fails only if the node needs a restart. For readiness, see `/readyz`.
 #[utoipa::path(
@@ -75,7 +80,10 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
             *reason = withheld();
         }
     }
+    let notices =
+        if access.is_public() { view.notices().list_public() } else { view.notices().list() };
     let mut ready = judge(&now, view.still(), connected, &worker);
+    add_condition(&mut ready, &now, &view.condition(), &notices);
     if let Some((epoch, problems)) = view.rounds().last_problems().filter(|_| !access.is_public()) {
         let warning = |problem: RoundProblem| format!("round {epoch}: {}", problem.message);
         ready.warnings.extend(problems.into_iter().map(warning));
@@ -124,11 +132,7 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     // A subnet of one needs nobody.
     let alone = now.state.participants().count() == 1 && now.uid().is_some();
     if connected == 0 && !alone {
-        reasons.push(
-            "no peer is connected. Check that the configured bootnodes are running and \
-             reachable, and that `listen` is not on loopback if they are on other machines"
-                .into(),
-        );
+        reasons.push(NO_PEERS.into());
     }
     if now.uid().is_some() && !now.signing && now.halted.is_none() && now.storage.is_none() {
         reasons.push(not_signing(now));
@@ -147,7 +151,41 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
         )),
         _ => {}
     }
-    Ready { ready: reasons.is_empty(), reasons, warnings: warnings(now) }
+    let warnings = ledger_warnings(now).into_iter().chain(missed_warning(now)).collect();
+    Ready { ready: reasons.is_empty(), reasons, warnings }
+}
+
+/// Names the real cause of having no peers, and warns of missing stake.
+///
+/// A halt leaves a node ready: a load balancer must not drop the nodes that can report it.
+fn add_condition(ready: &mut Ready, now: &Snapshot, condition: &Condition, notices: &[Notice]) {
+    let problem = |code: &str| {
+        notices.iter().find(|one| one.code == code && one.level == NoticeLevel::Problem)
+    };
+    if let Some(cause) = problem("other_subnet").or_else(|| problem("wrong_peer_id")) {
+        ready.reasons.retain(|reason| reason != NO_PEERS);
+        ready.reasons.insert(0, cause.text.clone());
+        ready.ready = false;
+    }
+    let low = condition.presence.as_ref().filter(|presence| presence.percent() < 80);
+    if let Some(halt) = problem("halted") {
+        ready.warnings.insert(0, halt.text.clone());
+    } else if let Some(presence) = low {
+        let risk = if presence.can_certify() {
+            "certification needs more than two thirds".into()
+        } else {
+            format!("epoch {} cannot be certified without more", now.state.next_epoch())
+        };
+        let (percent, missing) = (presence.percent(), missing_text(presence));
+        ready.warnings.push(format!(
+            "only {percent} % of the stake is online: {risk}. Missing are {missing}"
+        ));
+    }
+}
+
+fn missed_warning(now: &Snapshot) -> Option<String> {
+    let (many, last) = (now.missed.len(), now.missed.last()?);
+    Some(format!("{many} epochs were missed since the node started, the last was {last}"))
 }
 
 fn needs_worker(now: &Snapshot) -> bool {
@@ -195,8 +233,12 @@ fn not_signing(now: &Snapshot) -> String {
     format!("signs nothing: {reason}. {hint}")
 }
 
-fn warnings(now: &Snapshot) -> Vec<String> {
+fn ledger_warnings(now: &Snapshot) -> Vec<String> {
     let state = &now.state;
+    // These would describe a past state of the ledger.
+    if now.phase == "joining" || now.behind.is_some() || now.stranded.is_some() {
+        return Vec::new();
+    }
     let mut warnings: Vec<String> = lacks_weights(now).into_iter().collect();
     let members = state.participants().filter(|(_, one)| one.is_member());
     let members: Vec<_> = members.map(|(uid, one)| (uid, one.coldkey, one.stake.get())).collect();
@@ -224,19 +266,6 @@ fn warnings(now: &Snapshot) -> Vec<String> {
             ));
         }
     }
-    let (seen, all) = now.stake_seen;
-    if all > 0 && u128::from(seen) * 5 < u128::from(all) * 4 {
-        let (seen, all) = (Rao::new(seen), Rao::new(all));
-        warnings.push(format!(
-            "only {seen} of {all} units of stake sent lists in the last epoch: certification \
-             needs more than two thirds"
-        ));
-    }
-    if let Some(last) = now.missed.last() {
-        let many = now.missed.len();
-        warnings
-            .push(format!("{many} epochs were missed since the node started, the last was {last}"));
-    }
     warnings.extend(marking_warning(now));
     warnings
 }
@@ -254,6 +283,21 @@ mod tests {
     use ganglion_services::view::View;
 
     use super::*;
+
+    #[test]
+    fn a_wrong_manifest_replaces_the_advice_on_networks_and_a_halt_is_a_warning() {
+        let view = View::new(hotkey(9), genesis(true));
+        let ready = |connected| {
+            let mut ready = judge(&view.now(), Duration::ZERO, connected, &WorkerHealth::None);
+            add_condition(&mut ready, &view.now(), &view.condition(), &view.notices().list());
+            ready
+        };
+        assert_eq!(ready(0).reasons, [NO_PEERS]);
+        view.notices().set("halted", NoticeLevel::Problem, "Halted.".into());
+        assert!(ready(1).ready && ready(1).warnings[0] == "Halted.");
+        view.notices().set("other_subnet", NoticeLevel::Problem, "Another subnet.".into());
+        assert_eq!(ready(0).reasons, ["Another subnet."]);
+    }
 
     #[test]
     fn a_driver_that_stands_still_is_told_soon_and_given_up_late() {

@@ -18,6 +18,7 @@ mod error;
 mod guard;
 mod health;
 mod listen;
+mod package_store;
 mod payments;
 mod rendering;
 mod server;
@@ -48,6 +49,7 @@ use ganglion_storage::Reader;
 pub use health::stranded_text;
 pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
+pub use package_store::PackageStore;
 pub use server::{Server, router, serve, serve_with};
 pub use submission_store::{SubmissionStore, UploadError};
 
@@ -127,6 +129,7 @@ pub(crate) struct App {
     submissions: submissions::Submissions,
     /// Present in a competition.
     submission_store: Option<Arc<dyn SubmissionStore>>,
+    package_store: Option<Arc<dyn PackageStore>>,
     replayed: v1::outcomes::Replayed,
     /// Executing epochs again takes a core and the memory of a state: one at a time.
     auditing: Arc<tokio::sync::Semaphore>,
@@ -138,11 +141,12 @@ pub(crate) struct App {
 }
 
 impl App {
-    fn new(context: Context, submission_store: Option<Arc<dyn SubmissionStore>>) -> Arc<Self> {
+    fn new(context: Context, submission_store: Option<Arc<dyn SubmissionStore>>, package_store: Option<Arc<dyn PackageStore>>) -> Arc<Self> {
         Arc::new(Self {
             context,
             submissions: submissions::Submissions::default(),
             submission_store,
+            package_store,
             replayed: v1::outcomes::Replayed::default(),
             auditing: Arc::new(tokio::sync::Semaphore::new(1)),
             weighing: tokio::sync::Mutex::default(),
@@ -154,6 +158,14 @@ impl App {
 
     fn now(&self) -> Snapshot {
         self.context.view.now()
+    }
+
+    /// 404 for something that the ledger lacks. A node that is behind may only not have it yet.
+    fn absent(&self, what: &str) -> ApiError {
+        let view = &self.context.view;
+        let caveat = if view.condition().current { "" } else { ", but this node is not current" };
+        let epoch = view.state().epoch();
+        ApiError::not_found(format!("{what} as of epoch {epoch}{caveat}"))
     }
 
     /// The store, as long as it is open.
@@ -226,9 +238,9 @@ fn routes(app: &Arc<App>, extra: Router) -> Router {
 async fn metrics(State(app): Shared) -> impl IntoResponse {
     let kind = "text/plain; version=0.0.4; charset=utf-8";
     let scrape = || {
-        let (now, ready) = (app.now(), health::is_ready(&app));
+        let (view, ready) = (&app.context.view, health::is_ready(&app));
         let network = app.context.network.metrics();
-        ganglion_services::metrics::scrape(&app.context.metrics, (&now, ready), &network)
+        ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
     };
     ([(header::CONTENT_TYPE, kind)], app.scraping.get(scrape).await)
 }

@@ -195,6 +195,7 @@ fn turn(
             Ok(mail) => {
                 let input = runner.host_mut().translate(mail);
                 if let Some(input) = input {
+                    runner.host_mut().monitor_input(clock.now(), &input);
                     runner.handle(clock.now(), input)?;
                 }
             }
@@ -204,5 +205,9 @@ fn turn(
         let now = clock.now();
         let deadline = runner.participant().deadline();
         runner.host_mut().look_around(now, deadline);
+        if runner.host().wants_progress(now) {
+            let progress = runner.participant().closing_progress();
+            runner.host_mut().monitor_progress(now, deadline, &progress);
+        }
     }
 }

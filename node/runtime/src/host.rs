@@ -1,5 +1,6 @@
 //! Carries out the participant's effects in a real node, using the store, network, worker and view.
 
+mod monitoring;
 mod partners;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -12,6 +13,7 @@ use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_http::stranded_text;
 use ganglion_p2p as p2p;
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
+use ganglion_services::condition::Monitor;
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView, View};
@@ -19,7 +21,7 @@ use ganglion_storage::{Store, StoreError};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Certified, Channel, Commit, GossipToken, Input, Job, MinerScore, Now,
-    Phase, Rejection, Report, SyncProgress, Ticket, Verdict,
+    Phase, Rejection, Report, Spoken, SyncProgress, Ticket, Verdict,
 };
 use ganglion_types::{Epoch, Fork, Hotkey, Item, ItemId, proto};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -72,6 +74,11 @@ pub struct NodeHost {
     followed: Option<Instant>,
     /// What the items of the epoch that was stored last came to.
     tally: Tally,
+    monitor: Monitor,
+    /// When the monitor is next asked, on the monotonic clock.
+    next_assessment: u64,
+    /// Whether a list arrived that the monitor has not seen.
+    has_new_list: bool,
 }
 
 /// What a host is made from.
@@ -118,7 +125,11 @@ impl NodeHost {
         keeper.keep_committee(&state);
         prefer_committee(&network, &state);
         let oldest = snapshots::serve::oldest(keeper.reader());
+        metrics.state(&state);
         Self {
+            monitor: Monitor::new(view.clone()),
+            next_assessment: 0,
+            has_new_list: false,
             keeper,
             records,
             network,
@@ -436,6 +447,8 @@ impl Host for NodeHost {
             let tally = std::mem::take(&mut self.tally);
             let me = self.view.read(|view| view.hotkey);
             self.metrics.certified(certified, &tally, &me, now.wall);
+            self.monitor.certified(now, certified);
+            self.next_assessment = 0;
         }
         self.show(report);
     }
@@ -448,7 +461,10 @@ impl NodeHost {
                 let kind = kind.map(ganglion_types::Kind::name);
                 self.metrics.item(kind, rejected.map(Rejection::name));
             }
-            Report::Heard { step, rejected } => self.metrics.message_received(step, rejected),
+            Report::Heard { step, rejected } => {
+                self.has_new_list |= matches!(step, Spoken::List) && rejected.is_none();
+                self.metrics.message_received(step, rejected);
+            }
             Report::Said(step) => self.metrics.message_signed(step),
             Report::TimedOut(timer) => self.metrics.timed_out(timer),
             Report::Disagreed(by) => self.metrics.disagreed(by),
@@ -538,6 +554,13 @@ impl NodeHost {
             certified;
         let epoch = cut.epoch;
         let round = certificate.round.get();
+        // Of a fetched epoch, only the certificate shows who took part.
+        let committee = self.view.state().committee();
+        let has_signed = |hotkey: &Hotkey| {
+            certificate.signatures.binary_search_by_key(hotkey, |one| one.0).is_ok()
+        };
+        let signers = committee.iter().filter(|member| has_signed(&member.hotkey));
+        let signed = signers.fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
         tracing::info!(target: LOG, %epoch, cut = %id, round, items = cut.items.len(), "certified");
         if self.snapshot_every > 0 && epoch.get().is_multiple_of(self.snapshot_every) {
             let (files, state) = (self.keeper.reader().snapshots().clone(), Arc::clone(&state));
@@ -552,7 +575,8 @@ impl NodeHost {
             }
             view.state = state;
             view.result = Some(result);
-            view.stake_seen = stake_seen;
+            view.stake_seen = (stake_seen.0.max(signed), stake_seen.1);
+            view.stranded = view.stranded.filter(|stranded| stranded.next > epoch);
             view.behind = view.behind.filter(|best| *best > epoch);
             if let Some(latency) = latency_ms {
                 view.latencies.insert(epoch, latency);

@@ -9,10 +9,12 @@ pub mod anchors;
 pub mod audit;
 pub mod clock;
 pub mod codes;
+pub mod condition;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 pub mod metrics;
 pub mod network;
+pub mod notices;
 pub mod proof;
 pub mod quorum;
 pub mod registry_watcher;

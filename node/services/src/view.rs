@@ -11,6 +11,8 @@ use ganglion_subnet::{Stranded, SyncProgress};
 use ganglion_types::{CutId, Epoch, Fork, Hotkey, ItemId, Uid};
 use ganglion_worker::WorkerHandle;
 
+use crate::condition::Condition;
+use crate::notices::Notices;
 use crate::rounds::RoundLog;
 
 /// Shared between the driver, which writes it, and everybody else.
@@ -22,6 +24,8 @@ pub struct View {
     /// When the driver last went round, in milliseconds since then; 0 before it began.
     turned: Arc<AtomicU64>,
     rounds: RoundLog,
+    notices: Notices,
+    condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
 
@@ -85,6 +89,8 @@ pub struct ScoreView {
     pub average: u64,
 }
 
+/// A condition that the driver has not renewed for this long is unknown.
+const CONDITION_LASTS: Duration = Duration::from_secs(15);
 /// Epochs whose state is remembered.
 pub const RECENT: usize = 4;
 /// Epochs whose latency is remembered.
@@ -125,6 +131,8 @@ impl View {
             made: Instant::now(),
             turned: Arc::default(),
             rounds: RoundLog::default(),
+            notices: Notices::default(),
+            condition: Arc::default(),
             worker: Arc::default(),
         }
     }
@@ -132,6 +140,26 @@ impl View {
     /// The report of the recent rounds.
     pub const fn rounds(&self) -> &RoundLog {
         &self.rounds
+    }
+
+    /// The conditions that the operator should know about.
+    pub const fn notices(&self) -> &Notices {
+        &self.notices
+    }
+
+    /// Whether the node's figures are current, and who is online. Unknown while the participant does not run.
+    #[must_use]
+    pub fn condition(&self) -> Condition {
+        let is_paused = |now: &Snapshot| now.storage.is_some() || now.halted.is_some();
+        if self.still() >= CONDITION_LASTS || self.read(is_paused) {
+            return Condition::default();
+        }
+        self.condition.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Publishes the condition. For the driver.
+    pub fn set_condition(&self, condition: Condition) {
+        *self.condition.write().unwrap_or_else(PoisonError::into_inner) = condition;
     }
 
     /// The node's worker, if it runs one.

@@ -17,6 +17,8 @@ const LOW_MEMORY: u64 = 512 << 20;
 const OWN_FILES: u64 = 256;
 /// How far behind its own certified epochs a clock may be, in milliseconds: members' clocks differ.
 const CLOCK_SLACK_MS: u64 = 5_000;
+/// The shortest epoch that a revision can set.
+const SHORTEST_EPOCH_MS: u64 = 2_000;
 
 /// The least of what the machine and the container leave.
 pub(super) fn memory(report: &mut Report) {
@@ -76,18 +78,29 @@ fn open_files_most(limits: &str) -> Option<u64> {
 
 /// The clock against what was certified: no epoch is certified before its window ends.
 pub(super) fn clock(patient: &Patient, report: &mut Report) {
-    let now = crate::units::now_ms();
-    let genesis = patient.manifest.genesis_time;
+    let (manifest, now) = (&patient.manifest, crate::units::now_ms());
     let epochs = patient.certified.unwrap_or_default();
-    let least = genesis.saturating_add(epochs.saturating_mul(patient.manifest.epoch_ms));
-    if epochs > 0 && now.saturating_add(CLOCK_SLACK_MS) < least {
-        report.error(Code::CLOCK, format!(
-                "epoch {epochs} is certified but has not ended by the system clock: the clock is at least \
-                 {} behind",
-                show_ms(least - now)
-            ));
-    } else if synchronised() == Some(false) {
+    if synchronised() == Some(false) {
         report.warning(Code::CLOCK_FREE, "the system does not synchronise its clock");
+    }
+    compare_clock(now, manifest.genesis_time, (epochs, manifest.epoch_ms), report);
+}
+
+fn compare_clock(now: u64, genesis: u64, (epochs, epoch_ms): (u64, u64), report: &mut Report) {
+    let behind = |length: u64| {
+        let least = genesis.saturating_add(epochs.saturating_mul(length));
+        Some(least.saturating_sub(now)).filter(|behind| epochs > 0 && *behind > CLOCK_SLACK_MS)
+    };
+    let early = format!("epoch {epochs} is certified but has not ended by the system clock");
+    if let Some(behind) = behind(SHORTEST_EPOCH_MS) {
+        report.error(
+            Code::CLOCK,
+            format!("{early}: the clock is at least {} behind", show_ms(behind)),
+        );
+    } else if let Some(behind) = behind(epoch_ms).map(show_ms) {
+        let cause =
+            format!("either a revision has shortened the epochs, or the clock is {behind} behind");
+        report.note("clock", format!("{early}: {cause}"));
     } else if now < genesis {
         let left = show_ms(genesis - now);
         report.note("clock", format!("genesis is {left} from now, if this clock is right"));
@@ -117,6 +130,20 @@ pub(super) const WAIT_MAX: Duration = Duration::from_secs(5);
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::doctor::Level;
+
+    #[test]
+    fn epochs_that_a_revision_may_have_shortened_do_not_prove_a_wrong_clock() {
+        let level = |now| {
+            let mut report = Report::default();
+            compare_clock(now, 0, (100, 12_000), &mut report);
+            report.findings[0].level
+        };
+        assert_eq!(
+            [100_000, 600_000, 1_200_000].map(level),
+            [Level::Error, Level::Note, Level::Good]
+        );
+    }
 
     #[test]
     fn memory_is_the_least_of_machine_and_container() {

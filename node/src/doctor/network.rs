@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_p2p as p2p;
+use ganglion_services::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
 use super::machine::WAIT_MAX;
@@ -185,6 +186,8 @@ enum Reached {
     No(String),
     /// Somebody is there.
     Stranger,
+    /// A node answers, but not the expected one.
+    Other(p2p::Mismatch),
 }
 
 /// Whether somebody is there to begin with, by connecting as a node would, with a key that nobody knows.
@@ -219,6 +222,13 @@ pub(super) async fn bootnodes(patient: &Patient, report: &mut Report) {
                 Code::BOOTNODE_UNREACHABLE,
                 format!("cannot reach bootnode {address}: {reason}"),
             )),
+            Reached::Other(mismatch) => {
+                let code = match mismatch.kind {
+                    p2p::MismatchKind::Subnet(_) | p2p::MismatchKind::Version(_) => Code::BOOTNODE_OTHER_SUBNET,
+                    _ => Code::BOOTNODE_STRANGER,
+                };
+                failed.push((code, describe_mismatch(&mismatch, &patient.manifest.subnet_id())));
+            }
             Reached::Stranger => failed.push((
                 Code::BOOTNODE_STRANGER,
                 format!(
@@ -253,20 +263,24 @@ async fn reach(patient: &Patient, address: &Address, endpoint: &Endpoint) -> Rea
         discover: false,
         ..p2p::Config::new(SigningKey::from_bytes(&secret), patient.manifest.subnet_id())
     };
-    let Ok((network, mut events)) = p2p::start(settings).await else {
+    let Ok((network, _events)) = p2p::start(settings).await else {
         return Reached::No("cannot start the local network stack".into());
     };
     let met = async {
-        while let Some(event) = events.recv().await {
-            if let p2p::Event::Connected { .. } = event {
-                return true;
+        // A connection proves the peer id only. A peer has an agent once it has reported this subnet.
+        while network.peers_changed().await {
+            if let Some(mismatch) = network.mismatches().pop() {
+                return Reached::Other(mismatch);
+            }
+            if network.peers().iter().any(|peer| peer.agent.is_some()) {
+                return Reached::Yes;
             }
         }
-        false
+        Reached::Stranger
     };
-    let met = tokio::time::timeout(WAIT_MAX, met).await.unwrap_or(false);
+    let met = tokio::time::timeout(WAIT_MAX, met).await.unwrap_or(Reached::Stranger);
     network.shutdown();
-    if met { Reached::Yes } else { Reached::Stranger }
+    met
 }
 
 /// A connection that is closed at once.

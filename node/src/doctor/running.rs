@@ -1,7 +1,9 @@
 //! Checks of a running node, based on the status and readiness that its API reports.
 
+use ganglion_api::condition::{Notice, NoticeLevel, StatusReport};
+
 use super::{Patient, Report};
-use crate::api::types::{Ready, Status};
+use crate::api::types::Ready;
 use crate::api::{ApiError, Client, reachable};
 use crate::diagnostics::Code;
 use crate::http;
@@ -39,17 +41,18 @@ pub(super) fn node(patient: &Patient, report: &mut Report) -> bool {
     false
 }
 
-fn ask(client: &Client) -> Result<(Status, Ready), ApiError> {
+fn ask(client: &Client) -> Result<(StatusReport, Ready), ApiError> {
     Ok((client.get("/v1/status")?, client.readiness()?))
 }
 
 fn judge(
     patient: &Patient,
-    status: &Status,
+    now: &StatusReport,
     ready: &Ready,
     held: Option<Option<u32>>,
     report: &mut Report,
 ) -> bool {
+    let status = &now.status;
     let own = patient.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
     let subnet = status.subnet == patient.manifest.subnet_id().to_hex();
     if !(own && subnet && held.is_some()) {
@@ -62,10 +65,13 @@ fn judge(
         );
         return false;
     }
-    report.good(
-        "running",
-        format!("{} certified, closing {}; {}", status.epoch, status.closing, status.phase),
-    );
+    let (epoch, phase) = (status.epoch, &status.phase);
+    if now.current {
+        report.good("running", format!("{epoch} certified, closing {}; {phase}", status.closing));
+    } else {
+        report
+            .note("running", format!("{epoch} certified, but the subnet may be further; {phase}"));
+    }
     if status.version != VERSION {
         report.warning(
             Code::VERSION,
@@ -78,11 +84,29 @@ fn judge(
     if status.is_hidden() {
         report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
     }
-    for reason in &ready.reasons {
+    now.notices.iter().for_each(|one| notice(one, report));
+    let is_new = |text: &&String| now.notices.iter().all(|notice| notice.text != **text);
+    for reason in ready.reasons.iter().filter(is_new) {
         report.error(Code::NOT_READY, reason.as_str());
     }
-    for warning in &ready.warnings {
+    for warning in ready.warnings.iter().filter(is_new) {
         report.warning(Code::NOT_WELL, warning.as_str());
     }
     true
+}
+
+fn notice(notice: &Notice, report: &mut Report) {
+    let code = match notice.code.as_str() {
+        "halted" => Code::SUBNET_HALTED,
+        "other_subnet" => Code::BOOTNODE_OTHER_SUBNET,
+        "wrong_peer_id" => Code::BOOTNODE_STRANGER,
+        _ => Code::NOTICE,
+    };
+    // The last sentence of a notice is its remedy.
+    let (sentence, hint) = notice.text.rsplit_once(". ").unwrap_or((&notice.text, code.hint()));
+    match notice.level {
+        NoticeLevel::Info => report.note("notice", notice.text.as_str()),
+        NoticeLevel::Warning => report.warning_with_hint(code, sentence, hint),
+        NoticeLevel::Problem => report.error_with_hint(code, sentence, hint),
+    }
 }

@@ -280,12 +280,10 @@ fn readiness_tells_each_reason_with_its_cure() {
     world.view.update(|view| {
         view.signing = true;
         view.signing_reason = "signing";
-        view.stake_seen = (70, 100);
     });
     let healthy = ready(200);
-    assert_eq!(healthy.warnings.len(), 2, "{healthy:?}");
+    assert_eq!(healthy.warnings.len(), 1, "{healthy:?}");
     assert!(healthy.warnings[0].contains("uid 0 alone holds 50 %"), "{healthy:?}");
-    assert!(healthy.warnings[1].contains("units of stake sent lists"), "{healthy:?}");
 
     world.view.update(|view| {
         view.behind = Some(Epoch::new(9));

@@ -122,6 +122,20 @@ async fn a_node_of_another_subnet_is_sent_away() {
     })
     .await;
     foreign.connected_until(0).await;
+    let [mismatch] = &foreign.handle.mismatches()[..] else { panic!("one mismatch") };
+    assert_eq!(mismatch.kind, ganglion_p2p::MismatchKind::Subnet(SUBNET));
+    assert!(node.address().starts_with(mismatch.bootnode.as_ref().unwrap()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_bootnode_address_with_a_wrong_peer_id_reports_the_right_one() {
+    let boot = Node::start(config(1, &[])).await;
+    let (right, expected) = (boot.handle.local_peer_id(), crate::support::hotkey(7));
+    let address = boot.address().replace(&right, &ganglion_p2p::peer_id(&expected).unwrap());
+    let node = Node::start(config(2, &[address])).await;
+    node.handle.prefer(vec![expected]);
+    node.peers_until("a failed dial", |_| node.handle.unreachable() == [expected]).await;
+    assert_eq!(node.handle.mismatches()[0].kind, ganglion_p2p::MismatchKind::PeerId(right));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

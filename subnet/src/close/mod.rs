@@ -12,6 +12,7 @@ pub mod evidence;
 mod kept;
 mod message_buffer;
 mod messages;
+pub mod progress;
 mod rounds;
 pub mod voting;
 

@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use axum::{Extension, Json};
+use ganglion_api::condition::StatusReport;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
@@ -12,16 +13,27 @@ use ganglion_worker::WorkerHandle;
 use crate::access::Access;
 use crate::{App, Shared, WorkerHealth, until_ms};
 
-/// This node and its subnet: epoch, phase, stake, peers, worker.
+/// This node and its subnet: epoch, phase, stake online, peers, worker and notices.
 #[utoipa::path(
     get, path = "/status", operation_id = "status", tag = "node",
-    responses((status = 200, description = "The current status.", body = Status))
+    responses((status = 200, description = "The current status.", body = StatusReport))
 )]
-pub(crate) async fn get(State(app): Shared, Extension(access): Extension<Access>) -> Json<Status> {
+pub(crate) async fn get(
+    State(app): Shared,
+    Extension(access): Extension<Access>,
+) -> Json<StatusReport> {
     Json(status(&app, access))
 }
 
-pub(super) fn status(app: &App, access: Access) -> Status {
+pub(super) fn status(app: &App, access: Access) -> StatusReport {
+    let (condition, notices) = (app.context.view.condition(), app.context.view.notices());
+    let mut report = StatusReport::new(node(app, access));
+    (report.current, report.presence) = (condition.current, condition.presence);
+    report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
+    report
+}
+
+fn node(app: &App, access: Access) -> Status {
     let now = app.now();
     let network = &app.context.network;
     let manifest = now.state.manifest();

@@ -77,6 +77,7 @@ impl Joining<'_> {
         let serving = listeners.serve(context, (http::Router::new(), None, None), async {
             let _ = stopped.await;
         })?;
+        let mismatches = watch_mismatches(view.clone(), self.network);
         let joiner = join::Joiner {
             network: self.network,
             files: self.store.reader().snapshots().clone(),
@@ -87,6 +88,7 @@ impl Joining<'_> {
         let joined = tokio::select! {
             joined = joiner.join(events, records) => joined?.ok_or_else(network_ended).map(Some),
             () = shutdown => Ok(None),
+            () = mismatches => Err(network_ended()),
         };
         drop(stop);
         // It holds the reader, and so the directory: it has to be gone before this process may end or go on.
@@ -94,6 +96,14 @@ impl Joining<'_> {
         let Some(((loaded, parts), connected)) = joined? else { return Ok(None) };
         restart::begin_with(self.store, &loaded, &parts)?;
         Ok(Some((loaded.state, connected)))
+    }
+}
+
+/// Reports peers of other subnets, as the driver does later. Returns when the network ends.
+async fn watch_mismatches(view: View, network: &p2p::Handle) {
+    while network.peers_changed().await {
+        let in_contact = network.peers().iter().any(|peer| peer.subscribed);
+        ganglion_services::condition::report_mismatches(&view, &network.mismatches(), in_contact);
     }
 }
 

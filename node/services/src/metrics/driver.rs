@@ -25,7 +25,6 @@ const EPOCHS: &str = "ganglion_epochs_certified_total";
 const MISSED: &str = "ganglion_epochs_missed_total";
 const ROUND: &str = "ganglion_agreement_round";
 const ROUNDS: &str = "ganglion_agreement_rounds_total";
-const STAKE_ONLINE: &str = "ganglion_stake_online_ratio";
 const CUT_ITEMS: &str = "ganglion_cut_items";
 const CUT_LISTS: &str = "ganglion_cut_lists";
 const EXECUTE: &str = "ganglion_execute_seconds";
@@ -49,7 +48,7 @@ const RECEIVED: &str = "ganglion_agreement_received_total";
 const SIGNED: &str = "ganglion_agreement_signed_total";
 const TIMEOUTS: &str = "ganglion_agreement_timeouts_total";
 const UIDS_LEFT_OUT: &str = "ganglion_uids_left_out";
-const SYNC_LEFT: &str = "ganglion_sync_epochs_left";
+pub(super) const SYNC_LEFT: &str = "ganglion_sync_epochs_left";
 const SYNC_RATE: &str = "ganglion_sync_epochs_per_second";
 const SYNC_ETA: &str = "ganglion_sync_eta_seconds";
 const SYNC_VERIFIED: &str = "ganglion_sync_epochs_total";
@@ -158,9 +157,8 @@ impl DriverMetrics {
     /// An epoch was decided, or fetched: it has no latency then. `me` is this node's hotkey, `wall` its clock in
     /// milliseconds.
     pub fn certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
-        let Certified { cut, result, state, latency_ms, stake_seen, .. } = certified;
+        let Certified { cut, result, state, latency_ms, .. } = certified;
         counter!(EPOCHS).increment(1);
-        gauge!(CERTIFIED).set(float64(cut.epoch.get()));
         gauge!(CLOSING).set(float64(state.next_epoch().get()));
         gauge!(CUT_ITEMS).set(float(cut.items.len()));
         gauge!(CUT_LISTS).set(float(cut.lists.len()));
@@ -180,26 +178,28 @@ impl DriverMetrics {
         for (result, count) in &tally.reveals {
             counter!(REVEALED, "result" => *result).increment(*count);
         }
-        let (seen, all) = *stake_seen;
-        if all > 0 {
-            gauge!(STAKE_ONLINE).set(float64(seen) / float64(all));
-        }
         self.paid(result, state, me);
     }
 
-    /// What the state and the last result say of who takes part.
-    fn paid(&self, result: &EpochResult, state: &State, me: &Hotkey) {
+    /// Shows a certified state. A node calls this at its start, since the next epoch may never come.
+    pub fn state(&self, state: &State) {
+        gauge!(CERTIFIED).set(float64(state.epoch().get()));
         counter!(EMISSION).absolute(state.chain().emitted.get());
         counter!(SLASHED).absolute(state.chain().slashed.get());
         for role in [Role::Validator, Role::Miner] {
             let many = state.participants().filter(|(_, one)| one.role == role).count();
             gauge!(PARTICIPANTS, "role" => role.name()).set(float(many));
         }
+        self.seats(state);
+    }
+
+    /// What the state and the last result say of who takes part.
+    fn paid(&self, result: &EpochResult, state: &State, me: &Hotkey) {
         let own = result.rows.iter().find(|row| row.hotkey == *me);
         counter!(OWN_PAID).increment(own.map_or(0, |row| row.paid.get()));
         super::payout::count(result, state);
         self.rows(&result.rows);
-        self.seats(state);
+        self.state(state);
         let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);
         marking.record(&result.rows, me, self.uids_max);
     }

@@ -4,6 +4,7 @@
 //! Every name begins with `ganglion_`, units are base units, and counters end in `_total`. Keys and
 //! peer ids are never labels: label values come from fixed sets, or are uids up to a limit.
 
+mod condition;
 mod disk;
 mod driver;
 mod http;
@@ -27,7 +28,7 @@ pub use tally::Tally;
 
 use self::table::Kind;
 use self::text::Text;
-use crate::view::Snapshot;
+use crate::view::{Snapshot, View};
 
 const BUILD_INFO: &str = "ganglion_build_info";
 const MESSAGES_LOST: &str = "ganglion_driver_mail_lost_total";
@@ -109,6 +110,13 @@ pub fn scrape(
     let mut text = Text::new(text_of(handle, of_libp2p));
     let result = now.result.as_deref().filter(|result| result.header.epoch == now.state.epoch());
     payout::write(&mut text, &now.state, result, &now.hotkey);
+    text.into_string()
+}
+
+/// Like [`scrape`], and adds the node's present condition: notices and the stake online.
+pub fn scrape_view(handle: &PrometheusHandle, view: &View, ready: bool, of_libp2p: &str) -> String {
+    let mut text = Text::new(scrape(handle, (&view.now(), ready), of_libp2p));
+    condition::write(&mut text, view);
     text.into_string()
 }
 

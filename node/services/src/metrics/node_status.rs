@@ -4,6 +4,7 @@ use ganglion_consensus::ledger::Participant;
 use ganglion_types::Role;
 use metrics::gauge;
 
+use super::driver::SYNC_LEFT;
 use super::{float, float64};
 use crate::quorum::{stake_to_certify, stake_to_halt};
 use crate::view::Snapshot;
@@ -34,6 +35,12 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     let seated = committee.iter().any(|one| one.hotkey == now.hotkey);
     gauge!(READY).set(flag(ready));
     gauge!(SIGNING).set(flag(seated && now.signing));
+    gauge!(FORKS).set(float(now.forks.len()));
+    gauge!(SYNC_LEFT).set(float64(epochs_left(now)));
+    // Until it has joined, a node has only the genesis state.
+    if now.phase == "joining" {
+        return;
+    }
     for role in ROLES {
         gauge!(ROLE, "role" => role).set(flag(role == now.role()));
     }
@@ -47,7 +54,12 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     gauge!(STAKE).set(float64(total));
     gauge!(TO_HALT).set(float64(stake_to_halt(total)));
     gauge!(TO_CERTIFY).set(float64(stake_to_certify(total)));
-    gauge!(FORKS).set(float(now.forks.len()));
+}
+
+/// Epochs that peers are known to be ahead, also if none of them can give the next one.
+fn epochs_left(now: &Snapshot) -> u64 {
+    let pruned = now.stranded.map(|stranded| stranded.oldest);
+    now.behind.max(pruned).map_or(0, |best| best.get().saturating_sub(now.state.epoch().get()))
 }
 
 /// Epochs since a validator's last row of weights; 0 for a miner, who sets none.
@@ -57,6 +69,9 @@ pub(super) fn weight_age(one: &Participant, epoch: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_subnet::Stranded;
+    use ganglion_types::Epoch;
+
     use super::*;
     use crate::fixture::genesis;
     use crate::fixture::hotkey;
@@ -69,6 +84,20 @@ mod tests {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || record(&view.now(), ready));
         recorder.handle().render()
+    }
+
+    #[test]
+    fn a_stranded_node_has_epochs_left_and_a_joining_one_no_stake() {
+        let view = View::new(hotkey(1), genesis(true));
+        let stranded = Stranded { next: Epoch::new(1), oldest: Epoch::new(40) };
+        view.update(|view| (view.stranded, view.phase) = (Some(stranded), "joining"));
+        let recorder = builder().unwrap().build_recorder();
+        metrics::with_local_recorder(&recorder, || record(&view.now(), false));
+        let text = recorder.handle().render();
+        assert!(
+            text.contains("ganglion_sync_epochs_left 40\n") && !text.contains("stake"),
+            "{text}"
+        );
     }
 
     #[test]

@@ -30,7 +30,11 @@ pub(crate) fn run(global: &Global, args: &PeersArgs) -> Result<(), Failure> {
         output::note("  help: Check `bootnodes` in the node's configuration.");
         return Ok(());
     }
-    output::print(&text(&peers, args.long))
+    output::print(&text(&peers, args.long))?;
+    if !peers.iter().any(|peer| peer.connected) {
+        output::note("  help: Run `ganglion status`, which reports a wrong manifest or peer id.");
+    }
+    Ok(())
 }
 
 fn text(peers: &[Peer], long: bool) -> String {

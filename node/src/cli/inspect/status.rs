@@ -3,16 +3,18 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_api::condition::{NoticeLevel, StatusReport};
 use ganglion_base::text;
+use ganglion_services::condition::missing_text;
 use serde_json::json;
 
-use crate::api::rounds::{RoundReport, Rounds};
+use crate::api::rounds::RoundsWithScores;
 use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::{ApiArgs, about, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::units::show_ms;
+use crate::units::{now_ms, show_ms, show_time};
 
 /// Show the status of a node and its subnet.
 #[derive(Debug, Args)]
@@ -49,11 +51,11 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let status: Status = client.typed(value)?;
+    let status: StatusReport = client.typed(value)?;
     let ready: Ready = client.readiness()?;
     // An older node has no round report.
-    let rounds: Rounds = client.get("/v1/rounds?limit=2").unwrap_or_default();
-    output::print(&text(&status, &ready, rounds.rounds.iter().find(|round| round.finished)))
+    let rounds: RoundsWithScores = client.get("/v1/rounds?limit=2").unwrap_or_default();
+    output::print(&text(&status, &ready, &rounds))
 }
 
 /// For probes, which read the exit code, and for people, who read why.
@@ -102,32 +104,90 @@ fn worker(status: &Status) -> String {
     }
 }
 
-fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
+fn epoch(report: &StatusReport) -> String {
+    let status = &report.status;
+    if status.phase == "joining" {
+        return "none yet: this node is joining".into();
+    }
+    let next = match report.current {
+        true => format!("closing {}", status.closing),
+        false => "NOT CURRENT: the subnet may be further, and all figures are of this epoch".into(),
+    };
+    format!("{} certified, cut {}; {next}", status.epoch, short_hash(&status.cut))
+}
+
+fn phase(status: &Status, now: u64) -> String {
+    let timing = match (status.phase.as_str(), status.deadline_in_ms) {
+        ("waiting", _) if now < status.genesis_time => format!(
+            "; genesis is at {}, in {} by this machine's clock",
+            show_time(status.genesis_time),
+            show_ms((status.genesis_time - now).next_multiple_of(1_000))
+        ),
+        ("joining" | "catching_up", _) => String::new(),
+        (_, 0) => "; the window has closed".into(),
+        (_, ms) => format!(
+            "; the window closes in {:.1} s",
+            std::time::Duration::from_millis(ms).as_secs_f64()
+        ),
+    };
+    let voting = status.round.map_or_else(String::new, |round| format!(", round {round}"));
+    format!("{}{voting}{timing}; epochs of {}", status.phase, show_ms(status.epoch_ms))
+}
+
+fn stake(report: &StatusReport) -> String {
+    let status = &report.status;
+    if status.phase == "joining" {
+        return "unknown until this node has joined".into();
+    }
+    let online = match &report.presence {
+        Some(presence) => {
+            format!("{} online ({} %)", about(presence.online_rao), presence.percent())
+        }
+        None => "online unknown".into(),
+    };
+    format!(
+        "{} units in the committee, {online}; {} needed to certify, {} offline halts it",
+        about(status.stake_total_rao),
+        about(status.stake_to_certify_rao),
+        about(status.stake_to_halt_rao),
+    )
+}
+
+/// Notices, then the reasons and warnings of readiness that do not repeat one.
+fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)> {
+    let notices = report.notices.iter().map(|notice| {
+        let label = match notice.level {
+            NoticeLevel::Problem => "PROBLEM",
+            NoticeLevel::Warning => "warning",
+            NoticeLevel::Info => "notice",
+        };
+        (label, notice.text.clone())
+    });
+    let reasons = ready.reasons.iter().map(|reason| ("NOT READY", reason.clone()));
+    let warnings = ready.warnings.iter().map(|warning| ("warning", warning.clone()));
+    let is_new = |(_, text): &(&str, String)| report.notices.iter().all(|one| one.text != *text);
+    notices.chain(reasons.chain(warnings).filter(is_new)).collect()
+}
+
+fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> String {
+    let status = &report.status;
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:10} {}", text::line(&value));
     };
     let uid = status.uid.map_or_else(String::new, |uid| format!(" uid {uid}"));
+    let role = match status.phase.as_str() {
+        "joining" => "role unknown".into(),
+        _ => format!("{}{uid}", status.role),
+    };
     line(
         "subnet",
         format!("{} ({}), task {}", status.name, short_hash(&status.subnet), status.task),
     );
-    line("node", format!("{}{uid}, {}", status.role, status.hotkey));
+    line("node", format!("{role}, {}", status.hotkey));
     line("version", status.version.clone());
-    let cut = short_hash(&status.cut);
-    line("epoch", format!("{} certified, cut {cut}; closing {}", status.epoch, status.closing));
-    let left = match status.deadline_in_ms {
-        0 => "the window has closed".into(),
-        ms => format!(
-            "the window closes in {:.1} s",
-            std::time::Duration::from_millis(ms).as_secs_f64()
-        ),
-    };
-    let voting = status.round.map_or_else(String::new, |round| format!(", round {round}"));
-    line(
-        "phase",
-        format!("{}{voting}; {left}; epochs of {}", status.phase, show_ms(status.epoch_ms)),
-    );
+    line("epoch", epoch(report));
+    line("phase", phase(status, now_ms()));
     if let Some(join) = &status.joining {
         line("joining", joining(join));
     }
@@ -137,20 +197,17 @@ fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     let signing = if status.signing { "yes" } else { "no" };
     line("signing", format!("{signing}: {}", status.signing_reason));
     line("worker", worker(status));
-    if let Some(round) = round {
+    if let Some(round) = rounds.rounds.iter().map(|one| &one.report).find(|round| round.finished) {
         line("round", format!("{}: {}", round.epoch, round.summary));
     }
+    if let Some(latest) = &rounds.latest_scores {
+        line("score", super::rounds::score_line(latest));
+    }
     line("peers", format!("{} connected", status.peers));
-    line(
-        "stake",
-        format!(
-            "{} units in the committee, {} sent lists last epoch; {} needed to certify, {} offline halts it",
-            about(status.stake_total_rao),
-            about(status.stake_seen_rao),
-            about(status.stake_to_certify_rao),
-            about(status.stake_to_halt_rao),
-        ),
-    );
+    line("stake", stake(report));
+    if let Some(presence) = report.presence.as_ref().filter(|one| !one.missing.is_empty()) {
+        line("missing", missing_text(presence));
+    }
     line("missed", format!("{} epochs since it started", status.missed));
     for fork in &status.forks {
         let cuts = fork.cuts.join(" and ");
@@ -163,11 +220,8 @@ fn text(status: &Status, ready: &Ready, round: Option<&RoundReport>) -> String {
     if status.is_hidden() {
         line("hidden", "the node is behind NAT and has no relay yet".into());
     }
-    for reason in &ready.reasons {
-        line("NOT READY", reason.clone());
-    }
-    for warning in &ready.warnings {
-        line("warning", warning.clone());
+    for (label, finding) in findings(report, ready) {
+        line(label, finding);
     }
     text
 }

@@ -141,6 +141,13 @@ area! { DOCTOR "Doctor findings"
     BOOTNODE_UNREACHABLE "bootnode-unreachable" "A bootnode does not respond."
         "Check that it is running and accepts remote connections, its host name and port, and any firewalls in \
          between.";
+    BOOTNODE_OTHER_SUBNET "bootnode-other-subnet" "A bootnode or peer runs another subnet or protocol version."
+        "Compare the ids that `ganglion subnet show` prints on both machines. If this node's manifest is the wrong one, \
+         set up a new node with `ganglion join`; otherwise correct its bootnodes.";
+    SUBNET_HALTED "subnet-halted" "The subnet certifies no epochs."
+        "Ask the operators of the missing validators to start their nodes; `ganglion status` names them.";
+    NOTICE "notice" "The node reports a condition that needs its operator."
+        "Follow the notice's text; `ganglion status` lists all notices.";
     BOOTNODE_STRANGER "bootnode-stranger" "A different peer responds at a bootnode's address."
         "Ask its operator for the full address, including /p2p/ and the peer id: the node there has a different \
          key or subnet.";

@@ -35,6 +35,17 @@ pub(super) const NODE: Section = Section {
             Unit::Flag,
             "1 while the node is ready; otherwise /readyz gives the reason",
         ),
+        gauge(
+            "ganglion_current",
+            Unit::Flag,
+            "0 while the node is syncing, joining or cut off: gauges of the ledger may then be out of date",
+        ),
+        gauge(
+            "ganglion_notice",
+            Unit::Flag,
+            "1 while a notice applies; `ganglion status` shows its text",
+        )
+        .by(&[words("code", crate::notices::CODES)]),
         gauge("ganglion_role", Unit::Flag, "1 for the role of this node, 0 for the others")
             .by(&[words("role", &["validator", "miner", "observer"])]),
         counter(

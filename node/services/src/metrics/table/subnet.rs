@@ -57,8 +57,12 @@ pub(super) const EPOCHS: Section = Section {
     metrics: &[
         gauge("ganglion_epoch_closing", Unit::Of("epoch"), "The epoch being closed")
             .since(Since::Event),
-        gauge("ganglion_epoch_certified", Unit::Of("epoch"), "The last certified epoch")
-            .since(Since::Epoch),
+        gauge(
+            "ganglion_epoch_certified",
+            Unit::Of("epoch"),
+            "The last certified epoch that this node has",
+        )
+        .since(Since::Event),
         gauge(
             "ganglion_epoch_certified_timestamp_seconds",
             Unit::Time,
@@ -96,7 +100,7 @@ pub(super) const EPOCHS: Section = Section {
         gauge(
             "ganglion_sync_epochs_left",
             Unit::Of("epochs"),
-            "Epochs still to be fetched, according to peers; 0 when no peer is ahead",
+            "Epochs still to be fetched, according to peers, including pruned ones; 0 when no peer is ahead",
         ),
         gauge(
             "ganglion_sync_epochs_per_second",
@@ -151,9 +155,17 @@ pub(super) const AGREEMENT: Section = Section {
         gauge(
             "ganglion_stake_online_ratio",
             Unit::Ratio,
-            "Share of the committee's stake whose lists arrived in the last epoch; at 2/3 or less no epoch can be certified",
+            "Share of the committee's stake that this node hears from now; at 2/3 or less no epoch can be certified",
         )
-        .since(Since::Epoch),
+        .since(Since::Where("while known"))
+        .note("Absent after a start, while syncing and while cut off. See [OPERATING.md](OPERATING.md#stake-online)."),
+        gauge(
+            "ganglion_validator_missing_ratio",
+            Unit::Ratio,
+            "A validator's share of the committee's stake while this node does not hear from it; 0 otherwise",
+        )
+        .by(&[at_most("uid", 256, "uids of committee members")])
+        .since(Since::Where("while known")),
         gauge("ganglion_stake_total_rao", Unit::Rao, "Total stake of the committee"),
         gauge(
             "ganglion_stake_to_certify_rao",

@@ -1,0 +1,164 @@
+//! Decides which committee members are online, from the messages that they sign.
+//!
+//! Signed messages reach every node through gossip, so no connection to a member is needed. A member is
+//! missing in three cases:
+//!
+//! * It signed nothing in the last epoch that closed in this node's sight.
+//! * The open epoch is stuck, and it has not signed the step that the others wait for.
+//! * It disconnected, cannot be dialed, and has signed nothing since.
+//!
+//! Times are milliseconds of the monotonic clock.
+
+use std::collections::BTreeMap;
+
+use ganglion_api::condition::{MissingValidator, Presence};
+use ganglion_consensus::ledger::State;
+use ganglion_types::Hotkey;
+
+use crate::quorum::stake_to_certify;
+
+/// A member that signed this recently is not missing for one list that came too late.
+const RECENT_MS: u64 = 30_000;
+/// A disconnected member has this long to restart.
+const RESTART_MS: u64 = 15_000;
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Member {
+    uid: u16,
+    stake: u64,
+    /// Its furthest step in the open epoch, as in `ClosingProgress::steps`.
+    step: Option<u64>,
+    signed_at: Option<u64>,
+    /// Whether its signature was due, and has not come since.
+    absent: bool,
+    disconnected_at: Option<u64>,
+}
+
+/// The evidence about each committee member.
+#[derive(Debug, Default)]
+pub(super) struct Attendance {
+    members: BTreeMap<Hotkey, Member>,
+    /// Whether signatures have been due since this node began to listen.
+    known: bool,
+    /// Whether the last epoch closed in this node's sight, so that its deadline is that of the others.
+    aligned: bool,
+    /// The furthest step that a quorum has signed, and since when.
+    reached: Option<(u64, u64)>,
+}
+
+impl Attendance {
+    /// Opens the epoch after `state`, with its committee.
+    pub(super) fn open(&mut self, state: &State) {
+        let before = std::mem::take(&mut self.members);
+        for (uid, one) in state.participants().filter(|(_, one)| one.is_member()) {
+            let member = before.get(&one.hotkey).copied().unwrap_or_default();
+            let member = Member { uid: uid.get(), stake: one.stake.get(), step: None, ..member };
+            self.members.insert(one.hotkey, member);
+        }
+        self.reached = None;
+    }
+
+    /// Discards all evidence, because this node cannot hear the subnet.
+    pub(super) fn forget(&mut self) {
+        for member in self.members.values_mut() {
+            *member = Member { uid: member.uid, stake: member.stake, ..Member::default() };
+        }
+        (self.known, self.aligned, self.reached) = (false, false, None);
+    }
+
+    pub(super) fn total(&self) -> u64 {
+        self.members.values().fold(0, |sum, one| sum.saturating_add(one.stake))
+    }
+
+    pub(super) fn stake_of(&self, hotkey: &Hotkey) -> u64 {
+        self.members.get(hotkey).map_or(0, |member| member.stake)
+    }
+
+    pub(super) fn connection(&mut self, peer: &Hotkey, connected: bool, now: u64) {
+        if let Some(member) = self.members.get_mut(peer) {
+            member.disconnected_at = (!connected).then_some(now);
+        }
+    }
+
+    /// Notes that a member has signed `step` of the open epoch.
+    pub(super) fn signed(&mut self, signer: &Hotkey, step: u64, now: u64) {
+        if let Some(member) = self.members.get_mut(signer).filter(|one| one.step < Some(step)) {
+            (member.step, member.signed_at) = (Some(step), Some(now));
+            (member.absent, member.disconnected_at) = (false, None);
+        }
+    }
+
+    /// The open epoch was certified, and this node had the lists of `listed` stake.
+    pub(super) fn close(&mut self, listed: u64, now: u64) {
+        let total = self.total();
+        let watched = listed >= stake_to_certify(total);
+        if watched {
+            for (hotkey, _) in self.members.clone().iter().filter(|_| listed == total) {
+                self.signed(hotkey, 0, now);
+            }
+            self.members.values_mut().for_each(|member| member.absent = member.step.is_none());
+        }
+        // Evidence outlasts one fetched epoch, which shows only some of the signers.
+        self.known = watched || (self.known && self.aligned);
+        self.aligned = watched;
+    }
+
+    /// Whether the open epoch is stuck for lack of signatures. If so, those who owe them become absent.
+    ///
+    /// `due` is when lists should have arrived at a node whose deadline is that of the others.
+    pub(super) fn check_stuck(&mut self, now: u64, due: u64, epoch_ms: u64) -> bool {
+        let step = self.quorum_step();
+        if step != self.reached.map(|(step, _)| step) {
+            self.reached = step.map(|step| (step, now));
+        }
+        let due = match self.reached {
+            // No timeout of agreement is longer than an epoch.
+            Some((_, since)) => due.max(since).saturating_add(epoch_ms),
+            None if self.aligned => due,
+            // After a start the own window is shorter than that of the others.
+            None => due.saturating_add(epoch_ms / 2),
+        };
+        // If nobody has gone further, signatures are not what is lacking.
+        let is_waiting = step.is_none() || self.members.values().any(|one| one.step > step);
+        if now <= due || !is_waiting {
+            return false;
+        }
+        for member in self.members.values_mut().filter(|one| one.step <= step) {
+            (member.absent, member.signed_at) = (true, None);
+        }
+        self.known = true;
+        true
+    }
+
+    /// The furthest step that more than two thirds of the stake has signed.
+    fn quorum_step(&self) -> Option<u64> {
+        let mut signers: Vec<(u64, u64)> =
+            self.members.values().filter_map(|one| Some((one.step?, one.stake))).collect();
+        signers.sort_unstable();
+        let (quorum, mut stake) = (stake_to_certify(self.total()), 0_u64);
+        signers.into_iter().rev().find_map(|(step, more)| {
+            stake = stake.saturating_add(more);
+            (stake >= quorum).then_some(step)
+        })
+    }
+
+    /// The members that are missing, if that is known. `exempt` is never among them.
+    pub(super) fn presence(
+        &self,
+        now: u64,
+        unreachable: &[Hotkey],
+        exempt: Option<&Hotkey>,
+    ) -> Option<Presence> {
+        let older = |at: u64, age: u64| now.saturating_sub(at) > age;
+        let is_missing = |(hotkey, one): &(&Hotkey, &Member)| {
+            let silent = one.absent && one.signed_at.is_none_or(|at| older(at, RECENT_MS));
+            let gone = one.disconnected_at.is_some_and(|at| older(at, RESTART_MS))
+                && unreachable.contains(hotkey);
+            (silent || gone) && exempt != Some(*hotkey)
+        };
+        let missing = self.members.iter().filter(is_missing);
+        let missing = missing
+            .map(|(hotkey, one)| MissingValidator::new(hotkey.to_string(), one.uid, one.stake));
+        self.known.then(|| Presence::new(self.total(), missing.collect()))
+    }
+}

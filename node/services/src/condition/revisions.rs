@@ -1,0 +1,118 @@
+//! The announcement of approved revisions that have not taken effect yet.
+
+use std::collections::BTreeSet;
+
+use ganglion_api::params_json;
+use ganglion_base::units::{show_ms, show_time};
+use ganglion_config::parameters;
+use ganglion_consensus::ledger::{Revision, State};
+use ganglion_types::{Change, Parameter, TaskParams};
+
+/// The task param that names the package. Its changes have the notice `upgrade_pending`.
+const PACKAGE: &str = "ganglion.package";
+/// Revisions that the text describes, and changes of each.
+const DESCRIBED: (usize, usize) = (3, 4);
+/// Characters shown of a task param's name or value.
+const VALUE_CHARS: usize = 40;
+
+/// The ids of the approved revisions and their announcement, if there are any. `wall` is the time now.
+pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
+    let mut approved: Vec<(&u64, &Revision)> =
+        state.revisions().iter().filter(|(_, one)| one.approved_at.is_some()).collect();
+    approved.sort_by_key(|(id, one)| (one.effective, **id));
+    let (mut ids, mut parts) = (Vec::new(), Vec::new());
+    let mut params = state.task_params();
+    for (id, revision) in approved {
+        let mut changes: Vec<String> =
+            revision.changes.iter().map(|change| parameter_change(state, change)).collect();
+        if let Some(new) = &revision.task_params {
+            changes.extend(task_changes(params.replace(new), new));
+        }
+        if !changes.is_empty() {
+            let (epoch, when) = (revision.effective, when(state, revision, wall));
+            let changes = first(&changes, DESCRIBED.1, ", ");
+            parts.push(format!("revision {id} takes effect in epoch {epoch}, {when}: {changes}"));
+            ids.push(*id);
+        }
+    }
+    let text = format!(
+        "Approved {}. Check that this node and its worker suit the new values; `ganglion subnet revisions` \
+         shows them all.",
+        first(&parts, DESCRIBED.0, "; ")
+    );
+    (!ids.is_empty()).then_some((ids, text))
+}
+
+fn first(all: &[String], most: usize, separator: &str) -> String {
+    let shown = all[..all.len().min(most)].join(separator);
+    match all.len().saturating_sub(most) {
+        0 => shown,
+        more => format!("{shown}{separator}and {more} more"),
+    }
+}
+
+/// When the revision's first epoch opens, if the open epoch closes in time or else now.
+fn when(state: &State, revision: &Revision, wall: u64) -> String {
+    let length = state.timing().epoch_ms;
+    let closes = state.chain().time.saturating_add(length).max(wall);
+    let between = revision.effective.get().saturating_sub(state.next_epoch().next().get());
+    let at = closes.saturating_add(between.saturating_mul(length));
+    let seconds = |ms: u64| ms / 1_000 * 1_000;
+    format!("in about {} ({})", show_ms(seconds(at - wall).max(1_000)), show_time(seconds(at)))
+}
+
+fn parameter_change(state: &State, change: &Change) -> String {
+    let Some(parameter) = Parameter::of(change.parameter) else {
+        return format!("parameter {} to {}", change.parameter, change.value);
+    };
+    let now = state.parameters().get(change.parameter).unwrap_or_default();
+    let (from, to) = (parameters::show(parameter, now), parameters::show(parameter, change.value));
+    format!("{} from {from} to {to}", parameter.name)
+}
+
+fn task_changes(old: Option<&TaskParams>, new: &TaskParams) -> Vec<String> {
+    let (before, after) = (old.map(params_json).unwrap_or_default(), params_json(new));
+    let names: BTreeSet<&String> =
+        old.into_iter().chain([new]).flat_map(|all| all.0.keys()).collect();
+    let describe = |name: &String| {
+        let show = |value: &serde_json::Value| shortened(&value.to_string());
+        let change = match (before.get(name), after.get(name)) {
+            (from, to) if from == to => return None,
+            (Some(from), Some(to)) => format!("from {} to {}", show(from), show(to)),
+            (None, Some(to)) => format!("set to {}", show(to)),
+            (_, None) => "removed".into(),
+        };
+        Some(format!("task param {} {change}", shortened(name)))
+    };
+    names.into_iter().filter(|name| *name != PACKAGE).filter_map(describe).collect()
+}
+
+fn shortened(text: &str) -> String {
+    match text.char_indices().nth(VALUE_CHARS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::ParamValue;
+
+    use super::*;
+
+    #[test]
+    fn changed_task_params_are_listed_without_the_package() {
+        let params = |entries: &[(&str, &str)]| {
+            let entry =
+                |(name, text): &(&str, &str)| ((*name).into(), ParamValue::Text((*text).into()));
+            TaskParams(entries.iter().map(entry).collect())
+        };
+        let old = params(&[("code", "v1"), ("gone", "x"), ("same", "y"), (PACKAGE, "a")]);
+        let new =
+            params(&[("code", "v2"), ("new", &"é".repeat(99)), ("same", "y"), (PACKAGE, "b")]);
+        let long = format!("task param new set to \"{}…", "é".repeat(39));
+        let expected = ["task param code from \"v1\" to \"v2\"", "task param gone removed", &long];
+        assert_eq!(task_changes(Some(&old), &new), expected);
+        assert_eq!(task_changes(None, &params(&[(PACKAGE, "b")])), [""; 0]);
+    }
+}

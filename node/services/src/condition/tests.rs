@@ -1,0 +1,229 @@
+//! Drives a monitor through healthy epochs, halts and outages.
+
+use ganglion_subnet::Stranded;
+use ganglion_types::{
+    Body, Change, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter, RegistryOp,
+};
+
+use super::*;
+use crate::fixture::{certified, close, genesis, hotkey, key};
+
+const OBSERVER: u8 = 9;
+const ALL: [u8; 4] = [1, 2, 3, 4];
+
+/// One node of a subnet with equal validators, numbered from 1. Validator `n` has uid `n - 1`.
+struct Node {
+    monitor: Monitor,
+    view: View,
+    progress: ClosingProgress,
+    unreachable: Vec<Hotkey>,
+    peers_answer: bool,
+    now: u64,
+    deadline: u64,
+    epoch_ms: u64,
+}
+
+impl Node {
+    fn new(me: u8, validators: u8, epoch_ms: u64) -> Self {
+        let mut manifest = Manifest::clone(genesis(false).manifest());
+        let first = manifest.participants[0].clone();
+        let validator = |number| GenesisParticipant { hotkey: hotkey(number), ..first.clone() };
+        manifest.participants = (1..=validators).map(validator).collect();
+        manifest.epoch_ms = epoch_ms;
+        let view = View::new(hotkey(me), State::genesis(Arc::new(manifest)).unwrap());
+        let mut progress = ClosingProgress::default();
+        progress.peers = 1;
+        let (monitor, unreachable) = (Monitor::new(view.clone()), Vec::new());
+        let (now, deadline) = (0, epoch_ms);
+        Self { monitor, view, progress, unreachable, peers_answer: true, now, deadline, epoch_ms }
+    }
+
+    fn time(&self) -> Now {
+        Now { mono: self.now, wall: self.monitor.state.manifest().genesis_time + self.now }
+    }
+
+    /// Lets time pass, and returns the uids that were missing at each second.
+    fn wait(&mut self, ms: u64) -> Vec<Option<Vec<u16>>> {
+        let second = |_| {
+            self.now += 1_000;
+            let now = self.time();
+            if self.peers_answer {
+                self.monitor.answered(now);
+            }
+            self.monitor.assess(now, self.deadline, &self.progress, &self.unreachable, &[]);
+            self.missing()
+        };
+        (0..ms / 1_000).map(second).collect()
+    }
+
+    fn missing(&self) -> Option<Vec<u16>> {
+        Some(self.view.condition().presence?.missing.iter().map(|one| one.uid).collect())
+    }
+
+    fn sign(&mut self, signers: &[u8], step: u64) {
+        self.progress.steps.extend(signers.iter().map(|number| (hotkey(*number), step)));
+        self.monitor.listen(self.time(), &self.progress);
+    }
+
+    fn certify(&mut self, items: Vec<Item>) {
+        let state = self.view.state();
+        let mut report = certified(&close(&state, items), Some(0));
+        let (total, members) = (state.committee_stake().get(), state.committee().len() as u64);
+        report.stake_seen = (total / members * self.progress.steps.len() as u64, total);
+        self.monitor.certified(self.time(), &report);
+        self.view.update(|view| view.state = report.state);
+        self.progress.steps.clear();
+        self.deadline = self.now + self.epoch_ms;
+    }
+
+    /// One epoch that `signers` certify on time.
+    fn epoch(&mut self, signers: &[u8]) -> Vec<Option<Vec<u16>>> {
+        let seen = self.wait(self.deadline - self.now);
+        self.sign(signers, 0);
+        self.certify(Vec::new());
+        seen
+    }
+
+    fn notice(&self, code: &str) -> Option<String> {
+        self.view.notices().list().into_iter().find(|one| one.code == code).map(|one| one.text)
+    }
+}
+
+#[test]
+fn presence_is_unknown_at_first_and_then_steady_with_short_and_long_epochs() {
+    for epoch_ms in [2_000, 12_000, 3_600_000] {
+        let mut node = Node::new(OBSERVER, 4, epoch_ms);
+        assert!(node.epoch(&ALL).iter().all(Option::is_none));
+        assert!(node.view.condition().current);
+        for _ in 0..2 {
+            assert!(node.epoch(&ALL).iter().all(|missing| *missing == Some(vec![])));
+        }
+        assert_eq!(node.notice("halted"), None);
+    }
+}
+
+#[test]
+fn one_late_list_does_not_count_but_lasting_silence_does() {
+    let mut node = Node::new(1, 4, 12_000);
+    node.epoch(&ALL);
+    node.epoch(&[1, 2, 3]);
+    assert!(node.epoch(&[1, 2, 3]).iter().all(|missing| *missing == Some(vec![])));
+    node.epoch(&[1, 2, 3]);
+    assert_eq!((node.missing(), node.notice("halted")), (Some(vec![3]), None));
+}
+
+#[test]
+fn a_halt_names_the_missing_validators_until_they_return() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.epoch(&ALL);
+    node.wait(12_000);
+    node.sign(&[1, 2], 0);
+    node.wait(6_000);
+    assert_eq!(node.missing(), Some(vec![2, 3]));
+    let text = node.notice("halted").unwrap();
+    for part in ["50 %", &format!("uid 3 ({}, 25 %)", hotkey(4)), "ganglion subnet relaunch"] {
+        assert!(text.contains(part), "{part} in {text}");
+    }
+    node.sign(&[3], 0);
+    node.certify(Vec::new());
+    node.wait(1_000);
+    assert_eq!((node.missing(), node.notice("halted")), (Some(vec![3]), None));
+}
+
+#[test]
+fn validators_that_stop_between_prevote_and_precommit_are_missing() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.epoch(&ALL);
+    node.wait(12_000);
+    node.sign(&ALL, 1);
+    node.sign(&[1, 4], 2);
+    node.wait(20_000);
+    assert_eq!(node.missing(), Some(vec![1, 2]));
+}
+
+#[test]
+fn a_node_that_starts_during_a_halt_reports_it() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.sign(&[1], 0);
+    assert!(node.wait(20_000).iter().all(Option::is_none));
+    node.wait(5_000);
+    assert!(node.missing() == Some(vec![1, 2, 3]) && node.notice("halted").is_some());
+}
+
+#[test]
+fn within_a_long_epoch_only_a_member_that_cannot_be_dialed_again_is_missing() {
+    let mut node = Node::new(OBSERVER, 4, 3_600_000);
+    node.epoch(&ALL);
+    for number in [1, 2] {
+        node.monitor.connection(node.time(), &hotkey(number), false);
+    }
+    // Validator 3 is behind NAT and was never connected.
+    node.unreachable = vec![hotkey(2), hotkey(3)];
+    node.wait(20_000);
+    assert_eq!(node.missing(), Some(vec![1]));
+}
+
+#[test]
+fn a_node_that_is_cut_off_or_syncing_does_not_blame_the_subnet() {
+    let stranded = Some(Stranded { next: Epoch::new(2), oldest: Epoch::new(50) });
+    let outages: [&dyn Fn(&mut Node); 4] = [
+        &|node| node.progress.peers = 0,
+        &|node| node.peers_answer = false,
+        &|node| node.view.update(|view| view.behind = Some(Epoch::new(50))),
+        &|node| node.view.update(|view| view.stranded = stranded),
+    ];
+    for outage in outages {
+        let mut node = Node::new(1, 4, 12_000);
+        node.epoch(&ALL);
+        outage(&mut node);
+        assert!(node.wait(60_000).into_iter().flatten().all(|missing| missing.is_empty()));
+        assert_eq!((node.view.condition(), node.notice("halted")), (Condition::default(), None));
+    }
+}
+
+#[test]
+fn a_validator_without_which_nothing_is_certified_reports_a_halt_even_without_peers() {
+    let mut node = Node::new(1, 2, 12_000);
+    node.epoch(&[1, 2]);
+    (node.progress.peers, node.peers_answer) = (0, false);
+    node.wait(20_000);
+    assert_eq!(node.missing(), Some(vec![1]));
+    assert!(node.notice("halted").unwrap().contains("check this node's network"));
+}
+
+#[test]
+fn a_clock_that_stays_far_off_is_reported() {
+    // The fixture's cuts are 12 seconds apart, so this clock gains 48 seconds in each epoch.
+    let mut node = Node::new(OBSERVER, 4, 60_000);
+    node.epoch(&ALL);
+    node.epoch(&ALL);
+    assert_eq!(node.notice("clock_wrong"), None);
+    node.epoch(&ALL);
+    assert!(node.notice("clock_wrong").unwrap().contains("2m24s ahead of"));
+}
+
+#[test]
+fn a_revision_is_announced_from_its_approval_until_it_takes_effect() {
+    let mut node = Node::new(1, 4, 12_000);
+    let parameter = Parameter::named("activity_cutoff").unwrap().number;
+    let changes = vec![Change { parameter, value: 77 }];
+    let op = RegistryOp {
+        signer: *hotkey(101).as_bytes(),
+        nonce: 0,
+        valid_until: Epoch::new(20),
+        operation: Operation::Revise { effective: Epoch::new(15), changes },
+    };
+    node.wait(12_000);
+    node.certify(vec![Item::sign(*node.view.state().subnet(), Body::RegistryOp(op), &key(101))]);
+    node.wait(1_000);
+    let text = node.notice("revision_pending").unwrap();
+    for part in ["in epoch 15, in about 2m35s", "activity_cutoff from", "to 77"] {
+        assert!(text.contains(part), "{part} in {text}");
+    }
+    while node.view.state().hyperparameters().activity_cutoff != 77 {
+        assert!(node.notice("revision_pending").is_some());
+        node.epoch(&ALL);
+    }
+    node.wait(1_000);
+    assert_eq!((node.view.state().next_epoch().get(), node.notice("revision_pending")), (15, None));
+}

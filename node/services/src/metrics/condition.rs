@@ -1,0 +1,30 @@
+//! Metrics of the node's present condition.
+//!
+//! They bypass the recorder, which cannot remove a series, so that they are absent while unknown.
+
+use std::collections::BTreeSet;
+
+use super::float64;
+use super::text::Text;
+use crate::notices::CODES;
+use crate::view::View;
+
+pub(super) fn write(text: &mut Text, view: &View) {
+    let condition = view.condition();
+    text.sample("ganglion_current", "", condition.current.into());
+    if let Some(presence) = condition.presence {
+        let share = |stake: u64| float64(stake) / float64(presence.total_rao.0.max(1));
+        text.sample("ganglion_stake_online_ratio", "", share(presence.online_rao.0));
+        for (uid, _) in view.state().participants().filter(|(_, one)| one.is_member()) {
+            let missing = presence.missing.iter().find(|one| one.uid == uid.get());
+            let value = missing.map_or(0.0, |one| share(one.stake_rao.0));
+            text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);
+        }
+    }
+    let notices = view.notices().list();
+    let set: BTreeSet<&str> = notices.iter().map(|notice| notice.code.as_str()).collect();
+    let all: BTreeSet<&str> = CODES.iter().chain(&set).copied().collect();
+    for code in all {
+        text.sample("ganglion_notice", &format!("code=\"{code}\""), set.contains(code).into());
+    }
+}

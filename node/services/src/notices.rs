@@ -1,0 +1,143 @@
+//! Notices: lasting conditions that an operator should know about.
+//!
+//! Whoever detects a condition sets its notice and clears it again. A notice is logged when it appears
+//! or changes level, and is shown by `GET /v1/status`, `status`, `doctor`, the explorer and the metric
+//! `ganglion_notice`.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use ganglion_api::condition::Notice;
+pub use ganglion_api::condition::NoticeLevel as Level;
+use ganglion_base::text;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::notices";
+
+/// Characters of a notice's text, which may quote other programs.
+const TEXT_MAX: usize = 2_000;
+
+/// The codes that `ganglion_notice` reports, as 0 while they are not set.
+pub const CODES: &[&str] = &[
+    "halted",
+    "other_subnet",
+    "wrong_peer_id",
+    "clock_wrong",
+    "revision_pending",
+    "scored_zero",
+    "upgrade_pending",
+    "upgrade_needs_consent",
+    "package_failed",
+    "relaunched",
+    "unseated",
+    "not_admitted",
+];
+
+/// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.
+const PUBLIC: [&str; 7] = [
+    "halted",
+    "clock_wrong",
+    "revision_pending",
+    "upgrade_pending",
+    "relaunched",
+    "unseated",
+    "not_admitted",
+];
+
+type Table = BTreeMap<&'static str, (Level, String)>;
+
+/// The notices of one node. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct Notices(Arc<Mutex<Table>>);
+
+impl Notices {
+    /// Sets or updates a notice. `text` is one or two sentences with the remedy; control characters are escaped.
+    pub fn set(&self, code: &'static str, level: Level, text: String) {
+        self.put(code, level, &text, false);
+    }
+
+    /// The same. With `is_news` the text is logged even if the level is unchanged.
+    pub(crate) fn put(&self, code: &'static str, level: Level, text: &str, is_news: bool) {
+        let text: String = text::line(text).chars().take(TEXT_MAX).collect();
+        let before = self.table().insert(code, (level, text.clone()));
+        if !is_news && before.is_some_and(|(before, _)| before == level) {
+            return;
+        }
+        match level {
+            Level::Info => tracing::info!(target: LOG, notice = code, "{text}"),
+            Level::Warning => tracing::warn!(target: LOG, notice = code, "{text}"),
+            Level::Problem => tracing::error!(target: LOG, notice = code, "{text}"),
+        }
+    }
+
+    /// Removes a notice, if it is set.
+    pub fn clear(&self, code: &str) {
+        if self.table().remove(code).is_some() {
+            tracing::info!(target: LOG, notice = code, "the notice no longer applies");
+        }
+    }
+
+    /// Sets the notice if there is one, and else clears it.
+    pub fn update(&self, code: &'static str, notice: Option<(Level, String)>) {
+        match notice {
+            Some((level, text)) => self.set(code, level, text),
+            None => self.clear(code),
+        }
+    }
+
+    /// All notices, the most severe first.
+    #[must_use]
+    pub fn list(&self) -> Vec<Notice> {
+        let notice = |(code, (level, text)): (&&str, &(Level, String))| {
+            Notice::new((*code).to_owned(), *level, text.clone())
+        };
+        let mut all: Vec<Notice> = self.table().iter().map(notice).collect();
+        all.sort_by_key(|notice| Reverse(notice.level));
+        all
+    }
+
+    /// The same for public callers, without texts that are meant for the operator.
+    #[must_use]
+    pub fn list_public(&self) -> Vec<Notice> {
+        let mut all = self.list();
+        for notice in all.iter_mut().filter(|notice| !PUBLIC.contains(&notice.code.as_str())) {
+            notice.text =
+                format!("This node reports `{}`; details are not published.", notice.code);
+        }
+        all
+    }
+
+    fn table(&self) -> MutexGuard<'_, Table> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notices_are_ordered_by_level_and_last_until_cleared() {
+        let notices = Notices::default();
+        notices.set("revision_pending", Level::Info, "first".into());
+        notices.set("unseated", Level::Problem, "second".into());
+        notices.set("revision_pending", Level::Warning, "third".into());
+        let texts = || notices.list().into_iter().map(|one| one.text).collect::<Vec<_>>();
+        assert_eq!(texts(), ["second", "third"]);
+        notices.clear("unseated");
+        assert_eq!(texts(), ["third"]);
+    }
+
+    #[test]
+    fn text_is_escaped_bounded_and_private_unless_its_code_is_public() {
+        let notices = Notices::default();
+        notices.set("package_failed", Level::Problem, format!("/home\x1b[2J{}", "x".repeat(9_000)));
+        notices.set("halted", Level::Warning, "Halted.".into());
+        let text = &notices.list()[0].text;
+        assert!(text.len() == TEXT_MAX && !text.contains('\x1b'), "{text}");
+        let public = notices.list_public();
+        assert!(!public[0].text.contains("/home"), "{public:?}");
+        assert_eq!(public[1].text, "Halted.");
+    }
+}

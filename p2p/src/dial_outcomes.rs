@@ -1,0 +1,202 @@
+//! Why connections failed, for operators: peers of another subnet, bootnode addresses with a wrong
+//! peer id, and preferred peers that cannot be reached.
+
+use std::collections::{HashMap, HashSet, VecDeque};
+use std::time::{Duration, Instant};
+
+use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId};
+use libp2p::PeerId;
+use libp2p::swarm::DialError;
+
+use crate::handle::Handle;
+use crate::identity;
+use crate::service::Service;
+
+/// Mismatches kept of peers that are not bootnodes.
+const OTHERS_MAX: usize = 8;
+/// How long such a mismatch is kept: longer than its peer waits before it dials again.
+const KEPT: Duration = Duration::from_secs(900);
+/// A peer of another subnet is not dialed for this long ...
+const REDIAL: Duration = Duration::from_secs(600);
+/// ... or this long if it is a bootnode, whose operator may correct its manifest.
+const REDIAL_BOOTNODE: Duration = Duration::from_secs(30);
+/// It stays connected for this long, so that it receives this node's identity too.
+const LINGER: Duration = Duration::from_millis(300);
+
+/// A peer that answered, but is not the expected node of this subnet.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Mismatch {
+    /// The peer id that was dialed, or that connected.
+    pub peer_id: String,
+    /// Its configured address, if it is a bootnode.
+    pub bootnode: Option<String>,
+    /// What differs.
+    pub kind: MismatchKind,
+}
+
+/// How a peer differs. It contains parsed values only, never a peer's text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MismatchKind {
+    /// It reports this subnet.
+    Subnet(SubnetId),
+    /// It reports this version of the network protocol.
+    Version(u32),
+    /// It is some other libp2p program.
+    Program,
+    /// The node at that address has this peer id.
+    PeerId(String),
+}
+
+impl MismatchKind {
+    /// Reads an `identify` protocol version that differs from the own one.
+    fn of(protocol: &str) -> Self {
+        let parsed = || {
+            let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
+            let (version, subnet) = names.split_once('/')?;
+            Some((version.parse().ok()?, SubnetId::from_hex(subnet)?))
+        };
+        match parsed() {
+            Some((PROTOCOL_VERSION, subnet)) => Self::Subnet(subnet),
+            Some((version, _)) => Self::Version(version),
+            None => Self::Program,
+        }
+    }
+}
+
+/// The service's record of failed connections.
+#[derive(Debug, Default)]
+pub(crate) struct DialOutcomes {
+    /// At most one for each bootnode, and [`OTHERS_MAX`] more. Oldest first.
+    mismatches: VecDeque<(PeerId, Instant, Mismatch)>,
+    /// Preferred peers whose last dial failed.
+    unreachable: HashSet<PeerId>,
+    /// Connected peers of other subnets, and since when that is known.
+    leaving: HashMap<PeerId, Instant>,
+}
+
+impl DialOutcomes {
+    fn add(&mut self, peer: PeerId, mismatch: Mismatch, now: Instant) {
+        self.forget(&peer);
+        self.mismatches.push_back((peer, now, mismatch));
+        let is_other = |(.., one): &(PeerId, Instant, Mismatch)| one.bootnode.is_none();
+        if self.mismatches.iter().filter(|one| is_other(one)).count() > OTHERS_MAX
+            && let Some(oldest) = self.mismatches.iter().position(is_other)
+        {
+            self.mismatches.remove(oldest);
+        }
+    }
+
+    fn forget(&mut self, peer: &PeerId) {
+        self.mismatches.retain(|(id, ..)| id != peer);
+    }
+
+    /// A peer identified itself as a node of this subnet.
+    pub(crate) fn on_admitted(&mut self, peer: &PeerId) {
+        self.forget(peer);
+        self.unreachable.remove(peer);
+        self.leaving.remove(peer);
+    }
+
+    pub(crate) fn mismatches(&self) -> Vec<Mismatch> {
+        self.mismatches.iter().map(|(.., one)| one.clone()).collect()
+    }
+
+    pub(crate) fn unreachable(&self) -> Vec<Hotkey> {
+        self.unreachable.iter().filter_map(identity::hotkey_of).collect()
+    }
+}
+
+impl Service {
+    fn mismatch(&self, peer: &PeerId, kind: MismatchKind) -> Mismatch {
+        let bootnode = self.peers.get(peer).filter(|held| held.bootnode);
+        let bootnode = bootnode.and_then(|held| held.hints.first()).map(ToString::to_string);
+        Mismatch { peer_id: peer.to_base58(), bootnode, kind }
+    }
+
+    /// A peer identified itself with another protocol version than this subnet's.
+    pub(crate) fn on_foreign(&mut self, peer: PeerId, protocol: &str, now: Instant) {
+        let mismatch = self.mismatch(&peer, MismatchKind::of(protocol));
+        let wait = if mismatch.bootnode.is_some() { REDIAL_BOOTNODE } else { REDIAL };
+        self.peers.wait_until(&peer, now + wait);
+        self.outcomes.add(peer, mismatch, now);
+        self.outcomes.leaving.entry(peer).or_insert(now);
+        self.stale = true;
+    }
+
+    pub(crate) fn on_dial_error(&mut self, peer: PeerId, error: &DialError, now: Instant) {
+        let is_connected = self.peers.get(&peer).is_some_and(|held| held.connected.is_some());
+        match error {
+            _ if is_connected => return,
+            DialError::WrongPeerId { obtained, .. } => {
+                let mismatch = self.mismatch(&peer, MismatchKind::PeerId(obtained.to_base58()));
+                // Addresses in old peer records pass to other nodes all the time.
+                if mismatch.bootnode.is_some() {
+                    self.outcomes.add(peer, mismatch, now);
+                }
+            }
+            DialError::Transport(_) => self.outcomes.forget(&peer),
+            _ => return,
+        }
+        if self.preferred.contains(&peer) {
+            self.outcomes.unreachable.insert(peer);
+        }
+        self.stale = true;
+    }
+
+    /// Disconnects peers of other subnets, and drops outcomes that no longer matter.
+    pub(crate) fn expire_outcomes(&mut self, now: Instant) {
+        let age = |since: &Instant| now.saturating_duration_since(*since);
+        let DialOutcomes { mismatches, unreachable, leaving } = &mut self.outcomes;
+        mismatches.retain(|(_, since, one)| one.bootnode.is_some() || age(since) < KEPT);
+        unreachable.retain(|peer| self.preferred.contains(peer));
+        for (peer, _) in leaving.extract_if(|_, since| age(since) >= LINGER) {
+            let _ = self.swarm.disconnect_peer_id(peer);
+        }
+    }
+}
+
+impl Handle {
+    /// Bootnodes, and a few other recent peers, that answered but are not the expected nodes of this subnet.
+    #[must_use]
+    pub fn mismatches(&self) -> Vec<Mismatch> {
+        self.shared.snapshot.borrow().mismatches.clone()
+    }
+
+    /// The preferred peers whose last dial failed and that have not connected since.
+    #[must_use]
+    pub fn unreachable(&self) -> Vec<Hotkey> {
+        self.shared.snapshot.borrow().unreachable.clone()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::topics::identity_protocol;
+
+    #[test]
+    fn only_parsed_values_are_kept_of_what_a_peer_reports() {
+        let subnet = SubnetId::new([9; 32]);
+        let protocol = identity_protocol(&subnet);
+        assert_eq!(MismatchKind::of(&protocol), MismatchKind::Subnet(subnet));
+        assert_eq!(MismatchKind::of(&protocol.replace("/1/", "/7/")), MismatchKind::Version(7));
+        for text in ["", "ipfs/0.1.0", "/ganglion/1/\u{1b}[2J/id", "/ganglion/1/09/id"] {
+            assert_eq!(MismatchKind::of(text), MismatchKind::Program, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn other_peers_never_displace_the_mismatch_of_a_bootnode() {
+        let mut outcomes = DialOutcomes::default();
+        for number in 0..3 * OTHERS_MAX {
+            let bootnode = (number == 0).then(|| "/ip4/127.0.0.1/tcp/1".to_owned());
+            let mismatch =
+                Mismatch { peer_id: number.to_string(), bootnode, kind: MismatchKind::Program };
+            outcomes.add(PeerId::random(), mismatch, Instant::now());
+        }
+        let kept = outcomes.mismatches();
+        assert_eq!((kept.len(), kept[0].bootnode.is_some()), (OTHERS_MAX + 1, true));
+    }
+}

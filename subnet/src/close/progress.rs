@@ -1,0 +1,46 @@
+//! A read-only summary of how far each member has come in closing the open epoch.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::{AgreementMessage, Hotkey, Round, VoteType};
+
+use crate::effect::Phase;
+use crate::participant::Participant;
+
+/// What a participant has received about the open epoch.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct ClosingProgress {
+    /// The furthest step that each member has signed: 0 for its list, then two for each round, the
+    /// prevote and the precommit. Members that signed nothing are left out.
+    pub steps: BTreeMap<Hotkey, u64>,
+    /// Connected peers.
+    pub peers: usize,
+    /// Whether the participant is applying fetched epochs and has no open window.
+    pub catching_up: bool,
+}
+
+impl Participant {
+    /// Summarises the verified messages of the open epoch.
+    #[must_use]
+    pub fn closing_progress(&self) -> ClosingProgress {
+        let mut steps: BTreeMap<Hotkey, u64> =
+            self.close.first.keys().map(|signer| (*signer, 0)).collect();
+        for message in self.close.messages_seen.messages() {
+            if let AgreementMessage::Vote(vote) = message {
+                let furthest = steps.entry(vote.signer).or_default();
+                *furthest = step(vote.round, vote.vote_type).max(*furthest);
+            }
+        }
+        let catching_up = self.phase == Phase::CatchingUp;
+        ClosingProgress { steps, peers: self.connected.len(), catching_up }
+    }
+}
+
+fn step(round: Round, vote: VoteType) -> u64 {
+    let within = match vote {
+        VoteType::Prevote => 1,
+        VoteType::Precommit => 2,
+    };
+    u64::from(round.get()).saturating_mul(2).saturating_add(within)
+}
