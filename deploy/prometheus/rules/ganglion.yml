@@ -23,6 +23,7 @@ groups:
           and on (job, instance)
           (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
           > 300 + 2 * ganglion_epoch_length_seconds{job="ganglion"})
+          unless on (job, instance) (ganglion_sync_epochs_left{job="ganglion"} > 0)
         for: 2m
         labels:
           severity: critical
@@ -53,11 +54,14 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online, too
-            little to certify epochs
+            little to certify epochs. Missing:
+            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,instance=%q} > 0" $labels.job $labels.instance)
+            | sortByLabel "uid" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}
           runbook: >-
-            At most 2/3 of stake is online, so nothing is certified. Find validators with ageing
-            weights in `ganglion metagraph` and contact their operators. If only one node reports
-            this, check its connections.
+            At most 2/3 of stake is online, so nothing is certified. The alert names the missing
+            uids, and `ganglion status` their hotkeys: contact their operators. If only one node
+            reports this, check its connections. If the stake is gone for good, continue with
+            `ganglion subnet relaunch`.
           runbook_url: docs/ALERTS.md#ganglionstakebelowquorum
       - alert: GanglionStakeNearHalt
         expr: ganglion_stake_online_ratio{job="ganglion"} < 0.8
@@ -66,11 +70,27 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online
+            {{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online. Missing:
+            {{ range query (printf "ganglion_validator_missing_ratio{job=%q,instance=%q} > 0" $labels.job $labels.instance)
+            | sortByLabel "uid" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}
           runbook: >-
             Under 80% of stake is online. Losing another validator may halt the subnet. Check
             `ganglion status`, and postpone restarts until the missing validators return.
           runbook_url: docs/ALERTS.md#ganglionstakenearhalt
+      - alert: GanglionValidatorMissing
+        expr: ganglion_validator_missing_ratio{job="ganglion"} > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} does not hear from uid {{ $labels.uid }}, which has {{ $value |
+            humanizePercentage }} of the stake
+          runbook: >-
+            A validator has signed nothing for 15 minutes, which brings the subnet closer to a halt.
+            `ganglion status` shows its hotkey: contact its operator. If only one node reports this,
+            check that node's connections.
+          runbook_url: docs/ALERTS.md#ganglionvalidatormissing
       - alert: GanglionRoundsHigh
         expr: >-
           increase(ganglion_agreement_rounds_total{job="ganglion"}[15m])
@@ -117,6 +137,7 @@ groups:
         expr: >-
           increase(ganglion_emission_rao_total{job="ganglion"}[30m]) == 0
           and on (job, instance) increase(ganglion_epochs_certified_total{job="ganglion"}[30m]) > 2
+          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
         for: 5m
         labels:
           severity: warning
@@ -128,7 +149,9 @@ groups:
             `ganglion epoch show` and `ganglion weights`. Remove this rule if `emission = 0`.
           runbook_url: docs/ALERTS.md#ganglionnothingpaid
       - alert: GanglionNoMiners
-        expr: ganglion_participants{job="ganglion",role="miner"} == 0
+        expr: >-
+          ganglion_participants{job="ganglion",role="miner"} == 0
+          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
         for: 15m
         labels:
           severity: warning
@@ -314,12 +337,14 @@ groups:
           summary: >-
             {{ $labels.instance }} has {{ $value }} epochs to sync and is making no progress
           runbook: >-
-            Syncing has stopped. `/readyz` shows whether peers lack the next epoch or are not
-            responding. Connect to an archive node, or start with a new data directory and
+            Syncing has stopped. `ganglion status` shows whether peers have pruned the next epoch or
+            are not responding. Connect to an archive node, or start with a new data directory and
             `--checkpoint`.
           runbook_url: docs/ALERTS.md#ganglionsyncstuck
       - alert: GanglionPeersNone
-        expr: ganglion_p2p_peers_connected{job="ganglion"} == 0
+        expr: >-
+          ganglion_p2p_peers_connected{job="ganglion"} == 0
+          unless on (job, instance) (ganglion_notice{job="ganglion",code="other_subnet"} == 1)
         for: 2m
         labels:
           severity: critical
@@ -327,9 +352,9 @@ groups:
           summary: >-
             {{ $labels.instance }} has no peers
           runbook: >-
-            A node has no peers. Check that its bootnodes are reachable, that `listen` is not on
-            loopback, and that its manifest matches the subnet's. `ganglion doctor` helps with these
-            checks.
+            A node has no peers. Check that its bootnodes are reachable and that `listen` is not on
+            loopback. `ganglion status` also reports a bootnode address with a wrong peer id, and
+            GanglionOtherSubnet a wrong manifest.
           runbook_url: docs/ALERTS.md#ganglionpeersnone
       - alert: GanglionPeersLow
         expr: ganglion_p2p_peers_connected{job="ganglion"} < 3
@@ -422,6 +447,7 @@ groups:
           and on (job, instance) (increase(ganglion_emission_rao_total{job="ganglion"}[1h]) > 0)
           unless on (job, instance) ((ganglion_payout_own_leading{job="ganglion"} == 0)
           and on (job, instance) (ganglion_role{job="ganglion",role="miner"} == 1))
+          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
         for: 15m
         labels:
           severity: warning
@@ -439,6 +465,7 @@ groups:
       - alert: GanglionWeightsOld
         expr: >-
           ganglion_own_weight_age_epochs{job="ganglion"} > 0.5 * ganglion_activity_cutoff_epochs{job="ganglion"}
+          unless on (job, instance) (ganglion_current{job="ganglion"} == 0)
         for: 5m
         labels:
           severity: warning
@@ -451,6 +478,95 @@ groups:
             whether scoring fails (GanglionWorkerFailing, GanglionRoundsVoid) or its weights are not
             being applied (`ganglion_reveals_total`, `ganglion weights`).
           runbook_url: docs/ALERTS.md#ganglionweightsold
+  - name: ganglion-notices
+    rules:
+      - alert: GanglionOtherSubnet
+        expr: ganglion_notice{job="ganglion",code="other_subnet"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} runs another subnet than its bootnode or peers
+          runbook: >-
+            A bootnode or peer runs another subnet or protocol version. `ganglion status` names both
+            ids. If this node's manifest is the wrong one, set up a new node with `ganglion join`.
+            Otherwise correct `bootnodes`.
+          runbook_url: docs/ALERTS.md#ganglionothersubnet
+      - alert: GanglionUnseated
+        expr: ganglion_notice{job="ganglion",code="unseated"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has lost its seat in the committee
+          runbook: >-
+            A validator lost its seat because its heartbeats did not arrive. A running, synced node
+            regains the seat by itself. If the alert lasts, check its peers and whether it signs
+            with `ganglion status`.
+          runbook_url: docs/ALERTS.md#ganglionunseated
+      - alert: GanglionPackageFailed
+        expr: ganglion_notice{job="ganglion",code="package_failed"} == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot prepare the subnet's package
+          runbook: >-
+            The subnet's package cannot be fetched, unpacked or installed, so the node cannot run
+            that version of the task. `ganglion status` gives the cause. Check disk space and access
+            to the package index.
+          runbook_url: docs/ALERTS.md#ganglionpackagefailed
+      - alert: GanglionUpgradeNeedsConsent
+        expr: ganglion_notice{job="ganglion",code="upgrade_needs_consent"} == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} needs its operator's consent to run the subnet's package
+          runbook: >-
+            The node has no consent to run a version of the subnet's package, and neither scores nor
+            answers while that version is in force. Inspect it with `ganglion package show`, then
+            run `ganglion package allow`.
+          runbook_url: docs/ALERTS.md#ganglionupgradeneedsconsent
+      - alert: GanglionScoredZero
+        expr: ganglion_notice{job="ganglion",code="scored_zero"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Validators give {{ $labels.instance }} a score of 0
+          runbook: >-
+            Validators score a miner 0. `ganglion rounds` shows their reasons. After an upgrade,
+            check that the miner uses the current answer format; `ganglion worker check` tests it.
+          runbook_url: docs/ALERTS.md#ganglionscoredzero
+      - alert: GanglionRevisionPending
+        expr: ganglion_notice{job="ganglion",code="revision_pending"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            An approved revision will change the rules of the subnet of {{ $labels.instance }}
+          runbook: >-
+            A revision of the parameters or task params is approved. `ganglion status` shows what
+            changes and when. Check that your node and worker suit the new values. The alert ends
+            when the revision takes effect.
+          runbook_url: docs/ALERTS.md#ganglionrevisionpending
+      - alert: GanglionUpgradePending
+        expr: ganglion_notice{job="ganglion",code="upgrade_pending"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            An approved upgrade will change the package of the subnet of {{ $labels.instance }}
+          runbook: >-
+            An upgrade of the subnet's package is approved. `ganglion package show` gives its digest
+            and first epoch. Miners with their own code must adapt it by then. The alert ends when
+            the upgrade takes effect.
+          runbook_url: docs/ALERTS.md#ganglionupgradepending
   - name: ganglion-machine
     rules:
       - alert: GanglionStoreSuspended

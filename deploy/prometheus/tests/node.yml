@@ -356,3 +356,16 @@ tests:
       - expr: ALERTS{alertname="GanglionWeightsOld", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionWeightsOld does not fire on a node that is syncing
+    interval: 1m
+    input_series:
+      - series: 'ganglion_own_weight_age_epochs{job="ganglion",instance="v1"}'
+        values: '90x60'
+      - series: 'ganglion_activity_cutoff_epochs{job="ganglion",instance="v1"}'
+        values: '100x60'
+      - series: 'ganglion_current{job="ganglion",instance="v1"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionWeightsOld", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []

@@ -434,3 +434,51 @@ tests:
       - expr: ALERTS{alertname="GanglionRegistryUnread", alertstate="firing"}
         eval_time: 100m
         exp_samples: []
+  - name: GanglionValidatorMissing fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_validator_missing_ratio{job="ganglion",instance="v1",uid="3"}'
+        values: '0.1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionValidatorMissing", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionValidatorMissing", alertstate="firing", job="ganglion", instance="v1",
+              uid="3", severity="warning"}
+            value: 1
+  - name: GanglionValidatorMissing does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_validator_missing_ratio{job="ganglion",instance="v1",uid="3"}'
+        values: '0x20 0.1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionValidatorMissing", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionNoMiners does not fire on a node that is syncing
+    interval: 1m
+    input_series:
+      - series: 'ganglion_participants{job="ganglion",instance="v1",role="miner"}'
+        values: '0x60'
+      - series: 'ganglion_current{job="ganglion",instance="v1"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionNoMiners", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionEpochStalled does not fire on a node that is stranded
+    interval: 1m
+    input_series:
+      - series: 'ganglion_epoch_phase{job="ganglion",instance="v1",phase="lists"}'
+        values: '1x60'
+      - series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="v1"}'
+        values: '60x60'
+      - series: 'ganglion_epoch_length_seconds{job="ganglion",instance="v1"}'
+        values: '12x60'
+      - series: 'ganglion_sync_epochs_left{job="ganglion",instance="v1"}'
+        values: '40x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionEpochStalled", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []

@@ -1,0 +1,184 @@
+---
+rule_files: [../rules/ganglion.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: GanglionOtherSubnet fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="other_subnet"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionOtherSubnet", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionOtherSubnet", alertstate="firing", job="ganglion", instance="v1",
+              code="other_subnet", severity="critical"}
+            value: 1
+  - name: GanglionOtherSubnet does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="other_subnet"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionOtherSubnet", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionUnseated fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="unseated"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUnseated", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionUnseated", alertstate="firing", job="ganglion", instance="v1",
+              code="unseated", severity="critical"}
+            value: 1
+  - name: GanglionUnseated does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="unseated"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUnseated", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionPackageFailed fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="package_failed"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionPackageFailed", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionPackageFailed", alertstate="firing", job="ganglion", instance="v1",
+              code="package_failed", severity="critical"}
+            value: 1
+  - name: GanglionPackageFailed does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="package_failed"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionPackageFailed", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionUpgradeNeedsConsent fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_needs_consent"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing", job="ganglion", instance="v1",
+              code="upgrade_needs_consent", severity="critical"}
+            value: 1
+  - name: GanglionUpgradeNeedsConsent does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_needs_consent"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionScoredZero fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="scored_zero"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionScoredZero", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionScoredZero", alertstate="firing", job="ganglion", instance="v1",
+              code="scored_zero", severity="warning"}
+            value: 1
+  - name: GanglionScoredZero does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="scored_zero"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionScoredZero", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionRevisionPending fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="revision_pending"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRevisionPending", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionRevisionPending", alertstate="firing", job="ganglion", instance="v1",
+              code="revision_pending", severity="warning"}
+            value: 1
+  - name: GanglionRevisionPending does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="revision_pending"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRevisionPending", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionUpgradePending fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_pending"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUpgradePending", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionUpgradePending", alertstate="firing", job="ganglion", instance="v1",
+              code="upgrade_pending", severity="warning"}
+            value: 1
+  - name: GanglionUpgradePending does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_pending"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionUpgradePending", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionPeersNone does not fire for a wrong manifest
+    interval: 1m
+    input_series:
+      - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="v1"}'
+        values: '0x60'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="other_subnet"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionPeersNone", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
