@@ -36,8 +36,8 @@ pub struct RoundReport {
 pub struct RoundProblem {
     /// `late`, `too_large`, `exception`, `loading`, `worker_down`, `wrong_task`, `no_worker`,
     /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_incentive`,
-    /// `no_tasks`, `no_answers`, `scorer_failed`, `scorer_slow` or `not_marked`. Later versions may add
-    /// causes.
+    /// `no_tasks`, `no_answers`, `scorer_failed`, `scorer_slow` or `not_marked`; also `scored_zero`. Later
+    /// versions may add causes.
     pub cause: String,
     /// Human-readable cause and hint.
     pub message: String,
@@ -96,4 +96,106 @@ pub struct MinerOutcome {
     pub service: Option<f64>,
     /// Why answers are missing, were rejected, or count less.
     pub problem: Option<String>,
+}
+
+/// Answer to `GET /v1/rounds`, with the scores and their reasons.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = Rounds)]
+#[non_exhaustive]
+pub struct RoundsWithScores {
+    /// The problem that currently prevents this node from working or earning, if any.
+    pub problem: Option<RoundProblem>,
+    /// Rounds since the node started, newest first. The first one may still be running.
+    pub rounds: Vec<RoundWithScores>,
+    /// On a miner's node, the newest round that validators have reported on, whatever `limit` is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub latest_scores: Option<LatestScores>,
+}
+
+/// One round, with the scores and their reasons.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RoundWithScores {
+    /// The node's own record of the round.
+    #[serde(flatten)]
+    pub report: RoundReport,
+    /// On a miner's node, what each validator reports, by falling stake. Absent until the round's
+    /// weights are revealed and a validator has answered.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scores: Vec<ValidatorScore>,
+    /// On a validator's node, the reasons that its miners are told. Only the newest 8 rounds have any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub miner_reasons: Vec<MinerReasons>,
+}
+
+/// A miner's scores in one round.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct LatestScores {
+    /// The round's epoch.
+    pub epoch: u64,
+    /// The median of the validators' means, weighted by stake; null if none gave a score.
+    pub median: Option<f64>,
+    /// What each validator reports, by falling stake.
+    pub scores: Vec<ValidatorScore>,
+}
+
+impl LatestScores {
+    /// Joins the parts.
+    #[must_use]
+    pub const fn new(epoch: u64, median: Option<f64>, scores: Vec<ValidatorScore>) -> Self {
+        Self { epoch, median, scores }
+    }
+}
+
+/// What one validator says it gave this miner in a round. It is not signed or checked.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ValidatorScore {
+    /// The validator's hotkey.
+    pub validator: String,
+    /// The validator's uid.
+    pub uid: u16,
+    /// The miner's mean score, 0 to 1.
+    pub mean: f64,
+    /// Tasks that the mean is over. If 0, the round gave no score, and `mean` says nothing.
+    pub tasks: u32,
+    /// At most 5, the most frequent first.
+    pub reasons: Vec<ScoreReason>,
+}
+
+impl ValidatorScore {
+    /// A report without a score.
+    #[must_use]
+    pub const fn new(validator: String, uid: u16) -> Self {
+        Self { validator, uid, mean: 0.0, tasks: 0, reasons: Vec::new() }
+    }
+}
+
+/// The reasons for one miner's scores in a validator's round.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct MinerReasons {
+    /// The miner's uid.
+    pub uid: u16,
+    /// At most 5, the most frequent first.
+    pub reasons: Vec<ScoreReason>,
+}
+
+/// A reason for scores.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ScoreReason {
+    /// Untrusted text on one line, at most 256 bytes.
+    pub text: String,
+    /// Tasks that it applies to.
+    pub count: u32,
+}
+
+impl ScoreReason {
+    /// Joins the parts.
+    #[must_use]
+    pub const fn new(text: String, count: u32) -> Self {
+        Self { text, count }
+    }
 }

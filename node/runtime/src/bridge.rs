@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
 use crate::driver::{Driver, DriverMessage};
+use crate::manifests::{ManifestServer, part_asked};
 use crate::signatures::epochs_of;
 use crate::task_server::Calls;
 pub use crate::task_server::Server;
@@ -92,7 +93,7 @@ pub async fn run(
     records: mpsc::Sender<Item>,
     server: Server,
 ) -> String {
-    let calls = Calls::default();
+    let (calls, manifest) = (Calls::default(), ManifestServer::default());
     let mut backlog = Backlog::default();
     let mut offers = tokio::time::interval(OFFER);
     offers.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -111,6 +112,9 @@ pub async fn run(
                 if !driver.send(DriverMessage::Gossip { from, token, channel, bytes }) {
                     network.verdict(token, p2p::Verdict::Ignore);
                 }
+            }
+            p2p::Event::Request { request, token, .. } if let Some(part) = part_asked(&request) => {
+                manifest.serve(&network, &server.view, part, token);
             }
             p2p::Event::Request { from, request, token } => {
                 answer(&network, &driver, &server, &calls, from, request, token);
@@ -215,6 +219,17 @@ fn answer(
                 let absent = || refusal(refused::NO_BUNDLE, "no such bundle for this peer");
                 bundles.part(from, &asked, &view).await.map_or_else(absent, Response::Bundle)
             }));
+        }
+        Some(Request::Extension(proto::ExtensionRequest { scores: Some(asked), .. })) => {
+            respond(crate::scores::answer(&server.view, &from, &asked));
+        }
+        Some(Request::Extension(proto::ExtensionRequest { package: Some(asked), .. })) => {
+            match server.workers.packages().cloned() {
+                Some(all) => {
+                    later(Box::pin(async move { Response::from(all.answer(asked).await) }))
+                }
+                None => respond(refusal(refused::UNKNOWN, "the subnet has no package")),
+            }
         }
         Some(Request::Extension(proto::ExtensionRequest { submission: Some(asked), .. })) => {
             match server.workers.submissions().cloned() {

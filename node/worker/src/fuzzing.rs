@@ -22,6 +22,8 @@ pub fn worker_line(line: &[u8]) {
     let _ = serde_json::from_str::<ForwardReply>(text);
     let _ = serde_json::from_str::<MakeTaskReply>(text);
     if let Ok(reply) = serde_json::from_str::<ScoreReply>(text) {
+        let reasons = crate::reasons::of_reply(result, reply.scores.len());
+        assert!(reasons.iter().flatten().all(|text| text.len() <= crate::reasons::REASON_BYTES));
         let mut scores = reply.scores.iter().filter_map(|one| values::millionths(one.get()));
         assert!(scores.all(|score| (0..=crate::SCORE_ONE).contains(&score)));
     }

@@ -12,6 +12,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::error::WorkerError;
 use crate::isolation::NextRound;
+use crate::launch::{Launch, Program, Standby};
 use crate::lines::printable;
 use crate::process::{self, Assignment, Link};
 use crate::protocol::{
@@ -20,6 +21,7 @@ use crate::protocol::{
     TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
 };
 use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
+use crate::reasons;
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
 use crate::values::{
     ERROR_CHARS_MAX, bytes, line_bytes, millionths, payload, read, response, unknown_method,
@@ -103,6 +105,7 @@ struct Shared {
     /// Calls of a round that are queued or with the worker; further ones wait here.
     round_calls: Semaphore,
     assignment: watch::Sender<Assignment>,
+    launch: watch::Sender<Launch>,
     state: watch::Receiver<WorkerState>,
     stop: watch::Sender<bool>,
 }
@@ -112,14 +115,22 @@ impl WorkerHandle {
     ///
     /// Never fails: a command that cannot be started shows as [`WorkerState::BackOff`].
     pub fn spawn(spec: WorkerSpec) -> Self {
+        let program = Arc::new(Program::new(spec.command.clone()));
+        Self::spawn_as(spec, Launch::Run(program))
+    }
+
+    /// As [`Self::spawn`], with `launch` in place of the command, which only names the worker in logs.
+    pub fn spawn_as(spec: WorkerSpec, launch: Launch) -> Self {
+        let (launch, launched) = watch::channel(launch);
         let round_calls = Semaphore::new(spec.queue_max + CONCURRENCY_MAX as usize);
         let (assignment, assigned) =
             watch::channel(Assignment { role: spec.role, params: spec.params.clone() });
         let link = Arc::new(Link::new(spec));
         let (state_in, state) = watch::channel(WorkerState::Starting);
         let (stop, stop_out) = watch::channel(false);
-        tokio::spawn(process::supervise(Arc::clone(&link), assigned, state_in, stop_out));
-        let shared = Arc::new(Shared { link, round_calls, assignment, state, stop });
+        let orders = (assigned, launched);
+        tokio::spawn(process::supervise(Arc::clone(&link), orders, state_in, stop_out));
+        let shared = Arc::new(Shared { link, round_calls, assignment, launch, state, stop });
         Self { shared, epoch: None }
     }
 
@@ -190,6 +201,34 @@ impl WorkerHandle {
             .send_if_modified(|held| std::mem::replace(&mut held.role, role) != role);
     }
 
+    /// Ends the running process at once and runs `launch` instead. Does nothing if it is the same.
+    pub fn set_launch(&self, launch: Launch) {
+        self.shared.launch.send_if_modified(|held| {
+            let changed = *held != launch;
+            *held = launch;
+            changed
+        });
+    }
+
+    /// What the worker runs, or why it runs nothing.
+    pub fn launch(&self) -> Launch {
+        self.shared.launch.borrow().clone()
+    }
+
+    /// Starts the program of a later [`Self::set_launch`] now, so that it has loaded by then. It gets
+    /// no message before its turn. `None` ends such a process.
+    pub fn preload(&self, program: Option<Arc<Program>>) {
+        let (link, launch) = (&self.shared.link, self.launch());
+        let mut standby = link.standby();
+        // The supervisor may be about to take it.
+        let is_needed =
+            |one: &Standby| launch.is(&one.program) || Some(&one.program) == program.as_ref();
+        if !standby.as_ref().is_some_and(is_needed) && !*self.shared.stop.borrow() {
+            let program = program.filter(|program| !launch.is(program));
+            *standby = program.map(|program| Standby::start(link, program));
+        }
+    }
+
     /// Says when the worker is needed for a round next, so that outside calls keep out of its way.
     pub fn reserve(&self, round: NextRound) {
         self.shared.link.isolation().reserve(round);
@@ -208,11 +247,15 @@ impl WorkerHandle {
     /// [`WorkerError::Stopped`].
     pub async fn ready(&self, limit: Duration) -> Result<Arc<WorkerInfo>, WorkerError> {
         let mut state = self.state();
-        let settled = state.wait_for(|s| matches!(s, WorkerState::Ready(_) | WorkerState::Stopped));
+        let settled = state.wait_for(|state| match state {
+            WorkerState::Ready(_) => !self.is_being_replaced(),
+            WorkerState::Stopped => true,
+            WorkerState::Starting | WorkerState::BackOff { .. } => self.refusal().is_some(),
+        });
         match timeout(limit, settled).await {
             Ok(Ok(settled)) => match &*settled {
                 WorkerState::Ready(info) => Ok(Arc::clone(info)),
-                _ => Err(WorkerError::Stopped),
+                _ => Err(self.refusal().unwrap_or(WorkerError::Stopped)),
             },
             Ok(Err(_)) => Err(WorkerError::Stopped),
             Err(_) => Err(self.not_ready().unwrap_or(WorkerError::Stopped)),
@@ -362,7 +405,7 @@ impl WorkerHandle {
         answers: Vec<Answer>,
     ) -> Result<Vec<Option<i64>>, WorkerError> {
         let answers = answers.into_iter().map(|answer| (None, answer)).collect();
-        Ok(self.score_as(None, MadeTask { input, secret }, answers).await?.scores)
+        Ok(self.score_as(None, MadeTask { input, secret }, answers).await?.0.scores)
     }
 
     /// As [`Self::score`] by `deadline`, with the hotkey of each answer's miner.
@@ -375,6 +418,20 @@ impl WorkerHandle {
         answers: Vec<(String, Answer)>,
         deadline: Instant,
     ) -> Result<Scored, WorkerError> {
+        Ok(self.score_with_reasons(task, answers, deadline).await?.0)
+    }
+
+    /// As [`Self::score_until`], with the reason that each answer's miner may be told: why its answer
+    /// did not reach the scorer, or else the scorer's.
+    ///
+    /// # Errors
+    /// Any [`WorkerError`] but `Busy`.
+    pub async fn score_with_reasons(
+        &self,
+        task: MadeTask,
+        answers: Vec<(String, Answer)>,
+        deadline: Instant,
+    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
         let answers = answers.into_iter().map(|(hotkey, answer)| (Some(hotkey), answer)).collect();
         self.score_as(Some(deadline), task, answers).await
     }
@@ -384,13 +441,13 @@ impl WorkerHandle {
         deadline: Option<Instant>,
         task: MadeTask,
         answers: Vec<(Option<String>, Answer)>,
-    ) -> Result<Scored, WorkerError> {
+    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
         let limits = self.payloads();
         let input = payload("the input", task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         // 4 KiB for the frame of the call; the rest always holds one answer.
         let room = limits.line() - 4_096 - input.get().len() - secret.get().len();
-        let mut all = Scored::default();
+        let (mut all, mut all_reasons) = (Scored::default(), Vec::new());
         let answers = answers.into_iter();
         let mut answers = answers.map(|(key, one)| response(key, one, limits.output)).peekable();
         while answers.peek().is_some() {
@@ -401,20 +458,22 @@ impl WorkerHandle {
                 responses.push(next);
             }
             let (input, secret) = (input.clone(), secret.clone());
+            let errors: Vec<_> = responses.iter().map(|one| one.error.clone()).collect();
             let call = Score { task: String::new(), input, secret, responses };
-            let Scored { scores, findings } = self.score_once(call, deadline).await?;
+            let (Scored { scores, findings }, reasons) = self.score_once(call, deadline).await?;
+            all_reasons.extend(errors.into_iter().zip(reasons).map(|(error, why)| error.or(why)));
             all.scores.extend(scores);
             all.findings.rejected.extend(findings.rejected);
             all.findings.void = all.findings.void.or(findings.void);
         }
-        Ok(all)
+        Ok((all, all_reasons))
     }
 
     async fn score_once(
         &self,
         call: Score,
         deadline: Option<Instant>,
-    ) -> Result<Scored, WorkerError> {
+    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
         let asked = call.responses.len();
         let (limit, class) = deadline
             .map_or((self.limits().score, Class::Plain), |deadline| (left(deadline), Class::Round));
@@ -438,23 +497,36 @@ impl WorkerHandle {
         reasons
             .chain(&mut findings.void)
             .for_each(|text| *text = printable(text.as_bytes(), ERROR_CHARS_MAX));
-        Ok(Scored {
-            scores: reply.scores.iter().map(|score| millionths(score.get())).collect(),
-            findings,
-        })
+        let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
+        Ok((Scored { scores, findings }, reasons::of_reply(&result, asked)))
     }
 
     /// Tells the worker how its epoch went. A worker without `feedback` is content not to know.
     ///
     /// # Errors
     /// Any [`WorkerError`].
-    pub async fn feedback(&self, mut feedback: Feedback) -> Result<(), WorkerError> {
+    pub async fn feedback(&self, feedback: Feedback) -> Result<(), WorkerError> {
+        self.feedback_with_scores(feedback, None).await
+    }
+
+    /// As [`Self::feedback`], with the parameter `latest_scores`.
+    ///
+    /// # Errors
+    /// Any [`WorkerError`].
+    pub async fn feedback_with_scores(
+        &self,
+        mut feedback: Feedback,
+        latest_scores: Option<Value>,
+    ) -> Result<(), WorkerError> {
         if feedback.field.len() > FIELD_ROWS_MAX {
             feedback.field.sort_by_key(|row| (row.rank, row.uid));
             feedback.field.truncate(FIELD_ROWS_MAX);
         }
         let limit = self.limits().feedback;
-        match self.call(Request::Feedback(feedback), limit, Class::Plain, None).await {
+        match self
+            .call(Request::Feedback { feedback, latest_scores }, limit, Class::Plain, None)
+            .await
+        {
             Ok(_) => Ok(()),
             Err(error) if unknown_method(&error) => Ok(()),
             Err(error) => Err(error),
@@ -516,6 +588,7 @@ impl WorkerHandle {
         (class, chunks): (Class, Option<Chunks>),
     ) -> CallResult {
         let method = request.method();
+        self.refusal().map_or(Ok(()), Err)?;
         let answered = async {
             let _permit = match class {
                 Class::Round => self.shared.round_calls.acquire().await.ok(),
@@ -533,6 +606,16 @@ impl WorkerHandle {
             Ok(result) => result,
             Err(_) => Err(self.not_ready().unwrap_or(WorkerError::Timeout { method, limit })),
         }
+    }
+
+    fn is_being_replaced(&self) -> bool {
+        let running = self.shared.link.facts().program.clone();
+        !running.is_some_and(|program| self.launch().is(&program))
+    }
+
+    fn refusal(&self) -> Option<WorkerError> {
+        let Launch::Refuse(reason) = self.launch() else { return None };
+        Some(WorkerError::NotReady { reason })
     }
 
     /// Why the worker takes no calls just now, if it takes none.

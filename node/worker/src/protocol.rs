@@ -151,7 +151,12 @@ pub(crate) enum Request {
     Weigh(Weigh),
     MakeProbe(MakeProbe),
     ScoreProbe(ScoreProbe),
-    Feedback(Feedback),
+    Feedback {
+        #[serde(flatten)]
+        feedback: Feedback,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        latest_scores: Option<serde_json::Value>,
+    },
     Health {},
 }
 
@@ -166,7 +171,7 @@ impl Request {
             Self::Weigh(_) => "weigh",
             Self::MakeProbe(_) => "make_probe",
             Self::ScoreProbe(_) => "score_probe",
-            Self::Feedback(_) => "feedback",
+            Self::Feedback { .. } => "feedback",
             Self::Health {} => "health",
         }
     }
@@ -359,7 +364,7 @@ pub struct Findings {
 pub struct Rejection {
     /// Who answered.
     pub uid: u16,
-    /// For the round report.
+    /// For the round report, and for the miner unless the result has a reason for the answer.
     pub reason: String,
     /// Whether the miner loses all its scores of this round.
     #[serde(default)]

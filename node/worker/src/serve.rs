@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::protocol::{
     DrawnTask, Feedback, Forward, Health, Hello, INTERNAL_ERROR, INVALID_PARAMS, INVALID_REQUEST,
     LINE_BYTES_MAX, Line, METHOD_NOT_FOUND, MakeTask, MakeTaskReply, PARSE_ERROR, PROTOCOL,
-    RpcError, Score, ScoreReply, WorkerInfo,
+    Response, RpcError, Score, WorkerInfo,
 };
 
 /// A model, or the maker and judge of tasks. Calls come one at a time, `hello` first.
@@ -33,6 +33,11 @@ pub trait Worker {
     /// Scores answers from 0 to 1 in their order; `None` for "cannot say".
     fn score(&mut self, _call: &Score) -> Result<Vec<Option<f64>>, RpcError> {
         Err(not_offered("score"))
+    }
+
+    /// Why `response` got `score`. Its miner reads this, so it must not give the secret away.
+    fn score_reason(&self, _response: &Response, _score: Option<f64>) -> Option<String> {
+        None
     }
 
     /// Learns how the last epoch went.
@@ -98,6 +103,13 @@ enum ReplyBody {
     Error(RpcError),
 }
 
+#[derive(Serialize)]
+struct ScoresAndReasons {
+    scores: Vec<Option<f64>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reasons: Vec<Option<String>>,
+}
+
 /// `None` for a notification, which gets no reply.
 fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut Option<usize>) -> Option<ReplyLine> {
     let failed = |id, error| Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Error(error) });
@@ -140,9 +152,15 @@ fn dispatch(
         }
         "make_task" => raw(&MakeTaskReply { tasks: worker.make_task(&parse(params)?)? }),
         "score" => {
-            let scores = worker.score(&parse(params)?)?;
-            let scores = scores.iter().map(raw).collect::<Result<_, _>>()?;
-            raw(&ScoreReply { scores, notes: None })
+            let call = parse(params)?;
+            let scores = worker.score(&call)?;
+            let each = call.responses.iter().zip(&scores);
+            let mut reasons: Vec<_> =
+                each.map(|(one, score)| worker.score_reason(one, *score)).collect();
+            if reasons.iter().all(Option::is_none) {
+                reasons.clear();
+            }
+            raw(&ScoresAndReasons { scores, reasons })
         }
         "feedback" => raw(&worker.feedback(&parse(params)?)?),
         "health" => raw(&Health { ok: true, message: None }),

@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
-use ganglion_api::rounds::Rounds;
-use ganglion_services::rounds::{ROUNDS_MAX, current_problem};
+use ganglion_api::rounds::RoundsWithScores;
+use ganglion_services::rounds::{ROUNDS_MAX, current_problem, zero_problem};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -19,16 +19,16 @@ pub(crate) struct Newest {
     limit: Option<usize>,
 }
 
-/// This node's recent task rounds, and problems that lowered its score.
+/// This node's recent task rounds, their scores, and problems that lowered its score.
 #[utoipa::path(
     get, path = "/rounds", operation_id = "rounds", tag = "node",
     params(Newest),
-    responses((status = 200, description = "The rounds, newest first.", body = Rounds))
+    responses((status = 200, description = "The rounds, newest first.", body = RoundsWithScores))
 )]
 pub(crate) async fn get(
     State(app): Shared,
     newest: Result<Query<Newest>, QueryRejection>,
-) -> Result<Json<Rounds>, ApiError> {
+) -> Result<Json<RoundsWithScores>, ApiError> {
     let limit = newest?.limit.unwrap_or(ROUNDS_MAX);
     if limit == 0 {
         return Err(ApiError::bad_request("`limit` must be at least 1"));
@@ -36,5 +36,9 @@ pub(crate) async fn get(
     let view = &app.context.view;
     let peers = app.context.network.peers().iter().filter(|peer| peer.connected).count();
     let problem = current_problem(view, peers).map(|(cause, message)| cause.with(message));
-    Ok(Json(Rounds { problem, rounds: view.rounds().reports(limit) }))
+    let mut answer = RoundsWithScores::default();
+    answer.problem = problem.or_else(|| zero_problem(view));
+    answer.rounds = view.rounds().reports_with_scores(limit);
+    answer.latest_scores = view.rounds().latest_scores();
+    Ok(Json(answer))
 }

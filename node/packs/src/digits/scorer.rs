@@ -46,6 +46,13 @@ impl Worker for Scorer {
             .map_err(|e| RpcError::new(INVALID_PARAMS, format!("secret: {e}")))?;
         Ok(call.responses.iter().map(|response| Some(judge(response, &secret))).collect())
     }
+
+    fn score_reason(&self, response: &Response, score: Option<f64>) -> Option<String> {
+        let output = response.output.as_deref().filter(|_| score == Some(0.0))?;
+        Some(
+            label(output).map_or(r#"the answer is not {"label": DIGIT}"#, |_| "wrong digit").into(),
+        )
+    }
 }
 
 fn judge(response: &Response, secret: &TaskLabel) -> f64 {
@@ -88,6 +95,9 @@ mod tests {
         let scores = Scorer.score(&call).expect("scores");
         let expected: Vec<_> = outputs.iter().map(|(_, score)| Some(*score)).collect();
         assert_eq!(scores, expected);
+        let reason = |at: usize| Scorer.score_reason(&call.responses[at], scores[at]);
+        assert_eq!([0, 2, 8].map(reason), [None, Some("wrong digit".into()), None]);
+        assert!(reason(6).is_some_and(|text| text.starts_with("the answer is not")));
     }
 
     #[test]

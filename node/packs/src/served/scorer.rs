@@ -26,6 +26,10 @@ const POOLS_MAX: usize = 1 << 16;
 /// Answers verified at once on a server that does not say how many requests it takes.
 const PARALLEL_UNKNOWN: u64 = 8;
 
+/// Begins the reason of [`Verdict::Unreadable`]. Its miner is told no more, since the rest quotes the
+/// validator's own server.
+const UNREADABLE: &str = "the reference cannot verify its answer";
+
 /// The calls of one round follow each other within this time.
 const NEXT_CALL: Duration = Duration::from_millis(500);
 
@@ -171,15 +175,13 @@ impl Scorer {
         match judged {
             Ok(judged) => Ok(judged.map_or_else(Verdict::Rejected, |()| Verdict::Passed)),
             Err(error) => match self.control(reference).await {
-                Ok(()) => Ok(Verdict::Unreadable(format!(
-                    "the reference cannot verify its answer: {error}"
-                ))),
+                Ok(()) => Ok(Verdict::Unreadable(format!("{UNREADABLE}: {error}"))),
                 Err(error) => Err(format!("the reference failed: {error}")),
             },
         }
     }
 
-    pub(super) async fn score(&self, call: &Score) -> (Vec<f64>, Findings) {
+    async fn score(&self, call: &Score) -> (Vec<f64>, Findings) {
         let secret: Value = serde_json::from_str(call.secret.get()).unwrap_or_default();
         let parse = |response: &Response| {
             let task = call.input.get().as_bytes();
@@ -295,9 +297,18 @@ impl Scorer {
             Err(reason) => ProbeVerdict { passed: None, reason },
         }
     }
-}
 
-/// The reply to `score`.
-pub(super) fn reply((scores, Findings { rejected, void }): (Vec<f64>, Findings)) -> Value {
-    json!({"scores": scores, "rejected": rejected, "void": void})
+    /// The reply to `score`.
+    pub(super) async fn reply(&self, call: &Score) -> Value {
+        let (scores, Findings { rejected, void }) = self.score(call).await;
+        let reason = |(response, score): (&Response, &f64)| {
+            if let Some(rejection) = rejected.iter().find(|one| one.uid == response.uid) {
+                return rejection.reason.starts_with(UNREADABLE).then_some(UNREADABLE);
+            }
+            let is_quiz = self.scoring == Scoring::ChatQuiz;
+            (is_quiz && response.output.is_some() && *score == 0.0).then_some("wrong answer")
+        };
+        let reasons: Vec<_> = call.responses.iter().zip(&scores).map(reason).collect();
+        json!({"scores": scores, "reasons": reasons, "rejected": rejected, "void": void})
+    }
 }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::miner::Miner;
 use super::params::{Params, model_name};
-use super::scorer::{self, Scorer};
+use super::scorer::Scorer;
 use super::{Scoring, ServerOptions, is_openai};
 use crate::Pack as _;
 
@@ -147,7 +147,7 @@ impl AsyncWorker for Served {
                 })
             }
             ("score", Some(Ready::Scorer(scorer))) => {
-                raw(&scorer::reply(scorer.score(&parse_params(params)?).await))
+                raw(&scorer.reply(&parse_params(params)?).await)
             }
             ("make_probe", Some(Ready::Scorer(scorer))) => {
                 raw(&scorer.make_probe(&parse_params::<MakeProbe>(params)?.seed))

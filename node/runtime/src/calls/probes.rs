@@ -18,6 +18,7 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
 use super::outbound::Outbound;
+use super::service::ProbeFailure;
 use crate::workers::Workers;
 
 const LOG: &str = "ganglion::probes";
@@ -103,11 +104,11 @@ impl Prober {
             None => ("own", "this node"),
             Some(at) => ("audit", self.audits[at].url()),
         };
-        let (result, reason) = match self.judged(worker, miner, source).await {
+        let (result, failure) = match self.judged(worker, miner, source).await {
             Ok(Ok(())) => ("passed", None),
-            Ok(Err(reason)) => ("rejected", Some(reason)),
+            Ok(Err(reason)) => ("rejected", Some((ProbeFailure::Rejected, reason))),
             Err(Unanswered::Refused(reason) | Unanswered::Failed(reason)) => {
-                ("unserved", Some(reason))
+                ("unserved", Some((ProbeFailure::Unserved, reason)))
             }
             Err(Unanswered::Skipped(reason)) => {
                 tracing::warn!(target: LOG, gateway, reason, "a probe was skipped");
@@ -115,11 +116,13 @@ impl Prober {
             }
         };
         probe_ended(label, result);
+        let (failure, reason) = failure.unzip();
         reason.iter().for_each(
             |reason| tracing::info!(target: LOG, %miner, gateway, reason, "a probe failed"),
         );
         // The round report is public, and must not give an audit gateway away.
         self.workers.service().record(miner, source, reason.map_or(Ok(()), Err));
+        failure.into_iter().for_each(|failure| self.workers.service().note_failure(miner, failure));
     }
 
     /// The scorer's verdict on the miner's answer.

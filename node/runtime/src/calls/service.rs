@@ -16,8 +16,20 @@ const FACTOR_MIN: f64 = 0.001;
 /// A gateway through which every miner has fallen below this is taken to be broken, and starts afresh.
 const BROKEN_BELOW: f64 = 0.01;
 
+/// A factor from which a miner is no longer told of its failed probes.
+const RECOVERED: f64 = 0.99;
+
+/// How a probe failed. A miner learns no more, or it could tell which call was the probe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ProbeFailure {
+    Rejected,
+    Unserved,
+}
+
 #[derive(Debug, Default)]
 struct Record {
+    /// How its probes have failed since its factor last recovered.
+    failures: BTreeSet<ProbeFailure>,
     /// By gateway: the factor, and why its last failed probe failed.
     sources: BTreeMap<usize, (f64, String)>,
     /// Whether it answered in the last scored round; `None` before its first.
@@ -69,6 +81,30 @@ impl Service {
         }
     }
 
+    pub(super) fn note_failure(&self, miner: Hotkey, failure: ProbeFailure) {
+        self.records().entry(miner).or_default().failures.insert(failure);
+    }
+
+    /// What a miner is told of its failed probes, while they lower its scores. It names no call, time or
+    /// gateway, and quotes nothing.
+    pub(crate) fn summary(&self, miner: &Hotkey) -> Option<String> {
+        let (factor, _) = self.factor(miner);
+        let mut records = self.records();
+        let failures = &mut records.get_mut(miner)?.failures;
+        if factor >= RECOVERED {
+            failures.clear();
+            return None;
+        }
+        let text = |failure: &ProbeFailure| match failure {
+            ProbeFailure::Rejected => "; answers failed verification",
+            ProbeFailure::Unserved => "; calls were refused, failed or took too long",
+        };
+        let how: String = failures.iter().map(text).collect();
+        Some(format!(
+            "probes that look like users' calls failed, so its scores are multiplied by {factor:.3}{how}"
+        ))
+    }
+
     /// Notes who answered in a round. A miner that was still loading its model starts afresh.
     pub(crate) fn round_scored(&self, answered: impl Fn(&Hotkey) -> bool) {
         let mut records = self.records();
@@ -118,6 +154,17 @@ mod tests {
         }
         service.round_scored(|_| true);
         assert_eq!([MINER, cheat].map(|miner| service.factor(&miner).0), [1.0, AFTER_FAILURE]);
+    }
+
+    #[test]
+    fn a_miner_learns_that_probes_failed_and_nothing_of_the_call() {
+        let service = Service::default();
+        service.record(MINER, 1, Err("request 4711 was not served".into()));
+        service.note_failure(MINER, ProbeFailure::Unserved);
+        let told = service.summary(&MINER).unwrap();
+        assert!(told.contains("0.250; calls were refused") && !told.contains("4711"), "{told}");
+        (0..40).for_each(|_| service.record(MINER, 1, Ok(())));
+        assert_eq!(service.summary(&MINER), None);
     }
 
     #[test]

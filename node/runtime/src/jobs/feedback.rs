@@ -11,8 +11,10 @@ const LOG: &str = "ganglion::jobs::feedback";
 impl JobContext {
     pub(super) async fn feedback(&self, feedback: &Feedback) {
         let Some(worker) = self.workers.running() else { return };
+        let scores = self.view.rounds().latest_scores();
+        let scores = scores.and_then(|scores| serde_json::to_value(scores).ok());
         if let Some(told) = worker_feedback(feedback)
-            && let Err(error) = worker.feedback(told).await
+            && let Err(error) = worker.feedback_with_scores(told, scores).await
         {
             tracing::debug!(target: LOG, %error, "failed to deliver feedback to the worker");
         }

@@ -8,6 +8,7 @@ mod evaluating;
 mod feedback;
 mod marking;
 mod mining;
+mod reasons;
 mod scoring;
 mod validating;
 mod weighing;
@@ -89,11 +90,13 @@ pub async fn run(
         view,
         state,
     };
-    // Aborted when this function ends, so that it keeps no worker alive.
-    let mut start_check = tokio::task::JoinSet::new();
-    start_check.spawn(context.clone().check_features());
+    // Aborted when this function ends, so that they keep no worker alive.
+    let mut beside = tokio::task::JoinSet::new();
+    beside.spawn(context.clone().check_features());
+    beside.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
+        context.workers.packages().inspect(|packages| packages.steer_worker());
         context.blobs.bundles.expire(context.state.epoch());
         tokio::spawn(context.clone().run(job));
     }

@@ -13,9 +13,11 @@ use ganglion_services::rounds::{Cause, Round};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
 use ganglion_worker::protocol::{PROBES, SAMPLING};
+use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
 use tokio::time::{Instant, timeout_at};
 
+use super::reasons::NO_ANSWER;
 use super::validating::Made;
 use super::{JobContext, calls_at_once};
 use crate::bundles::Bundle;
@@ -43,11 +45,13 @@ struct Scoring<'a> {
 #[derive(Default)]
 pub(super) struct Tally {
     /// By miner and task.
-    scores: Vec<Vec<Option<i64>>>,
+    pub(super) scores: Vec<Vec<Option<i64>>>,
+    /// By miner: what it is told about its scores.
+    pub(super) reasons: Vec<Reasons>,
     /// Miners whose answer crashed the scorer; it is given no more of theirs.
     excluded: BTreeSet<usize>,
     /// Miners whose answer made a call fail; theirs go in calls of their own from then on.
-    failing: BTreeSet<usize>,
+    pub(super) failing: BTreeSet<usize>,
     /// By task: calls that have not ended in time.
     open: Vec<usize>,
     /// Miners that lose all their scores of this round.
@@ -103,10 +107,13 @@ impl JobContext {
     ) -> (Scores, Vec<(Hotkey, i64)>) {
         let Some(made) = self.made_by(made) else { return Default::default() };
         let tasks = made.inputs.index.count();
-        let Some(tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await else {
+        let Some(mut tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await
+        else {
             return Default::default();
         };
         let (finished, time) = (tasks - tally.unfinished().count(), tally.time);
+        let factors = self.service_factors(responses);
+        self.report_reasons(&mut tally, responses);
         let mut scores = tally.into_scores(responses);
         let scored =
             (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
@@ -120,7 +127,6 @@ impl JobContext {
             );
             self.problem(Cause::ScorerSlow, message);
         }
-        let factors = self.service_factors(responses);
         if self.is_marking() {
             let factors =
                 factors.into_iter().map(|(miner, factor)| (miner, scaled(1_000_000, factor)));
@@ -150,7 +156,8 @@ impl JobContext {
         let scores = vec![vec![None; count]; responses.len()];
         let time = deadline.saturating_duration_since(Instant::now());
         let bundles = std::mem::take(&mut *made.answers());
-        let tally = Mutex::new(Tally { scores, open: vec![0; count], time, ..Tally::default() });
+        let (reasons, open) = (vec![Reasons::default(); responses.len()], vec![0; count]);
+        let tally = Mutex::new(Tally { scores, reasons, open, time, ..Tally::default() });
         let scoring =
             Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
         scoring.report_answers();
@@ -376,16 +383,28 @@ impl Scoring<'_> {
         }
         let (input, secret) =
             (self.made.inputs.read(task).await?, self.made.secrets.read(task).await?);
-        let Scored { scores, findings } =
-            self.worker.score_until(MadeTask { input, secret }, answers, self.deadline).await?;
-        let mut tally = self.tally();
+        let scored =
+            self.worker.score_with_reasons(MadeTask { input, secret }, answers, self.deadline);
+        let (Scored { scores, findings }, reasons) = scored.await?;
+        let tally = &mut *self.tally();
         tally.void = tally.void.take().or(findings.void);
-        for (miner, score) in miners.into_iter().zip(scores) {
+        for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
             tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
-            let Response { hotkey, uid, .. } = &self.responses[miner];
+            let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
             for rejection in findings.rejected.iter().filter(|one| one.uid == uid.get()) {
-                tally.disqualified.extend(rejection.disqualify.then_some(miner));
+                let told = reason.take().unwrap_or_else(|| rejection.reason.clone());
+                if rejection.disqualify && tally.disqualified.insert(miner) {
+                    let told = format!("disqualified for the round: {told}");
+                    tally.reasons[miner].add_important(&told, outputs.len());
+                } else {
+                    tally.reasons[miner].add(&told);
+                }
                 self.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
+            }
+            if outputs.get(task).is_none_or(Payload::is_empty) {
+                tally.reasons[miner].add_important(NO_ANSWER, 1);
+            } else if let Some(reason) = reason {
+                tally.reasons[miner].add(&reason);
             }
         }
         Ok(())

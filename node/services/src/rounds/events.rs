@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ganglion_api::params_json;
+use ganglion_api::worker_params;
 use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent, Schedule, VoidReason};
 use ganglion_types::{Epoch, Role};
 use ganglion_worker as worker;
@@ -10,7 +10,7 @@ use ganglion_worker::NextRound;
 use tokio::time::Instant;
 
 use super::cause::is_competition;
-use super::{Cause, Round, current_problem};
+use super::{Cause, Round, current_problem, update_notice, zero_problem};
 use crate::clock::Clock;
 use crate::view::View;
 
@@ -59,7 +59,7 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
         }),
         RoundEvent::Absent(miners) => update(view, |round| {
             for (miner, absence) in miners {
-                round.miner_problem(&miner, absence_text(absence).into());
+                round.miner_absent(&miner, absence_text(absence));
             }
         }),
         // A competition without submissions has nothing to evaluate, which is not a problem.
@@ -80,7 +80,7 @@ fn open(view: &View, epoch: Epoch, at: Instant) {
     }
     let Some(worker) = view.worker() else { return };
     // Before the round's jobs, which therefore run with these.
-    worker.configure(state.task_params().map(params_json));
+    worker.configure(state.task_params().map(worker_params));
     match role {
         Some(Role::Validator) => worker.set_role(worker::Role::Validator),
         Some(Role::Miner) => worker.set_role(worker::Role::Miner),
@@ -204,8 +204,10 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     if round.role == Some(Role::Miner) {
         finish_mining(round, unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE);
     }
-    let (summary, problems) = (round.summary(), round.problems());
+    let (summary, mut problems) = (round.summary(), round.problems());
     drop(rounds);
+    update_notice(view);
+    problems.extend(zero_problem(view));
     if problems.is_empty() {
         tracing::info!(target: LOG, %epoch, "round: {summary}");
     } else {

@@ -1,19 +1,26 @@
 //! The round report: what this node did in its recent rounds of tasks, and why it lost score.
 //!
 //! The driver opens and finishes rounds ([`events`]); jobs fill them in. The API, `/readyz`, metrics and
-//! the log all show the same [`Round`]s.
+//! the log all show the same [`Round`]s. A validator gives each miner its own row of them, which the miner
+//! adds to its rounds.
 
 mod cause;
 pub mod events;
+mod own_scores;
 mod round;
+mod rows;
+#[cfg(test)]
+mod tests;
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub use cause::{Cause, current_problem, worker_problem};
-use ganglion_api::rounds::{RoundProblem, RoundReport};
+use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport, RoundWithScores};
 use ganglion_types::Epoch;
+pub use own_scores::{VALIDATORS_MAX, first_wanted, receive_rows, update_notice, zero_problem};
 pub use round::{Outcome, Round};
+pub use rows::rows_for;
 
 /// Rounds that are kept.
 pub const ROUNDS_MAX: usize = 32;
@@ -36,6 +43,7 @@ impl RoundLog {
             rounds.pop_front();
         }
         rounds.push_back(round);
+        rounds.iter_mut().rev().skip(rows::ROUNDS_WITH_REASONS).for_each(|old| old.reasons.clear());
     }
 
     /// Changes the round of an epoch, if there is one.
@@ -46,6 +54,16 @@ impl RoundLog {
     /// The newest rounds, newest first.
     pub fn reports(&self, limit: usize) -> Vec<RoundReport> {
         self.rounds().iter().rev().take(limit).map(Round::report).collect()
+    }
+
+    /// As [`Self::reports`], with the scores and their reasons.
+    pub fn reports_with_scores(&self, limit: usize) -> Vec<RoundWithScores> {
+        self.rounds().iter().rev().take(limit).map(Round::report_with_scores).collect()
+    }
+
+    /// A miner's scores in the newest round that validators have reported on.
+    pub fn latest_scores(&self) -> Option<LatestScores> {
+        own_scores::latest(&self.rounds())
     }
 
     /// The epoch and the problems of the last finished round.

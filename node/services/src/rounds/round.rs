@@ -1,13 +1,18 @@
 //! The record of one round.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use ganglion_api::rounds::{MinerOutcome, MinerRound, RoundProblem, RoundReport, ValidatorRound};
+use ganglion_api::rounds::{
+    MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, RoundWithScores,
+    ScoreReason, ValidatorRound, ValidatorScore,
+};
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Epoch, Hotkey, Role};
+use ganglion_worker::reasons::Reasons;
 
 use super::Cause;
+use super::own_scores::{self, Reported};
 
 /// What became of a miner's task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +46,15 @@ pub struct Round {
     pub(super) validated: ValidatorRound,
     /// Whether the validator's worker sets the weights, so that no moving average is involved.
     pub(super) is_weighed: bool,
-    miners: BTreeMap<Hotkey, MinerOutcome>,
+    pub(super) miners: BTreeMap<Hotkey, MinerOutcome>,
+    /// What each miner is told. Unlike its `problem`, this never quotes the scorer's errors or a probe.
+    pub(super) reasons: BTreeMap<Hotkey, Vec<ScoreReason>>,
+    /// Miners that earned nothing because the scorer failed on their answers.
+    pub(super) unscorable: BTreeSet<Hotkey>,
+    /// How often each participant asked for its scores while this round was the newest.
+    pub(super) requests: BTreeMap<Hotkey, u8>,
+    /// A miner's scores, by falling stake of their validators.
+    pub(super) reported: Vec<Reported>,
 }
 
 fn narrow(count: usize) -> u32 {
@@ -70,6 +83,10 @@ impl Round {
             validated: ValidatorRound::default(),
             is_weighed: false,
             miners: miners.collect(),
+            reasons: BTreeMap::new(),
+            unscorable: BTreeSet::new(),
+            requests: BTreeMap::new(),
+            reported: Vec::new(),
         }
     }
 
@@ -157,6 +174,21 @@ impl Round {
         self.miners.entry(*miner).and_modify(|miner| miner.problem = Some(reason));
     }
 
+    /// Validator: the reasons that a miner is told, and whether it earned nothing because the scorer
+    /// failed on its answers.
+    pub fn miner_reasons(&mut self, miner: &Hotkey, reasons: &Reasons, is_unscorable: bool) {
+        let reasons = reasons.most_frequent().into_iter();
+        self.reasons
+            .insert(*miner, reasons.map(|(text, count)| ScoreReason::new(text, count)).collect());
+        self.unscorable.extend(is_unscorable.then_some(*miner));
+    }
+
+    /// Validator: why none of a miner's answers arrived.
+    pub(super) fn miner_absent(&mut self, miner: &Hotkey, why: &str) {
+        self.miner_problem(miner, why.into());
+        self.reasons.insert(*miner, vec![ScoreReason::new(why.into(), self.validated.tasks)]);
+    }
+
     /// Validator: a miner's service factor.
     pub fn miner_service(&mut self, miner: &Hotkey, factor: f64) {
         self.miners.entry(*miner).and_modify(|miner| miner.service = Some(factor));
@@ -176,7 +208,8 @@ impl Round {
     }
 
     pub(super) fn problems(&self) -> Vec<RoundProblem> {
-        self.problems.iter().map(|(cause, message)| cause.with(message.clone())).collect()
+        let own = self.problems.iter().map(|(cause, message)| cause.with(message.clone()));
+        own.chain(own_scores::round_problem(self)).collect()
     }
 
     pub(super) fn summary(&self) -> String {
@@ -197,6 +230,23 @@ impl Round {
             }
             None => "not registered".into(),
         }
+    }
+
+    pub(super) fn scores(&self) -> Vec<ValidatorScore> {
+        self.reported.iter().map(|one| one.score.clone()).collect()
+    }
+
+    pub(super) fn report_with_scores(&self) -> RoundWithScores {
+        let of_miner = |(hotkey, reasons): (&Hotkey, &Vec<ScoreReason>)| {
+            let mut one = MinerReasons::default();
+            (one.uid, one.reasons) = (self.miners.get(hotkey)?.uid, reasons.clone());
+            (!reasons.is_empty()).then_some(one)
+        };
+        let mut round = RoundWithScores::default();
+        (round.report, round.scores) = (self.report(), self.scores());
+        round.miner_reasons = self.reasons.iter().filter_map(of_miner).collect();
+        round.miner_reasons.sort_by_key(|one| one.uid);
+        round
     }
 
     pub(super) fn report(&self) -> RoundReport {

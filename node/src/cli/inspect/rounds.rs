@@ -5,7 +5,10 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 
-use crate::api::rounds::{RoundReport, Rounds, ValidatorRound};
+use crate::api::rounds::{
+    LatestScores, MinerReasons, RoundWithScores, RoundsWithScores, ScoreReason, ValidatorRound,
+    ValidatorScore,
+};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -13,7 +16,8 @@ use crate::cli::{Global, output};
 /// Show this node's recent task rounds.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A miner's node shows the outcome of its tasks; a validator's shows each miner's answers and score.
+A miner's node shows the outcome of its tasks, and each validator's scores and reasons. These arrive
+two epochs later, once the weights are revealed. A validator's node shows each miner's score.
 The node keeps its last 32 rounds, until it is restarted.
 
 Examples:
@@ -37,7 +41,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     output::print(&text(&client.typed(output::escaped(value))?))
 }
 
-fn text(rounds: &Rounds) -> String {
+fn text(rounds: &RoundsWithScores) -> String {
     let mut text = String::new();
     if let Some(problem) = &rounds.problem {
         let _ = writeln!(text, "Now: {}.\n", problem.message);
@@ -45,33 +49,114 @@ fn text(rounds: &Rounds) -> String {
     if rounds.rounds.is_empty() && rounds.problem.is_none() {
         text.push_str("No rounds yet. Only a miner's or a validator's node takes part in them.\n");
     }
-    for round in &rounds.rounds {
+    for RoundWithScores { report: round, scores, .. } in &rounds.rounds {
         let running = if round.finished { "" } else { " (running)" };
-        let _ = writeln!(text, "Epoch {}{running}: {}", round.epoch, round.summary);
+        let scored = range(scores).map(|range| format!("; scored {range}")).unwrap_or_default();
+        let _ = writeln!(text, "Epoch {}{running}: {}{scored}", round.epoch, round.summary);
         for problem in &round.problems {
             let _ = writeln!(text, "  {}: {}.", problem.cause, problem.message);
         }
     }
-    let asked = |round: &&RoundReport| round.validator.as_ref().is_some_and(|one| one.tasks > 0);
-    if let Some(round) = rounds.rounds.iter().filter(asked).find(|round| round.finished)
-        && let Some(validator) = &round.validator
+    if let Some(LatestScores { epoch, scores, .. }) = &rounds.latest_scores {
+        let table = validators(scores);
+        let _ = write!(text, "\nScores in epoch {epoch}, as each validator reports them:\n{table}");
+    }
+    let asked = |round: &&RoundWithScores| {
+        round.report.finished && round.report.validator.as_ref().is_some_and(|one| one.tasks > 0)
+    };
+    if let Some(RoundWithScores { report, miner_reasons, .. }) = rounds.rounds.iter().find(asked)
+        && let Some(validator) = &report.validator
     {
-        let _ = write!(text, "\nMiners in epoch {}:\n{}", round.epoch, miners(validator));
+        let table = miners(validator, miner_reasons);
+        let _ = write!(text, "\nMiners in epoch {}:\n{table}", report.epoch);
     }
     text
 }
 
-fn miners(round: &ValidatorRound) -> String {
+/// The value of the line `score` in `ganglion status`.
+pub(super) fn score_line(latest: &LatestScores) -> String {
+    let (epoch, count) = (latest.epoch, latest.scores.iter().filter(|one| one.tasks > 0).count());
+    match latest.median {
+        None => format!("none in epoch {epoch}; `ganglion rounds` shows why"),
+        Some(mean) if count == 1 => format!("{mean:.3} in epoch {epoch}, by 1 validator"),
+        Some(median) => format!("{median:.3} in epoch {epoch}, the median of {count} validators"),
+    }
+}
+
+/// The lowest and the highest mean of a round.
+fn range(scores: &[ValidatorScore]) -> Option<String> {
+    let means = || scores.iter().filter(|one| one.tasks > 0).map(|one| one.mean);
+    let [low, high] =
+        [means().reduce(f64::min)?, means().reduce(f64::max)?].map(|mean| format!("{mean:.3}"));
+    Some(if low == high { low } else { format!("{low} to {high}") })
+}
+
+fn reason_text(reason: &ScoreReason) -> String {
+    format!("{}x {}", reason.count, reason.text)
+}
+
+fn validators(scores: &[ValidatorScore]) -> String {
+    let mut rows = Rows::new(&[">UID", "VALIDATOR", ">SCORE", ">TASKS", "REASONS"]);
+    for one in scores {
+        let mut reasons = one.reasons.iter().map(reason_text);
+        rows.add([
+            Cell::new(one.uid),
+            Cell::new(short(&one.validator)),
+            Cell::new(if one.tasks > 0 { format!("{:.3}", one.mean) } else { "-".into() }),
+            Cell::new(one.tasks),
+            Cell::new(reasons.next().unwrap_or_default()),
+        ]);
+        for reason in reasons {
+            rows.add(["", "", "", "", &reason].map(Cell::new));
+        }
+    }
+    rows.render()
+}
+
+fn miners(round: &ValidatorRound, reasons: &[MinerReasons]) -> String {
     let mut rows = Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", ">SERVICE", "PROBLEM"]);
     for miner in &round.miners {
+        let reason =
+            reasons.iter().find(|one| one.uid == miner.uid).and_then(|one| one.reasons.first());
         rows.add([
             Cell::new(miner.uid),
             Cell::new(short(&miner.hotkey)),
             Cell::new(format!("{} of {}", miner.answered, round.tasks)),
             Cell::new(miner.score.map_or_else(|| "-".into(), |score| format!("{score:.3}"))),
             Cell::new(miner.service.map_or_else(|| "-".into(), |factor| format!("{factor:.2}"))),
-            Cell::new(miner.problem.as_deref().unwrap_or_default()),
+            Cell::new(miner.problem.clone().or(reason.map(reason_text)).unwrap_or_default()),
         ]);
     }
     rows.render()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_miner_sees_each_validators_score_and_reasons_as_text() {
+        let reasons =
+            json!([{"text": "\u{1b}[2J<b>old</b>", "count": 3}, {"text": "late", "count": 1}]);
+        let scores = json!([
+            {"validator": "5First", "uid": 0, "mean": 0.0, "tasks": 4, "reasons": reasons},
+            {"validator": "5Second", "uid": 1, "mean": 0.5, "tasks": 4, "reasons": []},
+            {"validator": "5Third", "uid": 2, "mean": 0.0, "tasks": 0, "reasons": []},
+        ]);
+        let round = json!({
+            "epoch": 7, "role": "miner", "finished": true, "summary": "all answered", "problems": [],
+            "scores": scores,
+        });
+        let latest = json!({"epoch": 7, "median": 0.0, "scores": scores});
+        let answer = output::escaped(json!({"rounds": [round], "latest_scores": latest}));
+        let rounds: RoundsWithScores = serde_json::from_value(answer).unwrap();
+        let text = text(&rounds);
+        for part in ["all answered; scored 0.000 to 0.500", r"3x \u{1b}[2J<b>old</b>", "1x late"] {
+            assert!(text.contains(part), "{part} is not in {text}");
+        }
+        let line = score_line(&rounds.latest_scores.unwrap());
+        assert_eq!(line, "0.000 in epoch 7, the median of 2 validators");
+    }
 }

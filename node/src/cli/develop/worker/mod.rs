@@ -3,6 +3,7 @@
 mod calibrate;
 mod plan;
 mod play;
+mod reasons;
 mod report;
 mod submission;
 mod weighing;

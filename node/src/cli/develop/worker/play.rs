@@ -6,6 +6,7 @@ use futures::StreamExt as _;
 use tokio::time::Instant;
 
 use super::plan::Plan;
+use super::reasons::add_reason;
 use super::report::{Outcome, Started};
 use super::weighing::{Weighing, check_features};
 use super::{command_of, explain, failed, first_start};
@@ -279,12 +280,15 @@ impl Players {
             let missing =
                 Answer { uid: 1, output: None, latency_ms, error: Some("no answer".into()) };
             let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
-            Some(validator.score_until(task, responses, deadline))
+            Some(validator.score_with_reasons(task, responses, deadline))
         });
         let at_once = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
         let mut calls = futures::stream::iter(calls).buffer_unordered(at_once.max(1));
         while let Some(scores) = calls.next().await {
-            match scores.as_ref().map(|scored| &scored.scores[..]) {
+            if let Ok((scored, reasons)) = &scores {
+                add_reason(&mut outcome.reasons, scored, reasons);
+            }
+            match scores.as_ref().map(|(scored, _)| &scored.scores[..]) {
                 Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
                 Ok(_) => match &mut outcome.weighing {
                     Some(weighing) => weighing.pending += 1,

@@ -7,10 +7,12 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::plan::Plan;
+use super::reasons;
 use super::weighing::Weighing;
 use crate::diagnostics::Code;
 use crate::units;
 use crate::worker::WorkerInfo;
+use crate::worker::reasons::Reasons;
 
 /// Distinct error messages that are kept of one worker.
 const ERRORS_MAX: usize = 3;
@@ -58,6 +60,7 @@ pub(super) struct Outcome {
     pub(super) latencies: Vec<Duration>,
     /// Of every scored answer, in millionths.
     pub(super) scores: Vec<i64>,
+    pub(super) reasons: Reasons,
     /// Time that the miner worked, in all rounds.
     pub(super) busy: Duration,
     /// The longest time to make one batch.
@@ -110,6 +113,7 @@ impl Outcome {
             scorer_errors: Errors::default(),
             latencies: Vec::new(),
             scores: Vec::new(),
+            reasons: Reasons::default(),
             busy: Duration::ZERO,
             making: Duration::ZERO,
             needed: None,
@@ -229,7 +233,8 @@ impl Outcome {
         }
         let is_zero = !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0);
         if is_zero && !self.may_be_weighed() {
-            add(Code::WORKER_ZERO, format!("all {} answers scored 0", self.scores.len()));
+            let because = reasons::because(&self.reasons);
+            add(Code::WORKER_ZERO, format!("all {} answers scored 0{because}", self.scores.len()));
         }
         problems
     }
@@ -257,6 +262,7 @@ impl Outcome {
         let left =
             if pending > 0 { format!("; {pending} answers left to weigh") } else { String::new() };
         line("mean score", mean + &left);
+        reasons::lines(&self.reasons).for_each(|(name, reason)| line(name, reason));
         if let Some([median, high, most]) = self.latency().map(|times| times.map(time)) {
             line("latency", format!("{median} median, {high} p95, {most} max"));
             let (rate, at_once) = (self.throughput(), self.miner.info.max_concurrency);
@@ -318,6 +324,7 @@ impl Outcome {
             "answered": self.latencies.len(),
             "late": self.late,
             "mean_score": self.mean_score(plan),
+            "reasons": reasons::json(&self.reasons),
             "latency_ms": latency.map(|[p50, p95, max]| json!({"p50": p50, "p95": p95, "max": max})),
             "answers_per_second": self.throughput(),
             "largest_input_bytes": self.largest_input,

@@ -14,12 +14,14 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::plan::{Plan, command_words};
+use super::reasons;
 use super::{CheckArgs, failed, play, weighing};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::units::show_bytes;
+use crate::worker::reasons::Reasons;
 use crate::worker::{self, MadeTask, Role, SCORE_ONE, WorkerHandle};
 use crate::workers::worker_spec;
 
@@ -54,6 +56,7 @@ struct Outcome {
     tasks: u32,
     /// Sum of all scores, in millionths.
     points: i64,
+    reasons: Reasons,
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
@@ -154,7 +157,12 @@ impl Batch for Round<'_> {
 
 impl Round<'_> {
     /// The sum of the scores.
-    async fn score(self, plan: &Plan, validator: &WorkerHandle) -> Result<i64, Failure> {
+    async fn score(
+        self,
+        plan: &Plan,
+        validator: &WorkerHandle,
+        all: &mut Reasons,
+    ) -> Result<i64, Failure> {
         self.progress.show(&format!("round {}: scoring", self.number));
         let time = play::GENEROUS.max(Duration::from_millis(plan.times.scoring_ms));
         let (deadline, hotkey) = (Instant::now() + time, play::hotkey(Role::Miner));
@@ -163,9 +171,11 @@ impl Round<'_> {
             let Ok(output) = answer.output else { continue };
             let latency_ms = ms(answer.latency);
             let answer = worker::Answer { uid: 0, output: Some(output), latency_ms, error: None };
-            let scored = validator.score_until(task, vec![(hotkey.clone(), answer)], deadline);
             let scored =
+                validator.score_with_reasons(task, vec![(hotkey.clone(), answer)], deadline);
+            let (scored, given) =
                 scored.await.map_err(|error| failed("the validator's score failed", &error))?;
+            reasons::add_reason(all, &scored, &given);
             points += scored.scores.into_iter().flatten().sum::<i64>();
         }
         Ok(points)
@@ -214,7 +224,7 @@ impl Outcome {
                 self.points = 0;
                 break;
             }
-            self.points += round.score(plan, validator).await?;
+            self.points += round.score(plan, validator, &mut self.reasons).await?;
         }
         Ok(())
     }
@@ -243,7 +253,8 @@ impl Outcome {
         let (missing, tasks) = (self.tasks - self.answered(), self.tasks);
         match self.first_error() {
             Some(error) => Some(format!("{missing} of {tasks} tasks got no answer: {error}")),
-            None => (self.points == 0).then(|| "every answer scored 0".to_owned()),
+            None => (self.points == 0)
+                .then(|| format!("every answer scored 0{}", reasons::because(&self.reasons))),
         }
     }
 
@@ -272,6 +283,7 @@ impl Outcome {
             "schema": "ganglion/submission-check/1",
             "ok": self.problem().is_none(),
             "score": self.score(),
+            "reasons": reasons::json(&self.reasons),
             "failure": failure.map(|(code, message)| json!({"code": code, "message": message})),
             "rounds": self.rounds.len(),
             "tasks": self.tasks,
@@ -285,6 +297,9 @@ impl Outcome {
 
     fn text(&self, plan: &Plan) -> String {
         let mut text = format!("score      {:.4}\n", self.score());
+        for (name, reason) in reasons::lines(&self.reasons) {
+            let _ = writeln!(text, "{name:<10} {reason}");
+        }
         if let Some(load) = self.most(|round| Some(ms(round.load_time))) {
             let _ = writeln!(text, "answered   {} of {} tasks", self.answered(), self.tasks);
             let _ = writeln!(text, "loading    {}", seconds(load));

@@ -1,0 +1,68 @@
+//! The reasons for a round's scores that each miner is told, beside those of the scorer.
+//!
+//! These texts leave the node. They never quote the scorer's errors, which may contain a task's secret.
+
+use std::collections::BTreeMap;
+
+use ganglion_subnet::Response;
+use ganglion_types::Digest;
+
+use super::JobContext;
+use super::scoring::Tally;
+
+pub(super) const NO_ANSWER: &str =
+    "no answer: it was late, too large or failed on the miner's node";
+const SCORER_FAILED: &str = "the scorer failed on the answer";
+const NO_SCORE: &str = "the scorer gave the answer no score";
+const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
+const SHARED: &str = "other miners gave the same answer, and its score is split among them";
+
+impl JobContext {
+    /// Completes the reasons in `tally`, and puts them into the round report.
+    pub(super) fn report_reasons(&self, tally: &mut Tally, responses: &[Response]) {
+        let unfinished: Vec<usize> = tally.unfinished().collect();
+        let givers = match self.task().equal_answers_expected {
+            true => BTreeMap::new(),
+            false => givers(responses),
+        };
+        for (miner, Response { hotkey, outputs, .. }) in responses.iter().enumerate() {
+            let mut reasons = std::mem::take(&mut tally.reasons[miner]);
+            let scores = &tally.scores[miner];
+            let finished = || {
+                let all = outputs.iter().zip(scores).enumerate();
+                all.filter(|(task, (output, _))| {
+                    !output.is_empty() && unfinished.binary_search(task).is_err()
+                })
+            };
+            let unscored = finished().filter(|(_, (_, score))| score.is_none()).count();
+            let has_failed = tally.failing.contains(&miner);
+            if has_failed {
+                reasons.add_important(SCORER_FAILED, unscored);
+            } else if self.weigher().is_none() {
+                reasons.add_important(NO_SCORE, unscored);
+            }
+            let shared = finished().filter(|(task, (output, score))| {
+                let is_shared =
+                    || givers.get(&(*task, output.digest())).is_some_and(|count| *count > 1);
+                !givers.is_empty() && score.is_some_and(|score| score > 0) && is_shared()
+            });
+            reasons.add_important(SHARED, shared.count());
+            reasons.add_important(UNFINISHED, unfinished.len());
+            if let Some(text) = self.workers.service().summary(hotkey) {
+                reasons.add_important(&text, scores.len());
+            }
+            let is_unscorable = has_failed && scores.iter().flatten().all(|score| *score == 0);
+            self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
+        }
+    }
+}
+
+/// How many miners gave each answer to each task.
+fn givers(responses: &[Response]) -> BTreeMap<(usize, Digest), usize> {
+    let mut counts = BTreeMap::new();
+    for (task, output) in responses.iter().flat_map(|response| response.outputs.iter().enumerate())
+    {
+        *counts.entry((task, output.digest())).or_default() += 1;
+    }
+    counts
+}

@@ -1,0 +1,173 @@
+//! The request with which a miner's node asks validators for its own scores (`docs/spec/tasks.md`).
+//!
+//! It bypasses the driver. `ganglion_services::rounds` decides what is given out and keeps what arrives.
+
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use ganglion_p2p::{Handle as Network, RequestError};
+use ganglion_services::rounds::{
+    VALIDATORS_MAX, first_wanted, receive_rows, rows_for, update_notice,
+};
+use ganglion_services::tasks::refused;
+use ganglion_services::view::View;
+use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::{Epoch, Hotkey};
+use tokio::time::{sleep, timeout};
+
+use crate::bridge::refusal;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::scores";
+/// A node that knows the request has this word in its agent string.
+const AGENT_FEATURE: &str = "+scores";
+/// Requests in flight.
+const REQUESTS: usize = 16;
+/// Validators without a connection that are dialed in one epoch.
+const DIALS: usize = 4;
+/// Time for a connection, and for an answer.
+const TIME: Duration = Duration::from_secs(3);
+/// The longest pause between the end of an epoch and the requests.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// Answers `peer`, whose connection proves that it has this hotkey.
+pub(crate) fn answer(view: &View, peer: &Hotkey, asked: &proto::ScoresRequest) -> Response {
+    let Some(rows) = rows_for(view, peer, asked.from_epoch) else {
+        return refusal(refused::BUSY, "scores were requested too often in this epoch");
+    };
+    let mut response = proto::ExtensionResponse::default();
+    response.scores.get_or_insert_default().rows = rows;
+    Response::Extension(response)
+}
+
+/// Asks the validators once in every epoch, for as long as the node runs.
+pub(crate) async fn follow(view: View, network: Network) {
+    let mut certified = view.certified();
+    while certified.changed().await.is_ok() {
+        // Validators may certify a little later, and should not get all miners' requests at once.
+        let pause = Duration::from_millis(view.state().timing().epoch_ms / 5).min(PAUSE_MAX);
+        sleep(pause.mul_f64(0.5 + fastrand::f64() / 2.0)).await;
+        fetch(&view, &network).await;
+    }
+}
+
+async fn fetch(view: &View, network: &Network) {
+    let mut committee = view.state().committee();
+    committee.sort_by_key(|member| std::cmp::Reverse(member.stake));
+    let wanted = committee.iter().take(VALIDATORS_MAX);
+    let wanted = wanted.filter_map(|one| Some((one.hotkey, first_wanted(view, &one.hotkey)?)));
+    let peers = network.peers();
+    let (connected, mut others): (Vec<_>, Vec<_>) = wanted.partition(|(validator, _)| {
+        peers.iter().any(|peer| peer.hotkey == *validator && peer.connected)
+    });
+    fastrand::shuffle(&mut others);
+    others.truncate(DIALS);
+    let each = |(validator, from): (Hotkey, Epoch)| async move {
+        match ask(network, validator, from).await {
+            Ok(rows) => receive_rows(view, &validator, &rows),
+            Err(error) => tracing::debug!(target: LOG, %validator, %error, "no scores were sent"),
+        }
+    };
+    stream::iter([connected, others].concat()).for_each_concurrent(REQUESTS, each).await;
+    update_notice(view);
+}
+
+async fn ask(
+    network: &Network,
+    validator: Hotkey,
+    from: Epoch,
+) -> Result<Vec<proto::ScoreRow>, RequestError> {
+    // Older nodes charge fault points for a request that they do not know.
+    let agent =
+        timeout(TIME, agent(network, validator)).await.map_err(|_| RequestError::TimedOut)??;
+    if !agent.split(' ').any(|word| word == AGENT_FEATURE) {
+        return Err(RequestError::Unsupported);
+    }
+    let mut asked = proto::ExtensionRequest::default();
+    asked.scores.get_or_insert_default().from_epoch = from.get();
+    let request = proto::Request { request: Some(Request::Extension(asked)) };
+    match network.ask(validator, request, TIME).await?.response {
+        Some(Response::Extension(proto::ExtensionResponse { scores: Some(scores), .. })) => {
+            Ok(scores.rows)
+        }
+        _ => Err(RequestError::Malformed),
+    }
+}
+
+/// What `validator` says it runs. Connects to it if necessary, with a request that every release knows.
+async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestError> {
+    let known = || network.peers().into_iter().find(|peer| peer.hotkey == validator)?.agent;
+    if known().is_none() {
+        let request = Some(Request::Status(proto::StatusRequest::default()));
+        network.ask(validator, proto::Request { request }, TIME).await?;
+    }
+    loop {
+        if let Some(agent) = known() {
+            return Ok(agent);
+        }
+        sleep(TIME / 30).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_p2p::{self as p2p, Event};
+    use ganglion_services::fixture::{close, genesis, hotkey, key};
+    use ganglion_services::rounds::{Round, events};
+    use ganglion_subnet::MinerScore;
+    use ganglion_types::Role;
+
+    use super::*;
+
+    /// A node that has played the round of epoch 1, and has certified epoch 2. Only the miner 3 scored.
+    async fn node(number: u8, role: Role, bootnodes: Vec<String>) -> (View, Network) {
+        let state = genesis(true);
+        let view = View::new(hotkey(number), state.clone());
+        let mut round = Round::new(&state, Some(role));
+        round.made(2);
+        view.rounds().open(round);
+        let scored = MinerScore { hotkey: hotkey(3), tasks: 2, score: 250_000, average: 0 };
+        events::on_scores(&view, &[scored]);
+        view.update(|now| now.state = close(&close(&state, Vec::new()).state, Vec::new()).state);
+        let config = p2p::Config { bootnodes, ..p2p::Config::new(key(number), *state.subnet()) };
+        let (network, mut events) = p2p::start(config).await.unwrap();
+        let (served, handle) = (view.clone(), network.clone());
+        tokio::spawn(async move {
+            while let Some(event) = events.recv().await {
+                let Event::Request { from, request, token } = event else { continue };
+                let response = match request.request {
+                    Some(Request::Extension(asked)) => {
+                        answer(&served, &from, &asked.scores.unwrap())
+                    }
+                    _ => Response::Status(proto::Status::default()),
+                };
+                handle.respond(token, proto::Response { response: Some(response) });
+            }
+        });
+        (view, network)
+    }
+
+    #[tokio::test]
+    async fn a_miner_gets_its_row_and_another_peer_gets_none() {
+        let (_, validator) = node(1, Role::Validator, Vec::new()).await;
+        let address =
+            format!("{}/p2p/{}", validator.listen_addresses()[0], validator.local_peer_id());
+        // The miner, another validator, and a peer without a uid.
+        for (number, expected) in [(3, vec![250_000]), (2, vec![]), (9, vec![])] {
+            let (view, network) = node(number, Role::Miner, vec![address.clone()]).await;
+            let is_known = |peer: &p2p::PeerInfo| peer.hotkey == hotkey(1) && peer.agent.is_some();
+            let connected = async {
+                while !network.peers().iter().any(is_known) {
+                    assert!(network.peers_changed().await);
+                }
+            };
+            timeout(Duration::from_secs(60), connected).await.unwrap();
+            let rows = ask(&network, hotkey(1), Epoch::new(0)).await.unwrap();
+            assert_eq!(rows.iter().map(|row| row.mean).collect::<Vec<_>>(), expected);
+            if number == 3 {
+                fetch(&view, &network).await;
+                assert_eq!(view.rounds().latest_scores().unwrap().median, Some(0.25));
+            }
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! A miner's own scores: keeps what each validator reports, and raises the notice `scored_zero`.
+//!
+//! Reports are not signed and may be lies. Each is shown as its validator's, and conclusions follow
+//! the stake.
+
+use std::cmp::Reverse;
+use std::collections::VecDeque;
+
+use ganglion_api::rounds::{LatestScores, RoundProblem, ScoreReason, ValidatorScore};
+use ganglion_consensus::ledger::EpochResult;
+use ganglion_types::{Epoch, Hotkey, Role, TaskSpec, proto};
+use ganglion_worker::reasons::{REASONS_MAX, shortened};
+
+use super::Round;
+use super::rows::{ROUNDS_WITH_REASONS, ROWS_MAX, is_past_reveal};
+use crate::notices::Level;
+use crate::view::{RECENT, View};
+
+/// The code of the notice, and the cause in the round report.
+const SCORED_ZERO: &str = "scored_zero";
+/// Validators whose reports are kept for one round.
+pub const VALIDATORS_MAX: usize = 64;
+/// The part of the fall that scores of 0 cause, from which a falling weight is taken for them.
+const FALL_MIN: f64 = 0.8;
+const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
+                      `ganglion worker check --validator`";
+
+/// One validator's report on a round, and its stake.
+#[derive(Clone, Debug)]
+pub(super) struct Reported {
+    pub(super) score: ValidatorScore,
+    stake: u64,
+}
+
+/// Keeps the rows that `validator` sent. Rows of rounds that cannot be revealed yet are ignored.
+pub fn receive_rows(view: &View, validator: &Hotkey, rows: &[proto::ScoreRow]) {
+    let state = view.state();
+    let Some(uid) = state.uid_of(validator) else { return };
+    let stake = state.participant(uid).map_or(0, |one| one.stake_weight());
+    let rows = rows.iter().take(ROWS_MAX);
+    for row in rows.filter(|row| is_past_reveal(&state, Epoch::new(row.epoch))) {
+        let reason = |one: &proto::ScoreReason| ScoreReason::new(shortened(&one.text), one.count);
+        let mut score = ValidatorScore::new(validator.to_string(), uid.get());
+        (score.mean, score.tasks) = (f64::from(row.mean.min(1_000_000)) / 1e6, row.tasks);
+        score.reasons = row.reasons.iter().take(REASONS_MAX).map(reason).collect();
+        view.rounds().update(Epoch::new(row.epoch), |round| {
+            round.reported.retain(|known| known.score.uid != score.uid);
+            round.reported.push(Reported { score, stake });
+            round.reported.sort_by_key(|one| (Reverse(one.stake), one.score.uid));
+            round.reported.truncate(VALIDATORS_MAX);
+        });
+    }
+}
+
+/// The first epoch whose row to ask of `validator`; `None` if this node has no such round as a miner.
+pub fn first_wanted(view: &View, validator: &Hotkey) -> Option<Epoch> {
+    let (state, validator) = (view.state(), validator.to_string());
+    let rounds = view.rounds().rounds();
+    let is_missing =
+        |round: &&Round| round.reported.iter().all(|one| one.score.validator != validator);
+    let missing = rounds.iter().rev().take(ROUNDS_WITH_REASONS).take_while(is_missing);
+    let due =
+        |round: &&Round| round.role == Some(Role::Miner) && is_past_reveal(&state, round.epoch());
+    missing.filter(due).map(Round::epoch).last()
+}
+
+fn reported_stake(round: &Round) -> u128 {
+    round.reported.iter().map(|one| u128::from(one.stake)).sum()
+}
+
+/// The recent rounds with reports, newest first. One that only a little of the stake has reported on is
+/// left out, so that a liar cannot hide the others' word by reporting first.
+fn reported_rounds(rounds: &VecDeque<Round>) -> impl Iterator<Item = &Round> {
+    let recent = || rounds.iter().rev().take(ROUNDS_WITH_REASONS);
+    let most = recent().map(reported_stake).max().unwrap_or(0);
+    recent().filter(move |round| reported_stake(round) * 2 > most)
+}
+
+fn with_scores(round: &Round) -> impl Iterator<Item = &Reported> {
+    round.reported.iter().filter(|one| one.score.tasks > 0)
+}
+
+/// The highest mean that at least half of the reporting stake gives, as in Yuma's consensus.
+fn median(round: &Round) -> Option<f64> {
+    let mut reports: Vec<_> = with_scores(round).collect();
+    reports.sort_by(|one, other| other.score.mean.total_cmp(&one.score.mean));
+    let (total, mut sum) = (reports.iter().map(|one| u128::from(one.stake)).sum::<u128>(), 0);
+    let reaches_half = |one: &&Reported| {
+        sum += u128::from(one.stake);
+        sum * 2 >= total
+    };
+    reports.into_iter().find(reaches_half).map(|one| one.score.mean)
+}
+
+pub(super) fn latest(rounds: &VecDeque<Round>) -> Option<LatestScores> {
+    let round = reported_rounds(rounds).next()?;
+    Some(LatestScores::new(round.epoch().get(), median(round), round.scores()))
+}
+
+/// Who scored this miner 0 in a round, and why; `None` unless most of the reporting stake did.
+fn zero_text(round: &Round) -> Option<String> {
+    median(round).filter(|median| *median == 0.0)?;
+    let zeros: Vec<_> = with_scores(round).filter(|one| one.score.mean == 0.0).collect();
+    let (epoch, all) = (round.epoch(), with_scores(round).count());
+    let quoted = zeros.iter().find_map(|one| Some((one.score.uid, one.score.reasons.first()?)));
+    let why = quoted.map_or_else(
+        || "none gave a reason".into(),
+        |(uid, reason)| format!("validator uid {uid} says: \"{}\"", reason.text),
+    );
+    Some(format!(
+        "this miner scored 0 in epoch {epoch} at {} of the {all} validators that reported; {why}",
+        zeros.len()
+    ))
+}
+
+fn problem(message: String) -> RoundProblem {
+    RoundProblem { cause: SCORED_ZERO.into(), message }
+}
+
+/// The problem of a round in which this miner answered and scored 0.
+pub(super) fn round_problem(round: &Round) -> Option<RoundProblem> {
+    zero_text(round).filter(|_| round.mined.answered > 0).map(problem)
+}
+
+/// The notice `scored_zero` as a problem of the round report, while it is set.
+pub fn zero_problem(view: &View) -> Option<RoundProblem> {
+    let notice = view.notices().list().into_iter().find(|notice| notice.code == SCORED_ZERO)?;
+    Some(problem(notice.text.trim_end_matches('.').replacen("This", "this", 1)))
+}
+
+/// Sets or clears the notice `scored_zero`, from the validators' reports or else from the ledger.
+pub fn update_notice(view: &View) {
+    let notice = diagnose(view)
+        .map(|(level, text)| (level, format!("{}. {REMEDY}.", text.replacen("this", "This", 1))));
+    view.notices().update(SCORED_ZERO, notice);
+}
+
+fn diagnose(view: &View) -> Option<(Level, String)> {
+    let (state, weights) = view.read(|now| {
+        let weights = now.recent.values().filter_map(|(_, result)| weight(result, &now.hotkey));
+        (now.state.clone(), weights.collect::<Vec<_>>())
+    });
+    let members = state.participants().filter(|(_, one)| one.is_member());
+    let total: u128 = members.map(|(_, one)| u128::from(one.stake_weight())).sum();
+    let rounds = view.rounds().rounds();
+    rounds.back().filter(|round| round.role == Some(Role::Miner))?;
+    let mut reported = reported_rounds(&rounds);
+    if let Some(round) = reported.next() {
+        let is_majority =
+            with_scores(round).map(|one| u128::from(one.stake)).sum::<u128>() * 2 > total;
+        if let Some(RoundProblem { message, .. }) = round_problem(round) {
+            let is_lasting = is_majority && reported.next().and_then(round_problem).is_some();
+            return Some((if is_lasting { Level::Problem } else { Level::Warning }, message));
+        }
+        if is_majority {
+            return None;
+        }
+    }
+    let finished = rounds.iter().rev().filter(|round| round.is_finished());
+    let has_answered = finished.take_while(|round| round.mined.answered > 0).count() >= RECENT;
+    (has_answered && weights.len() == RECENT && is_vanishing(&weights, &state.manifest().task)).then(|| {
+        let text = "this miner answers tasks, but its weight is 0 or falls as if it scored 0, and too \
+                    few validators report scores to tell why";
+        (Level::Warning, text.into())
+    })
+}
+
+/// The consensus weight of `hotkey` in an epoch, and the highest of anybody.
+fn weight(result: &EpochResult, hotkey: &Hotkey) -> Option<(u16, u16)> {
+    let own = result.rows.iter().find(|row| row.hotkey == *hotkey)?;
+    Some((own.consensus, result.rows.iter().map(|row| row.consensus).max()?))
+}
+
+/// Whether a weight is 0, or falls against the highest about as fast as an average of zeros does.
+pub(super) fn is_vanishing(weights: &[(u16, u16)], task: &TaskSpec) -> bool {
+    let kept = (1.0 - f64::from(task.alpha) / 1e6).powf(task.score_power.into());
+    let limit = 1.0 - (1.0 - kept) * FALL_MIN;
+    weights.iter().zip(weights.iter().skip(1)).all(|(&(before, best_before), &(own, best))| {
+        let share = f64::from(before) / f64::from(best_before.max(1));
+        // One unit for rounding.
+        f64::from(own) <= share * limit * f64::from(best) + 1.0
+    })
+}

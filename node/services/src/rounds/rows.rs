@@ -1,0 +1,75 @@
+//! A validator's answer to a miner that asks for its own scores.
+
+use ganglion_consensus::ledger::State;
+use ganglion_types::{Epoch, Hotkey, Role, proto};
+
+use super::Round;
+use super::cause::is_competition;
+use crate::view::View;
+
+/// Rounds in one answer.
+pub(super) const ROWS_MAX: usize = 4;
+/// The newest rounds, whose reasons a validator keeps. The two newest are not revealed.
+pub(super) const ROUNDS_WITH_REASONS: usize = 8;
+/// Requests of one miner that are answered in an epoch. Its node sends one.
+const REQUESTS_MAX: u8 = 4;
+
+/// The rows of `miner` in the revealed rounds from `from_epoch` on; `None` if it asks too often.
+///
+/// The caller must have authenticated `miner`. Whoever was not a miner in a round has no row in it.
+pub fn rows_for(view: &View, miner: &Hotkey, from_epoch: u64) -> Option<Vec<proto::ScoreRow>> {
+    let (state, own) = view.read(|now| (now.state.clone(), now.uid()));
+    // A competition's tasks stay secret, and its authors get the reports on their submissions.
+    if state.uid_of(miner).is_none() || is_competition(view) {
+        return Some(Vec::new());
+    }
+    let mut rounds = view.rounds().rounds();
+    if let Some(running) = rounds.back_mut() {
+        let requests = running.requests.entry(*miner).or_default();
+        if *requests == REQUESTS_MAX {
+            return None;
+        }
+        *requests += 1;
+    }
+    let is_sealed =
+        |epoch| state.commits().any(|(key, _)| Some(key.uid) == own && key.epoch == epoch);
+    let kept = rounds.iter().rev().take(ROUNDS_WITH_REASONS);
+    let revealed = kept.filter(|round| {
+        round.epoch().get() >= from_epoch
+            && is_past_reveal(&state, round.epoch())
+            && !is_sealed(round.epoch())
+    });
+    Some(revealed.filter_map(|round| row(round, miner)).take(ROWS_MAX).collect())
+}
+
+/// The weights and marks of an epoch are revealed in the cut of the next one.
+pub(super) fn is_past_reveal(state: &State, epoch: Epoch) -> bool {
+    epoch < state.epoch()
+}
+
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to 1,000,000")]
+fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
+    let tasks = round.validated.tasks;
+    let outcome =
+        round.miners.get(miner).filter(|_| round.role == Some(Role::Validator) && tasks > 0)?;
+    // Answers that break the scorer earn nothing, also if that left the round without any score.
+    let score = outcome.score.or(round.unscorable.contains(miner).then_some(0.0));
+    let mut row = proto::ScoreRow::default();
+    row.epoch = round.epoch().get();
+    (row.mean, row.tasks) = score.map_or((0, 0), |score| ((score * 1e6).round() as u32, tasks));
+    let reason = |text: &str, count| {
+        let mut reason = proto::ScoreReason::default();
+        (reason.text, reason.count) = (text.into(), count);
+        reason
+    };
+    let reasons = round.reasons.get(miner).into_iter().flatten();
+    row.reasons = reasons.map(|one| reason(&one.text, one.count)).collect();
+    if score.is_none() && row.reasons.is_empty() {
+        let text = match round.is_weighed {
+            true => "the scorer gave no score yet, and may judge the answers later",
+            false => "this validator's round was void, and changed no average",
+        };
+        row.reasons.push(reason(text, tasks));
+    }
+    Some(row)
+}

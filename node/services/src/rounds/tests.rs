@@ -1,0 +1,171 @@
+//! A validator's rows on their way to a miner's report and notice.
+
+use ganglion_subnet::{Absence, MinerScore, RoundEvent};
+use ganglion_types::{Body, Digest, Item, Role, TaskSpec, WeightCommit, proto};
+use ganglion_worker::reasons::{REASON_BYTES, REASONS_MAX, Reasons};
+
+use super::*;
+use crate::clock::Clock;
+use crate::fixture::{close, genesis, hotkey, key};
+use crate::notices::Level;
+use crate::view::View;
+
+const MINER: u8 = 3;
+
+/// A node in the round of epoch 1. The validators 1 and 2 have 50 and 40 units of stake.
+fn node(number: u8) -> View {
+    let view = View::new(hotkey(number), genesis(true));
+    open(&view);
+    view
+}
+
+fn open(view: &View) {
+    let is_miner = view.read(|now| now.hotkey) == hotkey(MINER);
+    let mut round =
+        Round::new(&view.state(), Some(if is_miner { Role::Miner } else { Role::Validator }));
+    if is_miner {
+        round.received(2);
+        round.count(Outcome::Answered, 2);
+    } else {
+        round.made(2);
+    }
+    view.rounds().open(round);
+}
+
+fn certify(view: &View, items: Vec<Item>) {
+    let commit = close(&view.state(), items);
+    view.update(|now| now.state = commit.state);
+    events::finish(view, view.state().epoch(), || 1);
+    open(view);
+}
+
+fn score(validator: &View, score: i64, reason: &str) {
+    let mut reasons = Reasons::default();
+    reasons.add(reason);
+    let epoch = validator.state().next_epoch();
+    validator.rounds().update(epoch, |round| round.miner_reasons(&hotkey(MINER), &reasons, false));
+    events::on_scores(
+        validator,
+        &[MinerScore { hotkey: hotkey(MINER), tasks: 2, score, average: 0 }],
+    );
+}
+
+fn rows(validator: &View) -> Vec<proto::ScoreRow> {
+    rows_for(validator, &hotkey(MINER), 0).unwrap()
+}
+
+fn row(epoch: u64, mean: u32, reasons: &[&str]) -> proto::ScoreRow {
+    let mut row = proto::ScoreRow::default();
+    (row.epoch, row.mean, row.tasks) = (epoch, mean, 2);
+    for text in reasons {
+        let mut reason = proto::ScoreReason::default();
+        (reason.text, reason.count) = ((*text).into(), 1);
+        row.reasons.push(reason);
+    }
+    row
+}
+
+/// A miner that has certified epoch 5.
+fn miner() -> View {
+    let miner = node(MINER);
+    (0..5).for_each(|_| certify(&miner, Vec::new()));
+    miner
+}
+
+fn notice(miner: &View, validator: u8, row: proto::ScoreRow) -> Option<(Level, String)> {
+    receive_rows(miner, &hotkey(validator), &[row]);
+    update_notice(miner);
+    miner.notices().list().pop().map(|notice| (notice.level, notice.text))
+}
+
+#[test]
+fn a_row_is_given_only_after_the_cut_that_reveals_its_weights() {
+    let validator = node(1);
+    score(&validator, 250_000, "too short");
+    for _ in 0..2 {
+        assert_eq!(rows(&validator), []);
+        certify(&validator, Vec::new());
+    }
+    assert_eq!(rows(&validator), [row(1, 250_000, &["too short"])]);
+    assert_eq!(rows_for(&validator, &hotkey(MINER), 2), Some(Vec::new()));
+}
+
+#[test]
+fn a_row_stays_secret_while_its_commit_is_open() {
+    let validator = node(1);
+    score(&validator, 250_000, "too short");
+    let (epoch, mechid) = (Epoch::new(1), 0);
+    let commitment = Digest::new([7; 32]);
+    let commit = WeightCommit { signer: hotkey(1), mechid, epoch, seq: 1, commitment };
+    let commit = Item::sign(*validator.state().subnet(), Body::WeightCommit(commit), &key(1));
+    certify(&validator, vec![commit]);
+    certify(&validator, Vec::new());
+    assert_eq!(validator.state().commits().count(), 1);
+    assert_eq!(rows(&validator), []);
+}
+
+#[test]
+fn others_get_no_row_and_a_miner_only_a_few_answers_in_an_epoch() {
+    let validator = node(1);
+    let absent = RoundEvent::Absent(vec![(hotkey(MINER), Absence::Mismatch)]);
+    events::on_event(&validator, Clock::start(), absent);
+    (0..2).for_each(|_| certify(&validator, Vec::new()));
+    for other in [2, 9] {
+        assert_eq!(rows_for(&validator, &hotkey(other), 0), Some(Vec::new()));
+    }
+    for _ in 0..4 {
+        assert_eq!(rows(&validator)[0].reasons[0].text, "its answers do not match its commit");
+    }
+    assert_eq!(rows_for(&validator, &hotkey(MINER), 0), None);
+    certify(&validator, Vec::new());
+    assert_eq!(rows(&validator).len(), 2);
+}
+
+#[test]
+fn the_notice_follows_the_stake_rises_if_it_lasts_and_ends_with_a_score() {
+    let miner = miner();
+    assert_eq!(first_wanted(&miner, &hotkey(1)), Some(Epoch::new(1)));
+    assert_eq!(notice(&miner, 1, row(1, 900_000, &[])), None);
+    assert_eq!(notice(&miner, 2, row(1, 0, &["a lie"])), None);
+    let (level, text) = notice(&miner, 1, row(2, 0, &["expected an object"])).unwrap();
+    assert_eq!(level, Level::Warning);
+    assert!(text.contains(r#"validator uid 0 says: "expected an object""#), "{text}");
+    assert_eq!(first_wanted(&miner, &hotkey(1)), Some(Epoch::new(3)));
+    assert_eq!(notice(&miner, 1, row(3, 0, &[])).unwrap().0, Level::Problem);
+    // A validator with less stake cannot end it, neither early nor with a round that is still secret.
+    assert!(notice(&miner, 2, row(3, 1_000_000, &[])).is_some());
+    assert!(notice(&miner, 2, row(4, 1_000_000, &[])).is_some());
+    assert!(notice(&miner, 1, row(5, 1_000_000, &[])).is_some());
+    assert_eq!(zero_problem(&miner).unwrap().cause, "scored_zero");
+    let rounds = miner.rounds().reports_with_scores(ROUNDS_MAX);
+    let shown = |epoch| rounds.iter().find(|round| round.report.epoch == epoch).unwrap();
+    assert_eq!(shown(3).scores.iter().map(|one| one.mean).collect::<Vec<_>>(), [0.0, 1.0]);
+    assert_eq!(shown(3).report.problems[0].cause, "scored_zero");
+    assert!(shown(1).report.problems.is_empty() && shown(5).scores.is_empty());
+    assert_eq!(notice(&miner, 1, row(4, 1, &[])), None);
+}
+
+#[test]
+fn a_hostile_row_stays_short_text() {
+    let miner = miner();
+    let hostile = format!("\u{1b}[2J\r\n\u{202e}<b>{}", "é".repeat(1 << 18));
+    let (_, text) = notice(&miner, 1, row(1, 0, &[hostile.as_str(); 9])).unwrap();
+    assert!(text.len() < 600 && !text.contains(ganglion_base::text::is_unsafe), "{text}");
+    receive_rows(&miner, &hotkey(2), &[row(1, u32::MAX, &[])]);
+    let scores = miner.rounds().latest_scores().unwrap().scores;
+    assert_eq!((scores[0].reasons.len(), scores[1].mean), (REASONS_MAX, 1.0));
+    let kept = &scores[0].reasons[0].text;
+    assert!(kept.starts_with("[2J <b>é") && kept.len() <= REASON_BYTES, "{kept}");
+}
+
+#[test]
+fn a_weight_that_is_zero_or_decays_shows_scores_of_zero() {
+    let vanishes = |own: [u16; 4], best| {
+        own_scores::is_vanishing(&own.map(|own| (own, best)), &TaskSpec::default())
+    };
+    assert!(vanishes([1_000, 810, 656, 531], 1_000));
+    assert!(vanishes([0; 4], 1_000) && vanishes([0; 4], 0));
+    assert!(!vanishes([100; 4], 1_000));
+    assert!(!vanishes([1_000, 950, 900, 860], 1_000));
+    assert!(!vanishes([0, 0, 10, 36], 1_000));
+}
