@@ -19,9 +19,11 @@ def make_task(rng: random.Random, ctx: ganglion_sdk.Context) -> tuple[list[int],
 
 # Replace this function with your metric: 1 is a perfect answer, 0 a worthless one.
 # An answer that is missing or does not fit the type hint scores 0 without reaching it.
+# The miner reads the reason that comes with a score, so keep the secret out of it.
 @ganglion_sdk.score
-def score(answer: float, secret: int) -> float:
-    return 1 / (1 + abs(answer - secret) / 5)
+def score(answer: float, secret: int) -> float | tuple[float, str]:
+    value = 1 / (1 + abs(answer - secret) / 5)
+    return value if value >= 0.5 else (value, "off by more than 5")
 
 
 if __name__ == "__main__":

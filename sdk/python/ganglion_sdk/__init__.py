@@ -6,7 +6,16 @@ from typing import TYPE_CHECKING
 from . import _stdio
 from ._decorators import configure, feedback, health, make_task, miner, runner, score, setup, weigh
 from ._server import serve
-from .context import Caller, Context, Feedback, Participant, RegisteredMiner
+from .context import (
+    Caller,
+    Context,
+    Feedback,
+    Participant,
+    RegisteredMiner,
+    RoundScores,
+    ScoreReason,
+    ValidatorScore,
+)
 from .errors import (
     ApiError,
     GanglionError,
@@ -44,11 +53,14 @@ __all__ = [
     "ReceiptError",
     "Refused",
     "RegisteredMiner",
+    "RoundScores",
+    "ScoreReason",
     "StoreError",
     "StoredAnswer",
     "TaskResult",
     "Testnet",
     "TestnetError",
+    "ValidatorScore",
     "configure",
     "feedback",
     "health",

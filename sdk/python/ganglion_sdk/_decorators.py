@@ -122,7 +122,8 @@ def make_task(function: F | None = None, /, *, live_data: bool = False) -> F | C
 def score(function: F, /) -> F:
     """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1.
 
-    In a worker with `weigh`, it may return None while the truth is pending.
+    It may return `(score, reason)` instead. The answer's miner reads the reason, so keep the secret
+    out of it. In a worker with `weigh`, it may return None while the truth is pending.
     """
     return _mark(function, Mark("score"))
 

@@ -15,6 +15,8 @@ from .errors import CallError, InvalidInput
 
 # Single-precision arithmetic can leave a similarity slightly outside 0 to 1.
 _SCORE_TOLERANCE = 1e-4
+# Bytes of a reason that the node keeps.
+_REASON_BYTES = 256
 
 
 @dataclass
@@ -44,6 +46,18 @@ def task_rng(seed: str, round_number: int, index: int) -> random.Random:
     """Returns the generator of one task. Validators compare draws, so this must never change."""
     material = f"ganglion-sdk task v1:{seed}:{round_number}:{index}".encode()
     return random.Random(int.from_bytes(hashlib.sha256(material).digest(), "big"))
+
+
+def _shortened(reason: str) -> str:
+    encoded = printable(reason, _REASON_BYTES).encode()
+    if len(encoded) > _REASON_BYTES:
+        encoded = encoded[: _REASON_BYTES - 3] + b"..."
+    return encoded.decode(errors="ignore")
+
+
+def _raised(error: BaseException) -> str:
+    """Returns what a miner is told of an exception, whose message may quote the task's secret."""
+    return f"the scorer raised {type(error).__name__} on the answer"
 
 
 class TaskMaker:
@@ -94,6 +108,7 @@ class Scorer:
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
         scores: list[float | None] = [0.0] * len(answers.responses)
+        reasons: list[str | None] = [None] * len(answers.responses)
         notes: list[str] = []
         first_failure, scored = None, 0
         for position, response in enumerate(answers.responses):
@@ -105,40 +120,50 @@ class Scorer:
                 reraise_interrupt(error)
                 problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
                 notes.append(f"uid {response.uid} scores 0: {problem}")
+                reasons[position] = problem if isinstance(error, Mismatch) else _raised(error)
                 continue
             try:
-                scores[position] = self._score_one(answer, task, response, context)
+                outcome = self._score_one(answer, task, response, context)
+                scores[position], reasons[position] = outcome
                 scored += 1
             except BaseException as error:
                 reraise_interrupt(error)
                 notes.append(f"uid {response.uid} scores 0: {describe(error)}")
+                reasons[position] = _raised(error)
                 if first_failure is None:
                     first_failure = describe(error)
                     log_traceback(error)
         if first_failure is not None and not scored:
             raise CallError(first_failure)
-        if not notes:
-            return _json.encode({"scores": scores})
-        summary = printable("; ".join(notes))
-        log(summary)
-        return _json.encode({"scores": scores, "notes": summary})
+        result: dict[str, Any] = {"scores": scores}
+        if any(reasons):
+            result["reasons"] = [_shortened(reason) if reason else None for reason in reasons]
+        if notes:
+            result["notes"] = printable("; ".join(notes))
+            log(result["notes"])
+        return _json.encode(result)
 
     def _score_one(
         self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
-    ) -> float | None:
+    ) -> tuple[float | None, str | None]:
         context = replace(
             context,
             miner_uid=response.uid,
             miner_hotkey=response.hotkey,
             latency_ms=response.latency_ms,
         )
-        result = self._function(context, answer, *task)
+        result, reason = self._function(context, answer, *task), None
+        if isinstance(result, tuple) and len(result) == 2:
+            result, reason = result
+        if not isinstance(reason, str | None):
+            kind = type(reason).__name__
+            raise TypeError(f"{self._function.name} must return a str as its reason, not {kind}")
         if result is None and self._may_defer:
-            return None
+            return None, reason
         if not hasattr(result, "__float__"):
             kind = type(result).__name__
             raise TypeError(f"{self._function.name} must return a number, not {kind}")
         value = float(result)
         if not -_SCORE_TOLERANCE <= value <= 1 + _SCORE_TOLERANCE:
             raise ValueError(f"{self._function.name} returned {value}; a score is 0 to 1")
-        return min(1.0, max(0.0, value))
+        return min(1.0, max(0.0, value)), reason

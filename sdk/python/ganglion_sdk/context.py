@@ -96,6 +96,39 @@ class Participant:
 
 
 @dataclass(frozen=True)
+class ScoreReason:
+    """A validator's reason for scores. The text is untrusted."""
+
+    text: str
+    count: int
+    """The number of tasks that it applies to."""
+
+
+@dataclass(frozen=True)
+class ValidatorScore:
+    """What one validator says it gave this miner in a round."""
+
+    validator: str
+    """The validator's hotkey."""
+    uid: int
+    """The validator's uid."""
+    mean: float
+    tasks: int
+    """The number of tasks that the mean is over; 0 if the round gave no score."""
+    reasons: tuple[ScoreReason, ...] = ()
+
+
+@dataclass(frozen=True)
+class RoundScores:
+    """This miner's scores in one round."""
+
+    epoch: int
+    median: float | None = None
+    """The median of the validators' means, weighted by stake; None if none gave a score."""
+    scores: tuple[ValidatorScore, ...] = ()
+
+
+@dataclass(frozen=True)
 class Feedback:
     """This node's result in a certified epoch."""
 
@@ -110,3 +143,5 @@ class Feedback:
     """The validators' common opinion, 0 to 1; None if none of them scored this node."""
     field: tuple[Participant, ...] = ()
     """All participants, this node included."""
+    latest_scores: RoundScores | None = None
+    """In a miner: the newest round that validators have reported on, usually two epochs back."""

@@ -132,6 +132,22 @@ def check():
     assert worker.call("health")["result"] == {"ok": False, "message": "OSError: 5Abc has rank 1"}
 
 
+def test_feedback_carries_the_validators_scores_and_reasons(start):
+    source = """
+@g.feedback
+def learn(report: g.Feedback):
+    first = report.latest_scores.scores[0]
+    print(f"epoch {report.latest_scores.epoch}: {first.mean}, {first.reasons[0].text}", flush=True)
+"""
+    worker = start(ECHO + source)
+    reasons = [{"text": "too short", "count": 2}]
+    row = {"validator": "5Abc", "uid": 0, "mean": 0.25, "tasks": 2, "reasons": reasons}
+    report = {"epoch": 4, "uid": 1, "incentive": 1, "rank": 1, "consensus_weight": 0.5}
+    latest = {"epoch": 2, "median": 0.25, "scores": [row]}
+    assert worker.call("feedback", **report, latest_scores=latest)["result"] is None
+    assert "epoch 2: 0.25, too short" in worker.log()
+
+
 def test_methods_and_local_functions_can_be_served(start):
     source = """
     class Model:

@@ -90,3 +90,27 @@ def test_scores_of_several_types_and_the_miner_in_the_context(start):
     """
     reply = start(source, role="validator").score([0, 1, 2, 3, 4, 5, -1])
     assert reply["result"]["scores"] == [1, 1, 1, 0, 0, 0, 0]
+
+
+def test_a_bad_answer_gets_a_reason_without_the_exceptions_message(start):
+    source = """
+    @g.make_task
+    def draw(rng): return 0, 0
+
+    @g.score
+    def score(answer: int, secret: str):
+        results = [1, (0.5, "close"), (0, "\\x1b[2J" + chr(0x8A9E) * 10**6), (1, 7)]
+        return results[answer] if answer < 4 else {}[secret]
+    """
+    result = start(source, role="validator").score([0, 1, 2, 3, 4, "x", None], "hidden")["result"]
+    assert result["scores"] == [1, 0.5, 0, 0, 0, 0, 0]
+    assert result["reasons"] == [
+        None,
+        "close",
+        " [2J" + chr(0x8A9E) * 83 + "...",
+        "the scorer raised TypeError on the answer",
+        "the scorer raised KeyError on the answer",
+        "invalid answer: expected an integer, got a string",
+        None,
+    ]
+    assert "hidden" in result["notes"]
