@@ -7,8 +7,11 @@
 
 pub mod address;
 pub mod home;
+pub mod intended_role;
+pub mod invitation;
 pub mod keys;
 pub mod manifest;
+pub mod package;
 pub mod parameters;
 pub mod paths;
 pub mod pow;

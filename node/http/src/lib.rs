@@ -141,7 +141,11 @@ pub(crate) struct App {
 }
 
 impl App {
-    fn new(context: Context, submission_store: Option<Arc<dyn SubmissionStore>>, package_store: Option<Arc<dyn PackageStore>>) -> Arc<Self> {
+    fn new(
+        context: Context,
+        submission_store: Option<Arc<dyn SubmissionStore>>,
+        package_store: Option<Arc<dyn PackageStore>>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             context,
             submissions: submissions::Submissions::default(),

@@ -13,7 +13,7 @@ use tokio::net::TcpListener;
 
 use crate::access::Hosts;
 use crate::guard::{self, Guard};
-use crate::{App, Context, SubmissionStore, listen, routes, v1};
+use crate::{App, Context, PackageStore, SubmissionStore, listen, routes, v1};
 
 /// Connections at a time, besides those of calls to miners and of event streams.
 const CONNECTIONS_MAX: usize = 256;
@@ -32,6 +32,7 @@ pub struct Server {
     explorer: Explorer,
     explorer_listener: Option<TcpListener>,
     submissions: Option<Arc<dyn SubmissionStore>>,
+    packages: Option<Arc<dyn PackageStore>>,
 }
 
 impl Server {
@@ -46,6 +47,7 @@ impl Server {
             explorer: Explorer::default(),
             explorer_listener: None,
             submissions: None,
+            packages: None,
         }
     }
 
@@ -66,6 +68,12 @@ impl Server {
     #[must_use]
     pub fn with_submissions(self, store: Arc<dyn SubmissionStore>) -> Self {
         Self { submissions: Some(store), ..self }
+    }
+
+    /// Enables the routes for the subnet's package.
+    #[must_use]
+    pub fn with_packages(self, store: Arc<dyn PackageStore>) -> Self {
+        Self { packages: Some(store), ..self }
     }
 
     /// Publishes the explorer. `listener` serves only the explorer and its routes, with limits of
@@ -89,7 +97,7 @@ impl Server {
     ) -> io::Result<()> {
         let hosts = Hosts::new(&self.context.hosts, &self.explorer);
         let gateway_hosts = Hosts::new(&self.context.hosts, &Explorer::default());
-        let app = App::new(self.context, self.submissions);
+        let app = App::new(self.context, self.submissions, self.packages);
         let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
         sites.extend(self.explorer_listener.map(|listener| {
             let hosts = Hosts::public(&self.explorer);
@@ -138,7 +146,7 @@ pub async fn serve_with(
 /// The server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
     let hosts = Hosts::new(&context.hosts, &Explorer::default());
-    guarded(&App::new(context, None), Router::new(), hosts, None)
+    guarded(&App::new(context, None, None), Router::new(), hosts, None)
 }
 
 fn guarded(app: &Arc<App>, extra: Router, hosts: Hosts, gateway: Option<Gateway>) -> Router {

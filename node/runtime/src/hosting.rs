@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_api::types::TaskAnswer;
-use ganglion_api::{LeaderAnswer, params_json};
+use ganglion_api::{LeaderAnswer, worker_params};
 use ganglion_base::units::now_ms;
 use ganglion_consensus::ledger::State;
 use ganglion_sandbox::{Instance, Limits, Sandbox};
@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
 use crate::submissions::{Submissions, Unavailable, Unpacked};
-use crate::workers::conditions;
+use crate::workers::{Runners, conditions};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::hosting";
@@ -44,13 +44,13 @@ struct Call {
 
 impl HostedLeader {
     pub(crate) fn spawn(
-        sandbox: Sandbox,
+        runners: Runners,
         submissions: Submissions,
         view: View,
         key: SigningKey,
     ) -> Self {
         let (calls, inbox) = mpsc::channel(WAITING_MAX);
-        let host = Host { sandbox, submissions, view, key, running: None, failed: None };
+        let host = Host { runners, submissions, view, key, running: None, failed: None };
         tokio::spawn(Box::pin(host.run(inbox)));
         Self { calls }
     }
@@ -76,6 +76,8 @@ struct Target {
     commitment: Digest,
     limits: Limits,
     params: Option<serde_json::Value>,
+    /// The package whose runner is used.
+    package: Option<Digest>,
 }
 
 struct Running {
@@ -86,7 +88,7 @@ struct Running {
 }
 
 struct Host {
-    sandbox: Sandbox,
+    runners: Runners,
     submissions: Submissions,
     view: View,
     key: SigningKey,
@@ -123,19 +125,26 @@ impl Host {
     /// The runner of the current leader, which is loaded now if necessary.
     async fn leader(&mut self) -> Result<&mut Running, String> {
         let state = self.view.state();
-        let target = target(&state);
+        let sandbox = self.runners.sandbox(&state);
+        let target = sandbox.as_ref().ok().and_then(|(_, package)| target(&state, *package));
         let is_current = |one: &Running| {
             Some(&one.target) == target.as_ref() && one.instance.failure().is_none()
         };
         if !self.running.as_ref().is_some_and(is_current) {
             self.stop().await;
+            let (sandbox, _) = sandbox?;
             let target = target.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
-            self.running = Some(self.load(&state, target).await?);
+            self.running = Some(self.load(&state, &sandbox, target).await?);
         }
         self.running.as_mut().ok_or_else(String::new)
     }
 
-    async fn load(&mut self, state: &State, target: Target) -> Result<Running, String> {
+    async fn load(
+        &mut self,
+        state: &State,
+        sandbox: &Sandbox,
+        target: Target,
+    ) -> Result<Running, String> {
         if let Some((failed, again, why)) = &self.failed
             && *failed == target
             && Instant::now() < *again
@@ -152,7 +161,7 @@ impl Host {
                 format!("the leader's submission is not available on this node yet: {why}")
             })?;
         let (uid, commitment) = (target.uid, target.commitment);
-        match Box::pin(self.sandbox.start(files.path(), &limits, &subnet)).await {
+        match Box::pin(sandbox.start(files.path(), &limits, &subnet)).await {
             Ok(instance) => {
                 tracing::info!(target: LOG, %uid, %commitment, "hosting the leader's submission");
                 Ok(Running { target, instance, _files: files })
@@ -196,8 +205,8 @@ impl Host {
     }
 }
 
-fn target(state: &State) -> Option<Target> {
+fn target(state: &State, package: Option<Digest>) -> Option<Target> {
     let (leader, (limits, _)) = state.leader().zip(conditions(state))?;
-    let params = state.task_params().map(params_json);
-    Some(Target { uid: leader.uid?, commitment: leader.submission?, limits, params })
+    let params = state.task_params().map(worker_params);
+    Some(Target { uid: leader.uid?, commitment: leader.submission?, limits, params, package })
 }

@@ -2,13 +2,21 @@
 
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::settings::{Config, Worker};
-use ganglion_sandbox::{Limits, Sandbox, Settings};
+use ganglion_sandbox::{Limits, Sandbox, Settings, Subnet};
 use ganglion_types::Competition;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::node::parts";
 
 /// The sandbox that the settings describe. It hides the node's keys, data and scorer.
 #[must_use]
 pub fn sandbox_of(config: &Config) -> Sandbox {
+    Sandbox::new(settings_of(config))
+}
+
+pub(crate) fn settings_of(config: &Config) -> Settings {
     let competition = config.competition();
     let mut settings = Settings::default();
     settings.runner.clone_from(&competition.runner_command);
@@ -18,7 +26,16 @@ pub fn sandbox_of(config: &Config) -> Sandbox {
     if let Worker::Command(scorer) = &config.worker {
         settings.scorer.clone_from(scorer);
     }
-    Sandbox::new(settings)
+    settings
+}
+
+/// Reports a broken sandbox or runner at the start, before a submission depends on them.
+pub(crate) async fn check_sandbox(sandbox: Sandbox, (limits, subnet): (Limits, Subnet)) {
+    // The node is busy while it starts.
+    let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
+    if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
+        tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
+    }
 }
 
 /// What a competition allows each submission.

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use ganglion_api::params_json;
+use ganglion_api::worker_params;
 use ganglion_config::settings::{Serving, Worker};
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::admission::Admission;
@@ -12,12 +12,13 @@ use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
-use ganglion_types::{Hotkey, Manifest, Role, TaskParams, TaskSpec};
+use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TaskSpec};
 use ganglion_worker as worker;
 use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
+use crate::package::Packages;
 use crate::sandbox::limits_of;
 use crate::submissions::Submissions;
 
@@ -33,7 +34,7 @@ pub fn worker_spec(
     task: &TaskSpec,
 ) -> WorkerSpec {
     let mut spec = WorkerSpec::new(command, role, subnet, &task.task_type);
-    spec.params = task.params.as_ref().map(params_json);
+    spec.params = task.params.as_ref().map(worker_params);
     spec.payloads =
         PayloadLimits { input: task.input_limit() as usize, output: task.output_limit() as usize };
     spec.limits.hello = STARTUP_TIMEOUT;
@@ -46,7 +47,7 @@ pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
     let limits = limits_of(&state.hyperparameters().extensions.competition?);
     let (id, task) = (state.subnet().to_hex(), &state.manifest().task);
     let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, &id, task));
-    subnet.params = state.task_params().map(params_json);
+    subnet.params = state.task_params().map(worker_params);
     Some((limits, subnet))
 }
 
@@ -74,6 +75,29 @@ pub(crate) struct Setup<'a> {
     /// The task's parameters in force.
     pub(crate) params: Option<&'a TaskParams>,
     pub(crate) startup_timeout: Duration,
+    pub(crate) packages: Option<&'a Packages>,
+}
+
+/// Chooses the program that loads a competition's submissions.
+#[derive(Clone, Debug)]
+pub(crate) struct Runners {
+    /// With the runner of the settings.
+    own: Sandbox,
+    packages: Option<Packages>,
+}
+
+impl Runners {
+    /// The sandbox for the next epoch, with the digest of the package if its runner is used.
+    ///
+    /// # Errors
+    /// Why the package's code cannot run on this node.
+    pub(crate) fn sandbox(&self, state: &State) -> Result<(Sandbox, Option<Digest>), String> {
+        let packages = self.packages.as_ref().filter(|packages| packages.provides_runner());
+        Ok(match packages.map(|packages| packages.sandbox(state)).transpose()?.flatten() {
+            Some((sandbox, digest)) => (sandbox, Some(digest)),
+            None => (self.own.clone(), None),
+        })
+    }
 }
 
 /// The node's worker. Without one configured, a validator runs the scorer of the manifest; a node that becomes a validator
@@ -89,6 +113,7 @@ pub struct Workers {
     service: Arc<Service>,
     submissions: Option<Submissions>,
     sandbox: Option<Sandbox>,
+    packages: Option<Packages>,
 }
 
 impl Workers {
@@ -106,7 +131,8 @@ impl Workers {
         dir: &Path,
     ) -> Result<Self, UnknownBuiltin> {
         let params = manifest.task.params.as_ref();
-        let setup = Setup { role, hotkey: None, params, startup_timeout: STARTUP_TIMEOUT };
+        let startup_timeout = STARTUP_TIMEOUT;
+        let setup = Setup { role, hotkey: None, params, startup_timeout, packages: None };
         Self::start(worker, manifest, setup, program, dir)
     }
 
@@ -123,15 +149,18 @@ impl Workers {
                 worker_spec(command, role, &manifest.subnet_id().to_hex(), &manifest.task);
             spec.dir = Some(dir.to_owned());
             spec.hotkey = setup.hotkey.map(|hotkey| hotkey.to_string());
-            spec.params = setup.params.map(params_json);
+            spec.params = setup.params.map(worker_params);
             spec.limits.hello = setup.startup_timeout;
             spec
         };
+        let idle = Self { packages: setup.packages.cloned(), ..Self::default() };
         let command = match worker {
+            // The word names the worker in logs.
+            _ if setup.packages.is_some_and(Packages::provides_worker) => vec!["package".into()],
             Worker::Builtin(name) => models::builtin_command(program, name)?,
             Worker::Command(command) => command.clone(),
             Worker::Auto if manifest.hyperparameters.extensions.external_weights => {
-                return Ok(Self::default());
+                return Ok(idle);
             }
             Worker::Auto => {
                 let needed = setup.role == Some(Role::Validator);
@@ -141,7 +170,7 @@ impl Workers {
                 };
                 let scorer =
                     command.map(|command| Arc::new(spec(command, worker::Role::Validator)));
-                let workers = Self { scorer, ..Self::default() };
+                let workers = Self { scorer, ..idle };
                 return Ok(if needed { workers.with_scorer() } else { workers });
             }
         };
@@ -152,8 +181,20 @@ impl Workers {
             (None, Worker::Builtin(name)) => models::builtin(name)?.role,
             _ => worker::Role::Miner,
         };
-        let running = OnceLock::from(WorkerHandle::spawn(spec(command, role)));
-        Ok(Self { running: Arc::new(running), ..Self::default() })
+        let running = OnceLock::from(idle.spawn(spec(command, role)));
+        Ok(Self { running: Arc::new(running), ..idle })
+    }
+
+    fn spawn(&self, spec: WorkerSpec) -> WorkerHandle {
+        match &self.packages {
+            Some(packages) => packages.spawn_worker(spec),
+            None => WorkerHandle::spawn(spec),
+        }
+    }
+
+    /// The node's packages, if the subnet can have one.
+    pub(crate) const fn packages(&self) -> Option<&Packages> {
+        self.packages.as_ref()
     }
 
     pub(crate) fn with_model_server(self, model_server: Option<Arc<ModelServer>>) -> Self {
@@ -173,8 +214,8 @@ impl Workers {
     }
 
     /// Where submissions run, in a competition.
-    pub(crate) const fn sandbox(&self) -> Option<&Sandbox> {
-        self.sandbox.as_ref()
+    pub(crate) fn runners(&self) -> Option<Runners> {
+        Some(Runners { own: self.sandbox.clone()?, packages: self.packages.clone() })
     }
 
     /// The node's submissions, in a competition.
@@ -207,9 +248,7 @@ impl Workers {
     #[must_use]
     pub fn scorer(&self) -> Option<&WorkerHandle> {
         match &self.scorer {
-            Some(spec) => {
-                Some(self.running.get_or_init(|| WorkerHandle::spawn(WorkerSpec::clone(spec))))
-            }
+            Some(spec) => Some(self.running.get_or_init(|| self.spawn(WorkerSpec::clone(spec)))),
             None => self.running(),
         }
     }

@@ -9,9 +9,11 @@ pub mod exit;
 mod gateway;
 mod help;
 mod inspect;
+mod join;
 mod keys;
 mod operate;
 pub mod output;
+mod package;
 mod paths;
 mod signals;
 mod subnet;
@@ -81,6 +83,11 @@ enum Command {
     /// Create and check manifests; show and revise a subnet's parameters
     #[command(subcommand)]
     Subnet(subnet::SubnetCommand),
+    /// Join a subnet by its invitation, and mine, validate or observe
+    Join(Box<join::JoinArgs>),
+    /// Read the subnet's code, and allow a node to run it
+    #[command(subcommand)]
+    Package(package::PackageCommand),
     /// Create a node's data directory
     Init(operate::init::InitArgs),
     /// Run a node
@@ -123,6 +130,10 @@ enum Command {
     Undelegate(wallet::delegation::UndelegateArgs),
     /// Set a validator's commission on delegated stake
     Take(wallet::delegation::TakeArgs),
+    /// Stake a validator's pay automatically
+    Restake(wallet::seats::RestakeArgs),
+    /// Approve the admission of a validator
+    Admit(wallet::seats::AdmitArgs),
     /// Show whether a signed operation took effect
     Operation(wallet::lookup::OperationArgs),
     /// Send tasks to the subnet's miners
@@ -165,6 +176,8 @@ enum Command {
     Explain(help::explain::ExplainArgs),
     /// List a node's peers
     Peers(inspect::peers::PeersArgs),
+    /// Show the validators' seats, heartbeats and admission
+    Seats(inspect::seats::SeatsArgs),
     /// Show the weights that counted in an epoch
     Weights(inspect::weights::WeightsArgs),
     /// Show a node's configuration
@@ -237,14 +250,20 @@ fn run(cli: Cli) -> Result<(), Failure> {
     };
     if matches!(
         command,
-        Command::Init(_) | Command::Run(_) | Command::Config(_) | Command::Doctor(_)
+        Command::Init(_)
+            | Command::Join(_)
+            | Command::Run(_)
+            | Command::Config(_)
+            | Command::Doctor(_)
     ) {
         paths::check_environment()?;
     }
     match command {
         Command::New(args) => develop::new::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),
+        Command::Package(command) => package::run(&cli.global, &command),
         Command::Subnet(command) => subnet::run(&cli.global, command),
+        Command::Join(args) => join::run(&cli.global, *args),
         Command::Init(args) => operate::init::run(&cli.global, args),
         Command::Register(args) => wallet::register::run(&cli.global, &args),
         Command::Submit(args) => compete::submit::run(&cli.global, &args),
@@ -281,6 +300,9 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Explain(args) => help::explain::run(&cli.global, &args),
         Command::Peers(args) => inspect::peers::run(&cli.global, &args),
         Command::SetWeights(args) => operate::set_weights::run(&cli.global, &args),
+        Command::Restake(args) => wallet::seats::restake(&cli.global, &args),
+        Command::Admit(args) => wallet::seats::admit(&cli.global, &args),
+        Command::Seats(args) => inspect::seats::run(&cli.global, &args),
         Command::Weights(args) => inspect::weights::run(&cli.global, &args),
         Command::Run(args) => operate::run::run(&cli.global, &args),
         #[cfg(unix)]

@@ -124,7 +124,7 @@ impl Layout {
     /// # Errors
     /// When something cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys", "logs", "wallets", "operations"] {
+        for name in ["nodes", "keys", "logs", "wallets", "operations", "packages"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {

@@ -26,6 +26,7 @@ pub mod layout;
 pub mod load;
 pub mod measure;
 pub mod observe;
+mod package;
 pub mod paths;
 pub mod ports;
 pub mod problems;

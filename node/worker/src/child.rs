@@ -10,6 +10,7 @@ use tokio::process::{ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
 use crate::group::Group;
+use crate::launch::Program;
 use crate::lines::{LineError, LineReader};
 use crate::noise::{LogGate, StderrForward};
 use crate::process::Link;
@@ -43,23 +44,22 @@ pub(crate) enum Pipes {
 }
 
 impl Child {
-    pub(crate) fn spawn(link: &Arc<Link>) -> io::Result<Self> {
+    pub(crate) fn spawn(link: &Arc<Link>, program: &Program) -> io::Result<Self> {
         let spec = &link.spec;
-        let (program, arguments) = spec.command.split_first().ok_or_else(|| {
+        let (name, arguments) = program.command.split_first().ok_or_else(|| {
             io::Error::new(io::ErrorKind::InvalidInput, "the worker command is empty")
         })?;
         if let Some(dir) = &spec.dir {
             std::fs::create_dir_all(dir)?;
         }
-        let mut command = Command::new(program);
-        for (name, _) in std::env::vars_os().filter(|(name, _)| is_secret(name)) {
-            command.env_remove(name);
+        let mut command = child_command(name);
+        if let Some(dir) = &program.dir {
+            command.current_dir(dir);
         }
         command
             .args(arguments)
             .env("GANGLION_WORKER_PROTOCOL", "1")
-            .envs(search_path().map(|path| ("PATH", path)))
-            .envs(spec.env.iter().map(|(name, value)| (name, value)))
+            .envs(spec.env.iter().chain(&program.env).map(|(name, value)| (name, value)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
@@ -90,6 +90,10 @@ impl Child {
         } else {
             self.out.append(&mut line);
         }
+    }
+
+    pub(crate) fn is_running(&mut self) -> bool {
+        matches!(self.process.try_wait(), Ok(None))
     }
 
     pub(crate) fn is_writing(&self) -> bool {
@@ -139,6 +143,16 @@ fn ended(status: ExitStatus) -> String {
         Some(code) => format!("it exited with code {code}"),
         None => format!("it was killed ({status})"),
     }
+}
+
+/// A command with a worker's environment: without the node's secrets, and with [`search_path`].
+pub fn child_command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    for (name, _) in std::env::vars_os().filter(|(name, _)| is_secret(name)) {
+        command.env_remove(name);
+    }
+    command.envs(search_path().map(|path| ("PATH", path)));
+    command
 }
 
 /// Whether a variable is one of the node's secrets. Others, such as a model hub's token, are the worker's.

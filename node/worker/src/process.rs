@@ -17,6 +17,7 @@ use tokio::time::sleep;
 
 use crate::handle::WorkerState;
 use crate::isolation::Isolation;
+use crate::launch::{Launch, Program, Standby};
 use crate::protocol::{Features, Role};
 use crate::queue::CallQueue;
 use crate::session::{Blame, Down, Session};
@@ -29,6 +30,7 @@ pub(crate) struct Link {
     pub(crate) queue: CallQueue,
     facts: Mutex<Facts>,
     isolation: Mutex<Isolation>,
+    standby: Mutex<Option<Standby>>,
 }
 
 /// What a worker is told in `hello` and may change while it runs.
@@ -41,6 +43,7 @@ pub(crate) struct Assignment {
 /// What is known of the latest process.
 #[derive(Debug, Default)]
 pub(crate) struct Facts {
+    pub(crate) program: Option<Arc<Program>>,
     pub(crate) last_line: Option<String>,
     pub(crate) features: Features,
     /// Why its last `hello` does not fit the subnet's task.
@@ -52,7 +55,12 @@ pub(crate) struct Facts {
 impl Link {
     pub(crate) fn new(spec: WorkerSpec) -> Self {
         let queue = CallQueue::new(spec.queue_max);
-        Self { spec, queue, facts: Mutex::default(), isolation: Mutex::default() }
+        let (facts, isolation, standby) = Default::default();
+        Self { spec, queue, facts, isolation, standby }
+    }
+
+    pub(crate) fn standby(&self) -> MutexGuard<'_, Option<Standby>> {
+        self.standby.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn facts(&self) -> MutexGuard<'_, Facts> {
@@ -67,7 +75,7 @@ impl Link {
 /// Runs until every handle is gone or asks to stop.
 pub(crate) async fn supervise(
     link: Arc<Link>,
-    assignment: watch::Receiver<Assignment>,
+    (assignment, mut launch): (watch::Receiver<Assignment>, watch::Receiver<Launch>),
     state: watch::Sender<WorkerState>,
     mut stop: watch::Receiver<bool>,
 ) {
@@ -76,13 +84,26 @@ pub(crate) async fn supervise(
     let mut attempt = 0u32;
     loop {
         link.facts().last_line = None;
-        state.send_replace(WorkerState::Starting);
-        let down = match Session::start(&link, assignment.clone()) {
-            Ok(session) => session.run(&state, &mut stop).await,
+        let wanted = launch.borrow_and_update().clone();
+        state.send_replace(match &wanted {
+            Launch::Refuse(reason) => WorkerState::BackOff { attempt: 0, reason: reason.clone() },
+            Launch::Run(_) | Launch::Wait(_) => WorkerState::Starting,
+        });
+        let Launch::Run(program) = wanted else {
+            tokio::select! {
+                Ok(()) = launch.changed() => continue,
+                _ = stopped(&mut stop) => break,
+            }
+        };
+        if link.facts().program.replace(Arc::clone(&program)).as_ref() != Some(&program) {
+            (attempt, link.facts().start_failure) = (0, None);
+        }
+        let down = match Session::start(&link, &program, assignment.clone()) {
+            Ok(session) => session.run(&state, &mut stop, &mut launch).await,
             Err(source) => {
                 let reason = format!(
                     "could not start `{}`: {source}",
-                    ganglion_base::text::redact_command(&spec.command).join(" ")
+                    ganglion_base::text::redact_command(&program.command).join(" ")
                 );
                 Some(Down { reason, blame: Blame::Worker { served: false } })
             }
@@ -109,6 +130,7 @@ pub(crate) async fn supervise(
         state.send_replace(WorkerState::BackOff { attempt, reason });
         tokio::select! {
             () = sleep(pause) => {}
+            Ok(()) = launch.changed() => {}
             _ = stopped(&mut stop) => break,
         }
     }
@@ -121,6 +143,7 @@ struct CloseOnDrop(Arc<Link>);
 impl Drop for CloseOnDrop {
     fn drop(&mut self) {
         self.0.queue.close();
+        *self.0.standby() = None;
     }
 }
 

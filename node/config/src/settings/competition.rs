@@ -56,10 +56,13 @@ pub(super) const SUBMISSION_QUOTA: Setting = setting!(
      the trials come first. auto is 64GiB, or what the leader and the scheduled trials can need."
 );
 
-/// Flags of the competition settings. `None` and empty lists were not given.
+/// Flags of the settings for competitions and packages. `None` and empty lists were not given.
 #[derive(Clone, Debug, Default, clap::Args)]
 #[non_exhaustive]
 pub struct CompetitionArgs {
+    /// Run this program of the subnet's package as the worker: validator or miner
+    #[arg(long, value_name = "ROLE", help_heading = "Settings")]
+    pub package_worker: Option<String>,
     /// Program that loads a submission in a competition, such as 'python3 runner.py'
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub runner_command: Option<String>,
@@ -83,6 +86,7 @@ impl CompetitionArgs {
     pub(super) fn given(&self, key: &str) -> Vec<String> {
         let one = |value: &Option<String>| value.iter().cloned().collect();
         match key {
+            "package_worker" => one(&self.package_worker),
             "runner_command" => one(&self.runner_command),
             "runner_paths" => self.runner_paths.clone(),
             "sandbox_command" => one(&self.sandbox_command),

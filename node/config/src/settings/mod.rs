@@ -7,15 +7,17 @@ mod anchor;
 mod competition;
 mod explorer;
 mod history;
+mod package;
 mod reach;
 mod redact;
+mod relaunched;
 mod resolve;
 mod serving;
 mod table;
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 pub use anchor::{
     AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
@@ -27,7 +29,9 @@ use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_types::Role;
 pub use history::History;
+pub use relaunched::Relaunched;
 pub use resolve::split_words;
 pub use resolve::{resolve, resolve_with};
 pub use serving::{Conduct, Serving};
@@ -172,6 +176,7 @@ pub struct Config {
     /// Limits on the fees of anchors.
     pub anchor_fees: AnchorFees,
     competition: CompetitionSettings,
+    package_worker: Option<Role>,
     home: PathBuf,
     shown: Vec<Shown>,
 }
@@ -187,6 +192,18 @@ impl Config {
     #[must_use]
     pub fn competition(&self) -> &CompetitionSettings {
         &self.competition
+    }
+
+    /// The setting `package_worker`. With it, `worker` is [`Worker::Auto`].
+    #[must_use]
+    pub const fn package_worker(&self) -> Option<Role> {
+        self.package_worker
+    }
+
+    /// The base directory of keys and nodes.
+    #[must_use]
+    pub fn home(&self) -> &Path {
+        &self.home
     }
 
     /// The files and directories that hold this machine's keys, passwords, tokens and node data.

@@ -71,15 +71,12 @@ pub fn resolve_with(
         let filter = tracing_subscriber::EnvFilter::try_new(text);
         filter.map(|_| text.to_owned()).map_err(|error| format!("invalid log filter: {error}"))
     });
-    let log_format = r.one(&LOG_FORMAT, |text| match text {
-        "pretty" => Ok(LogFormat::Pretty),
-        "json" => Ok(LogFormat::Json),
-        _ => Err("must be pretty or json".into()),
-    });
+    let log_format = r.one(&LOG_FORMAT, log_format);
     let worker = r.worker();
     let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, time);
     let mut serving = r.serving();
-    let worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
+    let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
+    let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
     let competition = r.competition();
     let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
@@ -122,9 +119,18 @@ pub fn resolve_with(
         anchor: anchor.expect(unsaid),
         anchor_fees,
         competition,
+        package_worker,
         home: home.path().to_owned(),
         shown,
     })
+}
+
+fn log_format(text: &str) -> Result<LogFormat, String> {
+    match text {
+        "pretty" => Ok(LogFormat::Pretty),
+        "json" => Ok(LogFormat::Json),
+        _ => Err("must be pretty or json".into()),
+    }
 }
 
 pub(super) fn time(text: &str) -> Result<Duration, String> {
@@ -342,7 +348,9 @@ impl<'a> Resolver<'a> {
         let hint = match field.default {
             _ if rule.starts_with(NO_FEATURE) => NO_FEATURE_HINT.to_owned(),
             _ if rule == WORKER_CONFLICT => "Remove either worker or worker_command.".to_owned(),
-            _ if rule == URL_CONFLICT => "Remove all but one of them.".to_owned(),
+            _ if rule == URL_CONFLICT || rule == super::package::CONFLICT => {
+                "Remove all but one of them.".to_owned()
+            }
             _ if rule == NEEDS_TOKEN => {
                 "Set it to the same secret here and on those gateways.".to_owned()
             }
@@ -364,7 +372,7 @@ fn command_words(given: &[String]) -> Result<Vec<String>, String> {
 }
 
 /// The strongest source first.
-const fn rank(source: &Source) -> u8 {
+pub(super) const fn rank(source: &Source) -> u8 {
     match source {
         Source::Flag(_) => 0,
         Source::Environment(_) => 1,
@@ -432,7 +440,7 @@ pub(super) fn number(text: &str, least: u32, most: u32) -> Result<u32, String> {
 }
 
 /// TCP (or QUIC, where it is built in) over IP or DNS, with a peer id at the end where one is needed.
-fn address(text: &str, with_peer: bool) -> Result<Address, String> {
+pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, String> {
     let rule = match with_peer {
         true => "must look like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...",
         false => "must look like /ip4/203.0.113.7/tcp/7800 or /dns/node.example.org/tcp/7800",

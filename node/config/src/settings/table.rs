@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::{competition, explorer, history, serving};
+use super::{competition, explorer, history, package, serving};
 use crate::home::Home;
 
 /// One setting: its field in the file, and what it is called elsewhere.
@@ -395,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
 );
 
 /// Every setting, in the order of the file.
-pub const SETTINGS: [Setting; 56] = [
+pub const SETTINGS: [Setting; 57] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -414,6 +414,7 @@ pub const SETTINGS: [Setting; 56] = [
     serving::WORKER_API_KEY_FILE,
     serving::WORKER_MODEL,
     serving::WORKER_CONCURRENCY,
+    package::PACKAGE_WORKER,
     competition::RUNNER_COMMAND,
     competition::RUNNER_PATHS,
     competition::SANDBOX_COMMAND,

@@ -1,6 +1,7 @@
 //! Version 1 of the HTTP API, one file per resource.
 
 pub(super) mod about;
+pub(super) mod account_history;
 pub(super) mod accounts;
 pub(super) mod anchors;
 pub(super) mod competition;
@@ -9,12 +10,14 @@ pub(super) mod events;
 pub(super) mod explain;
 pub(super) mod forks;
 pub(super) mod history;
+pub(super) mod invitation;
 pub(super) mod ledger;
 pub(super) mod links;
 pub(super) mod metagraph;
 pub(crate) mod openapi;
 pub(super) mod ops;
 pub(super) mod outcomes;
+pub(super) mod package;
 pub(super) mod parameters;
 pub(super) mod payouts;
 pub(super) mod peers;
@@ -25,6 +28,7 @@ pub(super) mod registry;
 pub(super) mod revisions;
 pub(super) mod rounds;
 pub(super) mod scores;
+pub(super) mod seats;
 pub(super) mod shares;
 pub(super) mod signers;
 pub(super) mod stages;
@@ -53,6 +57,8 @@ fn changing() -> Routes {
         .routes(routes!(submissions::fetch))
         .routes(routes!(uploads::begin))
         .routes(routes!(uploads::part))
+        .routes(routes!(package::begin_upload))
+        .routes(routes!(package::upload_part))
         .routes(routes!(weights::set))
 }
 
@@ -63,10 +69,12 @@ fn reading() -> Routes {
         .routes(routes!(about::node))
         .routes(routes!(about::subnet))
         .routes(routes!(peers::get))
+        .routes(routes!(invitation::get))
         .routes(routes!(metagraph::get))
         .routes(routes!(competition::get))
         .routes(routes!(epochs::list))
         .routes(routes!(epochs::show))
+        .routes(routes!(epochs::cut))
         .routes(routes!(explain::get))
         .routes(routes!(payouts::get))
         .routes(routes!(signers::get))
@@ -82,17 +90,23 @@ fn reading() -> Routes {
         .routes(routes!(anchors::witnesses))
         .routes(routes!(anchors::find))
         .routes(routes!(accounts::get))
+        .routes(routes!(account_history::earnings))
+        .routes(routes!(account_history::history))
         .routes(routes!(ledger::get))
         .routes(routes!(registry::get))
         .routes(routes!(registration::get))
         .routes(routes!(scores::get))
         .routes(routes!(ops::check))
         .routes(routes!(outcomes::get))
+        .routes(routes!(package::get))
+        .routes(routes!(package::index))
+        .routes(routes!(package::part))
         .routes(routes!(parameters::get))
         .routes(routes!(revisions::get))
         .routes(routes!(rounds::get))
         .routes(routes!(records::get))
         .routes(routes!(links::get))
+        .routes(routes!(seats::get))
         .routes(routes!(shares::get))
         .routes(routes!(weights::get))
         .routes(routes!(submissions::terms))

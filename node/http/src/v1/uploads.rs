@@ -69,7 +69,11 @@ pub(crate) async fn part(
 }
 
 /// As with JSON, a browser asks first before it sends this content type to another site.
-async fn read_binary(headers: &HeaderMap, body: Body, limit: usize) -> Result<Bytes, ApiError> {
+pub(super) async fn read_binary(
+    headers: &HeaderMap,
+    body: Body,
+    limit: usize,
+) -> Result<Bytes, ApiError> {
     if headers.get(header::CONTENT_TYPE).is_none_or(|kind| kind != BINARY) {
         let message = format!("send the bytes with the header `content-type: {BINARY}`");
         return Err(ApiError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, message));

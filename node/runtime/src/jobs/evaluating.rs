@@ -153,9 +153,11 @@ impl JobContext {
     }
 
     async fn run_one(&self, made: &Made, entry: &mut Entry<'_>) -> Result<(), Void> {
-        let parts = self.workers.submissions().zip(self.workers.sandbox());
-        let ((submissions, sandbox), (limits, subnet)) =
+        let parts = self.workers.submissions().zip(self.workers.runners());
+        let ((submissions, runners), (limits, subnet)) =
             parts.zip(conditions(&self.state)).ok_or(Void(None))?;
+        let (sandbox, _) =
+            runners.sandbox(&self.state).map_err(|why| Void::because(Cause::NoWorker, why))?;
         let unpacked = submissions.unpacked(entry.submission).await;
         if entry.submission.status == SubmissionStatus::Leading {
             self.wait_for_leader(unpacked.as_ref().err())?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ganglion_api::params_json;
+use ganglion_api::worker_params;
 use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::JobId;
@@ -62,7 +62,7 @@ impl JobContext {
             return Vec::new();
         };
         self.view.set_worker(worker);
-        worker.configure(self.state.task_params().map(params_json));
+        worker.configure(self.state.task_params().map(worker_params));
         let made = async {
             let (inputs, secrets) = self.draw(worker, seed, count, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;

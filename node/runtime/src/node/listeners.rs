@@ -11,7 +11,7 @@ use ganglion_http as http;
 
 use super::{LOG, NodeError};
 use crate::calls::unusable;
-use crate::submissions::Submissions;
+use crate::workers::Workers;
 
 /// The sockets stay open while one server ends and the next begins, so no client is refused.
 pub(super) struct Listeners {
@@ -65,7 +65,7 @@ impl Listeners {
     pub(super) fn serve(
         &self,
         mut context: http::Context,
-        (routes, gateway, submissions): (http::Router, Option<Gateway>, Option<Submissions>),
+        (routes, gateway, workers): (http::Router, Option<Gateway>, Option<&Workers>),
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
         let share = |socket: &TcpListener| {
@@ -80,8 +80,11 @@ impl Listeners {
         if let Some(gateway) = gateway {
             server = server.with_gateway(gateway, self.gateway.as_ref().map(share).transpose()?);
         }
-        if let Some(submissions) = submissions {
-            server = server.with_submissions(std::sync::Arc::new(submissions));
+        if let Some(submissions) = workers.and_then(Workers::submissions) {
+            server = server.with_submissions(std::sync::Arc::new(submissions.clone()));
+        }
+        if let Some(packages) = workers.and_then(Workers::packages) {
+            server = server.with_packages(std::sync::Arc::new(packages.clone()));
         }
         Ok(tokio::spawn(server.serve(share(&self.api)?, shutdown)))
     }

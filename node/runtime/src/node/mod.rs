@@ -16,6 +16,7 @@ mod error;
 mod joining;
 mod listeners;
 mod parts;
+mod relaunched;
 mod serving;
 
 use std::collections::BTreeSet;
@@ -183,11 +184,13 @@ pub async fn run_with(
         return Ok(());
     };
     let routes = routes(&parts.context);
+    let announcing = tokio::spawn(relaunched::announce(parts.context.view.clone()));
     let mut running = parts.begin(routes)?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.until(shutdown).await;
     tracing::info!(target: LOG, "stopping");
     upkeep.abort();
+    announcing.abort();
     disk.abort();
     running.end().await;
     outcome
@@ -335,7 +338,7 @@ impl Assembly {
         let gateway = self.calls.gateway.clone();
         let beside = self.beside.start().into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
-        let parts = (routes, Some(gateway.clone()), workers.submissions().cloned());
+        let parts = (routes, Some(gateway.clone()), Some(&workers));
         let serving = self.listeners.serve(self.context, parts, async {
             let _ = stopped.await;
         })?;

@@ -1,9 +1,7 @@
 //! Builds the components of a node.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::History;
 use ganglion_config::settings::{Config, Worker};
@@ -11,7 +9,6 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::RestartError;
 use ganglion_persist::restart::Who;
-use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::anchors::{Anchors, Exchange};
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::registry_watcher::RegistryWatcher;
@@ -36,7 +33,8 @@ use crate::calls::{Calls, unusable};
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
 use crate::hosting::HostedLeader;
-use crate::sandbox::sandbox_of;
+use crate::package::Packages;
+use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, conditions, server_options};
 
@@ -49,6 +47,7 @@ pub(super) struct Beside {
     exchange: Option<Exchange>,
     observer: Option<RegistryWatcher>,
     submissions: Option<Submissions>,
+    packages: Option<Packages>,
 }
 
 impl Beside {
@@ -56,8 +55,9 @@ impl Beside {
         let anchoring = self.anchoring.map(|task| tokio::spawn(task.run()));
         let exchange = self.exchange.map(|task| tokio::spawn(task.run()));
         let observer = self.observer.map(|task| tokio::spawn(task.run()));
+        let packages = self.packages.map(|task| tokio::spawn(task.follow_ledger()));
         let submissions = self.submissions.map(|task| tokio::spawn(task.follow_ledger()));
-        [anchoring, exchange, observer, submissions].into_iter().flatten().collect()
+        [anchoring, exchange, observer, packages, submissions].into_iter().flatten().collect()
     }
 }
 
@@ -76,8 +76,15 @@ pub(super) fn beside(
     server.anchors.clone_from(&anchors);
     context.anchors = anchors;
     let observer = start_registry_watcher(config, manifest, hotkey, context);
+    let packages = server.workers.packages().cloned();
     context.registry = observer.as_ref().map(RegistryWatcher::seen);
-    Beside { anchoring, exchange, observer, submissions: server.workers.submissions().cloned() }
+    Beside {
+        anchoring,
+        exchange,
+        observer,
+        packages,
+        submissions: server.workers.submissions().cloned(),
+    }
 }
 
 /// Everything the participant acts on.
@@ -173,13 +180,20 @@ pub(super) fn workers(
 ) -> Result<Workers, NodeError> {
     let now = view.now();
     let role = now.uid().and_then(|uid| now.state.participant(uid)).map(|member| member.role);
+    let role = role.or_else(|| ganglion_config::intended_role::read(&config.data_dir));
     let program = std::env::current_exe().map_err(|source| NodeError::System {
         what: "cannot determine the path of this executable",
         source,
     })?;
+    // A package's program has another working directory.
     let dir = config.data_dir.join("worker");
+    let dir =
+        std::path::absolute(&dir).ok().filter(|_| config.package_worker().is_some()).unwrap_or(dir);
     let (params, startup_timeout) = (now.state.task_params(), config.worker_startup_timeout);
-    let setup = Setup { role, hotkey: Some(now.hotkey), params, startup_timeout };
+    let packages = Packages::open(config, view, network);
+    let (hotkey, preferred) = (Some(now.hotkey), config.package_worker());
+    let role = role.or(preferred);
+    let setup = Setup { role, hotkey, params, startup_timeout, packages: packages.as_ref() };
     let model = server_options(&config.serving)
         .map(ModelServer::new)
         .transpose()
@@ -193,27 +207,20 @@ pub(super) fn workers(
     let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
     if let Some((sandbox, conditions)) = sandbox.clone().zip(conditions(&now.state))
         && (role == Some(Role::Validator) || config.competition().host_leader)
+        && !(crate::package::of(&now.state).is_some()
+            && packages.is_some_and(|packages| packages.provides_runner()))
     {
         tokio::spawn(check_sandbox(sandbox, conditions));
     }
     Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
 
-/// Reports a broken sandbox or runner at the start, before a submission depends on them.
-async fn check_sandbox(sandbox: Sandbox, (limits, subnet): (Limits, Subnet)) {
-    // The node is busy while it starts.
-    let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
-    if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
-        tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
-    }
-}
-
 /// The runner of the leader, if the node hosts it.
 fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
     let workers = &server.workers;
-    let (sandbox, submissions) = workers.sandbox().cloned().zip(workers.submissions().cloned())?;
+    let (runners, submissions) = workers.runners().zip(workers.submissions().cloned())?;
     let (view, key) = (server.view.clone(), server.key.clone());
-    config.competition().host_leader.then(|| HostedLeader::spawn(sandbox, submissions, view, key))
+    config.competition().host_leader.then(|| HostedLeader::spawn(runners, submissions, view, key))
 }
 
 /// The store of submissions, in a competition.

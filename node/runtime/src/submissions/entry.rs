@@ -1,4 +1,4 @@
-//! One submission on disk: its index, and as much of its archive as has arrived, from the start.
+//! One submission or package on disk: its index, and as much of its archive as has arrived, from the start.
 //!
 //! Every part is verified when it is written and whenever it is read. Methods that touch the disk
 //! block.
@@ -22,13 +22,13 @@ use super::{LOG, Unavailable, lock};
 const INDEX: &str = "index";
 const ARCHIVE: &str = "archive.tar";
 /// Free disk space that is left to the ledger's store.
-pub(super) const RESERVE_BYTES: u64 = 1 << 30;
+pub(crate) const RESERVE_BYTES: u64 = 1 << 30;
 /// Parts between two syncs. One sync of a whole archive would hold up those of the agreement log.
 const SYNC_PARTS: u32 = 16;
 
 /// Why a part was not stored.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum AppendError {
+pub(crate) enum AppendError {
     #[error("part {0} does not match the index")]
     Mismatch(u32),
     #[error("part {0} is not the next one")]
@@ -46,10 +46,10 @@ enum Stage {
 }
 
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(crate) struct Entry {
     dir: PathBuf,
-    pub(super) commitment: Digest,
-    pub(super) index: SubmissionIndex,
+    pub(crate) commitment: Digest,
+    pub(crate) index: SubmissionIndex,
     content: Digest,
     /// Verified bytes. Changed only while `stage` is locked.
     held: AtomicU64,
@@ -83,7 +83,7 @@ impl Drop for Unpacked {
 }
 
 impl Entry {
-    pub(super) fn new(dir: PathBuf, commitment: Digest, index: SubmissionIndex) -> Self {
+    pub(crate) fn new(dir: PathBuf, commitment: Digest, index: SubmissionIndex) -> Self {
         Self {
             dir,
             commitment,
@@ -97,7 +97,7 @@ impl Entry {
     }
 
     /// What an earlier run left in `dir`, which is named by the commitment.
-    pub(super) fn load(dir: &Path) -> Option<Self> {
+    pub(crate) fn load(dir: &Path) -> Option<Self> {
         let commitment = Digest::from_hex(dir.file_name()?.to_str()?)?;
         let bytes = files::read_bytes(&dir.join(INDEX), INDEX_BYTES_MAX as u64).ok()?;
         let entry = Self::new(dir.into(), commitment, SubmissionIndex::from_bytes(&bytes).ok()?);
@@ -107,7 +107,7 @@ impl Entry {
         Some(entry)
     }
 
-    pub(super) fn store_index(&self) -> io::Result<()> {
+    pub(crate) fn store_index(&self) -> io::Result<()> {
         fs::create_dir_all(&self.dir)?;
         files::write_atomic(&self.dir.join(INDEX), &self.index.to_bytes(), Access::Shared, true)
             .map_err(io::Error::other)?;
@@ -115,36 +115,36 @@ impl Entry {
         Ok(())
     }
 
-    pub(super) fn stored_at_ms(&self) -> u64 {
+    pub(crate) fn stored_at_ms(&self) -> u64 {
         self.stored_at_ms.load(Ordering::Relaxed)
     }
 
-    pub(super) fn is_by(&self, author: &Hotkey) -> bool {
+    pub(crate) fn is_by(&self, author: &Hotkey) -> bool {
         commitment(author, &self.content) == self.commitment
     }
 
     /// Whether these are the bytes of `row`. A rival's row with the same commitment has none.
-    pub(super) fn matches(&self, row: &Submission) -> bool {
+    pub(crate) fn matches(&self, row: &Submission) -> bool {
         self.commitment == row.commitment
             && self.index.size() == row.size
             && self.is_by(&row.author)
     }
 
     /// Verified bytes; 0 until [`Self::verify`] has run.
-    pub(super) fn held(&self) -> u64 {
+    pub(crate) fn held(&self) -> u64 {
         self.held.load(Ordering::Acquire)
     }
 
-    pub(super) fn is_complete(&self) -> bool {
+    pub(crate) fn is_complete(&self) -> bool {
         self.held() == self.index.size()
     }
 
-    pub(super) fn bytes_on_disk(&self) -> u64 {
+    pub(crate) fn bytes_on_disk(&self) -> u64 {
         fs::metadata(self.dir.join(ARCHIVE)).map_or(0, |file| file.len())
     }
 
     /// Finds out how much of the file is intact. Only the first call reads it.
-    pub(super) fn verify(&self) {
+    pub(crate) fn verify(&self) {
         let mut stage = lock(&self.stage);
         if *stage == Stage::Found {
             let intact =
@@ -163,7 +163,7 @@ impl Entry {
     }
 
     /// A part, if it is held. A damaged one no longer counts as held, and neither do those after it.
-    pub(super) fn read(&self, number: u32) -> io::Result<Option<Vec<u8>>> {
+    pub(crate) fn read(&self, number: u32) -> io::Result<Option<Vec<u8>>> {
         use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
         let Some(part) = self.index.part(number).filter(|part| part.end <= self.held()) else {
             return Ok(None);
@@ -173,7 +173,7 @@ impl Entry {
             if *stage != Stage::Removed
                 && matches!(error.kind(), InvalidData | NotFound | UnexpectedEof)
             {
-                tracing::warn!(target: LOG, commitment = %self.commitment, %error, "a stored submission is damaged");
+                tracing::warn!(target: LOG, commitment = %self.commitment, %error, "a stored archive is damaged");
                 let intact = if error.kind() == NotFound { 0 } else { part.start };
                 self.held.fetch_min(intact, Ordering::Release);
             }
@@ -181,7 +181,7 @@ impl Entry {
     }
 
     /// Stores the next part. One that is held already changes nothing.
-    pub(super) fn append(&self, number: u32, bytes: &[u8]) -> Result<(), AppendError> {
+    pub(crate) fn append(&self, number: u32, bytes: &[u8]) -> Result<(), AppendError> {
         let part = self.index.part(number).filter(|_| self.index.verifies(number, bytes));
         let part = part.ok_or(AppendError::Mismatch(number))?;
         let stage = lock(&self.stage);
@@ -211,7 +211,7 @@ impl Entry {
     }
 
     /// The unpacked files of a complete archive. Unless they exist, they are put into `dir`.
-    pub(super) fn unpack(&self, dir: PathBuf) -> Result<Arc<Unpacked>, Unavailable> {
+    pub(crate) fn unpack(&self, dir: PathBuf) -> Result<Arc<Unpacked>, Unavailable> {
         let mut known = lock(&self.unpacked);
         known.take_if(|known| known.as_ref().is_ok_and(|files| !files.path().is_dir()));
         if let Some(known) = &*known {
@@ -221,8 +221,7 @@ impl Entry {
         require_space(&self.dir, size).map_err(|error| {
             Unavailable::Machine(format!("cannot unpack the submission: {error}"))
         })?;
-        let parts = Parts { entry: self, next: 0, current: io::Cursor::default() };
-        let unpacked = match archive::unpack(parts, &dir, size) {
+        let unpacked = match archive::unpack(self.reader(), &dir, size) {
             Ok(()) => Ok(Arc::new(Unpacked(dir))),
             Err(error) if error.is_machine_fault() => {
                 return Err(Unavailable::Machine(error.to_string()));
@@ -232,19 +231,24 @@ impl Entry {
         known.insert(unpacked).clone().map_err(Unavailable::Invalid)
     }
 
+    /// The archive as a stream of verified parts.
+    pub(crate) fn reader(&self) -> impl Read {
+        Parts { entry: self, next: 0, current: io::Cursor::default() }
+    }
+
     /// Whether unpacking has come to a result. Does not block.
-    pub(super) fn is_unpacked(&self) -> bool {
+    pub(crate) fn is_unpacked(&self) -> bool {
         self.unpacked.try_lock().is_ok_and(|known| known.is_some())
     }
 
     /// Lets the unpacked files go once nobody uses them. Does not block.
-    pub(super) fn release_unpacked(&self) {
+    pub(crate) fn release_unpacked(&self) {
         if let Ok(mut known) = self.unpacked.try_lock() {
             *known = None;
         }
     }
 
-    pub(super) fn remove(&self) -> io::Result<()> {
+    pub(crate) fn remove(&self) -> io::Result<()> {
         let mut stage = lock(&self.stage);
         *stage = Stage::Removed;
         self.held.store(0, Ordering::Release);
@@ -252,7 +256,7 @@ impl Entry {
     }
 }
 
-pub(super) fn require_space(dir: &Path, bytes: u64) -> io::Result<()> {
+pub(crate) fn require_space(dir: &Path, bytes: u64) -> io::Result<()> {
     if fs4::available_space(dir)? >= bytes.saturating_add(RESERVE_BYTES) {
         return Ok(());
     }

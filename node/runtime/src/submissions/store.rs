@@ -1,4 +1,4 @@
-//! The submissions in a node's data directory.
+//! The submissions in a node's data directory. A second store holds the archives of packages.
 //!
 //! ```text
 //! submissions/
@@ -25,7 +25,7 @@ const UNPACKED: &str = "unpacked";
 
 /// The getters do not block; everything else does.
 #[derive(Debug)]
-pub(super) struct Store {
+pub(crate) struct Store {
     dir: PathBuf,
     entries: Mutex<BTreeMap<Digest, Arc<Entry>>>,
     /// Held while directories are created or removed.
@@ -36,9 +36,9 @@ pub(super) struct Store {
 impl Store {
     /// Finds what earlier runs left. A disk that fails is reported with each submission that it
     /// affects, and does not stop the node.
-    pub(super) fn open(dir: PathBuf) -> Self {
+    pub(crate) fn open(dir: PathBuf) -> Self {
         if let Err(error) = files::create_private_dir(&dir) {
-            tracing::warn!(target: LOG, %error, "cannot store submissions");
+            tracing::warn!(target: LOG, %error, "cannot store archives");
         }
         let mut entries = BTreeMap::new();
         let found = fs::read_dir(&dir).into_iter().flatten().flatten().map(|found| found.path());
@@ -52,29 +52,29 @@ impl Store {
         Self { dir, entries, changing, unpackings: AtomicU64::new(0) }
     }
 
-    pub(super) fn dir(&self) -> &Path {
+    pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    pub(super) fn get(&self, commitment: &Digest) -> Option<Arc<Entry>> {
+    pub(crate) fn get(&self, commitment: &Digest) -> Option<Arc<Entry>> {
         lock(&self.entries).get(commitment).cloned()
     }
 
     /// The entry with the bytes of `row`.
-    pub(super) fn of(&self, row: &Submission) -> Option<Arc<Entry>> {
+    pub(crate) fn of(&self, row: &Submission) -> Option<Arc<Entry>> {
         self.get(&row.commitment).filter(|entry| entry.matches(row))
     }
 
-    pub(super) fn held(&self, row: &Submission) -> u64 {
+    pub(crate) fn held(&self, row: &Submission) -> u64 {
         self.of(row).map_or(0, |entry| entry.held())
     }
 
-    pub(super) fn all(&self) -> Vec<Arc<Entry>> {
+    pub(crate) fn all(&self) -> Vec<Arc<Entry>> {
         lock(&self.entries).values().cloned().collect()
     }
 
     /// The verified entry for an index that is known to match `commitment`.
-    pub(super) fn insert(
+    pub(crate) fn insert(
         &self,
         commitment: Digest,
         index: SubmissionIndex,
@@ -92,7 +92,7 @@ impl Store {
     }
 
     /// Deletes the entries that `keep` refuses.
-    pub(super) fn retain(&self, keep: impl Fn(&Entry) -> bool) {
+    pub(crate) fn retain(&self, keep: impl Fn(&Entry) -> bool) {
         let _changing = lock(&self.changing);
         for entry in self.all().into_iter().filter(|entry| !keep(entry)) {
             lock(&self.entries).remove(&entry.commitment);
@@ -100,7 +100,7 @@ impl Store {
         }
     }
 
-    pub(super) fn unpack(&self, entry: &Entry) -> Result<Arc<Unpacked>, Unavailable> {
+    pub(crate) fn unpack(&self, entry: &Entry) -> Result<Arc<Unpacked>, Unavailable> {
         let number = self.unpackings.fetch_add(1, Ordering::Relaxed);
         // With the time, so that it cannot meet a directory that startup failed to delete.
         let name = format!("{}-{number}", ganglion_base::units::now_ms());
@@ -110,6 +110,6 @@ impl Store {
 
 fn warn_unless_removed(path: &Path, result: io::Result<()>) {
     if let Some(error) = result.err().filter(|error| error.kind() != io::ErrorKind::NotFound) {
-        tracing::warn!(target: LOG, path = %path.display(), %error, "cannot delete a submission");
+        tracing::warn!(target: LOG, path = %path.display(), %error, "cannot delete an archive");
     }
 }

@@ -1,4 +1,4 @@
-//! The form in which a submission travels: one uncompressed tar archive.
+//! The form in which a submission or a package travels: one uncompressed tar archive.
 //!
 //! Equal files give equal bytes: entries are sorted, and carry no time, owner or permission except
 //! the executable bit. Contents are streamed, so only the names are held in memory. All functions
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_worker::printable;
 
-pub use pack::{pack, packed_size};
+pub use pack::{pack, pack_files, packed_size};
 pub use unpack::unpack;
 
 /// Most files and directories in a submission.
@@ -33,7 +33,7 @@ const COPY_BYTES: usize = 64 * 1024;
 #[non_exhaustive]
 pub enum ArchiveError {
     /// The archive is larger than allowed.
-    #[error("the submission takes at least {bytes} bytes as an archive; the limit is {max_bytes}")]
+    #[error("{}", self.about("the submission"))]
     TooLarge {
         /// Its size, or as much of it as was known.
         bytes: u64,
@@ -41,7 +41,7 @@ pub enum ArchiveError {
         max_bytes: u64,
     },
     /// The submission breaks a rule of the format. The text is printable and meant for the author.
-    #[error("the submission {0}")]
+    #[error("{}", self.about("the submission"))]
     Invalid(String),
     /// This machine could not read or write, for example because its disk is full.
     #[error("cannot {action} {}: {error}", path.display())]
@@ -56,6 +56,17 @@ pub enum ArchiveError {
 }
 
 impl ArchiveError {
+    /// The message, with `subject` as the name of what the archive holds.
+    pub fn about(&self, subject: &str) -> String {
+        match self {
+            Self::TooLarge { bytes, max_bytes } => format!(
+                "{subject} takes at least {bytes} bytes as an archive; the limit is {max_bytes}"
+            ),
+            Self::Invalid(why) => format!("{subject} {why}"),
+            Self::Io { .. } => self.to_string(),
+        }
+    }
+
     /// Whether this machine failed. Otherwise the submission is at fault, on every machine.
     pub fn is_machine_fault(&self) -> bool {
         matches!(self, Self::Io { .. })

@@ -1,5 +1,6 @@
 //! Turns a file or directory into an archive.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
@@ -37,15 +38,47 @@ pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
 ///
 /// # Errors
 /// If the submission breaks a rule or its archive would exceed `max_bytes`, nothing is written.
-pub fn pack(path: &Path, mut writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
-    let entries = list(path)?;
-    let bytes = size(&entries);
+pub fn pack(path: &Path, writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
+    write(path, &list(path)?, writer, max_bytes)
+}
+
+/// As [`pack`], for these files of `dir` only, in the given order.
+///
+/// # Errors
+/// As for [`pack`].
+pub fn pack_files(
+    dir: &Path,
+    names: &[String],
+    writer: impl Write,
+    max_bytes: u64,
+) -> Result<u64, ArchiveError> {
+    // Unpacking counts the directories too.
+    let paths: BTreeSet<&Path> =
+        names.iter().flat_map(|name| Path::new(name).ancestors()).collect();
+    if paths.len() > ENTRIES_MAX + 1 {
+        return Err(too_many());
+    }
+    let entry = |name: &String| {
+        let source = dir.join(name);
+        let metadata = fs::symlink_metadata(&source).map_err(failed("read", &source))?;
+        Entry::new(name.as_bytes(), source, &metadata)
+    };
+    write(dir, &names.iter().map(entry).collect::<Result<Vec<_>, _>>()?, writer, max_bytes)
+}
+
+fn write(
+    path: &Path,
+    entries: &[Entry],
+    mut writer: impl Write,
+    max_bytes: u64,
+) -> Result<u64, ArchiveError> {
+    let bytes = size(entries);
     if bytes > max_bytes {
         return Err(ArchiveError::TooLarge { bytes, max_bytes });
     }
     let unwritten = |error| failed("write the archive of", path)(error);
     let mut write = |bytes: &[u8]| writer.write_all(bytes).map_err(unwritten);
-    for entry in &entries {
+    for entry in entries {
         write(&entry.headers())?;
         entry.copy(&mut write)?;
     }

@@ -3,7 +3,7 @@
 use ganglion_api::rounds::RoundProblem;
 use ganglion_base::text;
 use ganglion_types::Role;
-use ganglion_worker::{WorkerHandle, WorkerState};
+use ganglion_worker::{Launch, WorkerHandle, WorkerState};
 
 use crate::view::View;
 
@@ -61,6 +61,11 @@ pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> 
             "this node runs no worker. Set `worker`, `worker_command` or `worker_url` in node.toml";
         return Some((Cause::NoWorker, message.into()));
     };
+    match worker.launch() {
+        Launch::Wait(reason) => return Some((Cause::Loading, reason)),
+        Launch::Refuse(reason) => return Some((Cause::NoWorker, reason)),
+        _ => {}
+    }
     if let Some(mismatch) = worker.task_mismatch() {
         let message = format!("the worker is for the wrong task: {mismatch}. Change the worker");
         return Some((Cause::WrongTask, message));

@@ -12,36 +12,40 @@ use crate::files::{self, Access, FileError};
 use crate::models;
 
 /// The files of a new project; `__NAME__` stands for its task type.
-const TEMPLATE: [(&str, &str); 4] = [
+const TEMPLATE: [(&str, &str); 5] = [
     ("validator.py", include_str!("../../../template/validator.py")),
     ("miner.py", include_str!("../../../template/miner.py")),
+    ("ganglion.toml", include_str!("../../../template/ganglion.toml")),
     ("testnet.toml", include_str!("../../../template/testnet.toml")),
     ("README.md", include_str!("../../../template/README.md")),
 ];
 
 const SUMMARY: &str = "  \
-    validator.py  makes tasks and scores answers\n  \
-    miner.py      answers tasks: put your model here\n  \
-    testnet.toml  the nodes and rules of a local subnet\n  \
-    README.md     from here to a deployment on several hosts\n";
+    validator.py   makes tasks and scores answers\n  \
+    miner.py       answers tasks: put your model here\n  \
+    ganglion.toml  what other nodes fetch and run\n  \
+    testnet.toml   the nodes and rules of a local subnet\n  \
+    README.md      from here to a deployment on several hosts\n";
 
 /// A competition on the same task.
-const COMPETITION: [(&str, &str); 6] = [
+const COMPETITION: [(&str, &str); 7] = [
     TEMPLATE[0],
     ("runner.py", include_str!("../../../template/competition/runner.py")),
     ("baseline.py", include_str!("../../../template/competition/baseline.py")),
     ("better.py", include_str!("../../../template/competition/better.py")),
+    ("ganglion.toml", include_str!("../../../template/competition/ganglion.toml")),
     ("testnet.toml", include_str!("../../../template/competition/testnet.toml")),
     ("README.md", include_str!("../../../template/competition/README.md")),
 ];
 
 const COMPETITION_SUMMARY: &str = "  \
-    validator.py  makes tasks and scores answers\n  \
-    runner.py     loads a submission, in a sandbox\n  \
-    baseline.py   the first submission\n  \
-    better.py     a submission that beats it: put your model here\n  \
-    testnet.toml  the nodes and rules of a local competition\n  \
-    README.md     from here to a deployment on several hosts\n";
+    validator.py   makes tasks and scores answers\n  \
+    runner.py      loads a submission, in a sandbox\n  \
+    baseline.py    the first submission\n  \
+    better.py      a submission that beats it: put your model here\n  \
+    ganglion.toml  what other nodes fetch and run\n  \
+    testnet.toml   the nodes and rules of a local competition\n  \
+    README.md      from here to a deployment on several hosts\n";
 
 /// A subnet that is written against Bittensor's SDK.
 const BITTENSOR: [(&str, &str); 6] = [
@@ -66,8 +70,8 @@ const NAME_CHARS_MAX: usize = 57;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Writes validator.py, miner.py, testnet.toml and README.md, and never overwrites a file. The task
-type is named after the directory. The workers need Python 3.10 and the package ganglion-sdk.
+Writes validator.py, miner.py, ganglion.toml, testnet.toml and README.md, and never overwrites a
+file. The task type is named after the directory. The workers need Python 3.10 and ganglion-sdk.
 
 With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
 bubblewrap.

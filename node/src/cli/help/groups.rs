@@ -10,8 +10,10 @@ const GROUPS: [(&str, &[&str]); 5] = [
     (
         "Mine and validate",
         &[
+            "join",
             "worker",
             "subnet",
+            "package",
             "init",
             "run",
             "register",
@@ -37,6 +39,8 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "delegate",
             "undelegate",
             "take",
+            "restake",
+            "admit",
             "operation",
         ],
     ),
@@ -47,6 +51,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
             "metagraph",
             "leaderboard",
             "epoch",
+            "seats",
             "weights",
             "peers",
             "registry",

@@ -3,14 +3,17 @@
 mod current;
 mod genesis_keys;
 mod json;
+mod lifecycle;
 mod marking;
 mod marking_warnings;
 mod payout;
 mod registry;
+pub(crate) mod relaunch;
 mod revise;
 mod revisions;
 pub(crate) mod task;
 mod task_params;
+mod upgrade;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -45,6 +48,7 @@ A task that is not built in gets round format 2, limits of 64 KiB and an empty [
 
 Examples:
   ganglion subnet new --name demo
+  ganglion subnet new --name demo --task demo --package demo
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --leader --burn 0.25
   ganglion subnet new --name demo --external-weights --links --burn-uid 0
@@ -57,11 +61,14 @@ Examples:
     #[command(after_help = "\
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
 
-Warns if cross-marking or the leader rule cannot work well in the subnet. Those sections have the
-values in force if --api or --node is a running node of the subnet. The rest is shown as at genesis.")]
+Warns if miners can soon earn enough to halt the subnet, or if cross-marking or the leader rule
+cannot work well. Those sections have the values in force if --api or --node is a running node of
+the subnet. The rest is shown as at genesis.")]
     Show(ShowArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
+    /// Print the line with which others join a running subnet
+    Invite(super::join::invite::InviteArgs),
     /// Print one participant's table for a manifest
     #[command(after_help = "\
 Each genesis participant runs this and sends the output to the manifest's author. The output
@@ -89,6 +96,9 @@ who can change each parameter.
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
 revision_delay epochs later at the earliest, and each node then passes the params to its worker.
 
+--package upgrades the subnet's code, by the same rules and together with any --param. The node gets
+the package before anything is signed, and must stay online until the validators have fetched it.
+
 marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
 before you propose any marking parameter.
 
@@ -102,6 +112,7 @@ Examples:
   ganglion subnet revise marking.marks=16 marking.tolerance=0.01 --coldkey treasury
   ganglion subnet revise payout.leader=true payout.shares=0.8,0.2 --coldkey treasury
   ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
+  ganglion subnet revise --package demo --param noise=20 --coldkey owner
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
     Revise(revise::ReviseArgs),
@@ -117,6 +128,9 @@ Examples:
   ganglion subnet approve 3 --coldkey treasury --dry-run
   ganglion subnet approve 3 --coldkey treasury")]
     Approve(revise::ApproveArgs),
+    Relaunch(relaunch::RelaunchArgs),
+    VerifySuccessor(relaunch::VerifyArgs),
+    Switch(relaunch::switch::SwitchArgs),
 }
 
 #[derive(Debug, Args)]
@@ -177,10 +191,15 @@ pub(crate) struct NewArgs {
     /// published until you set enforce = true
     #[arg(long)]
     marking: bool,
+    /// Project with a ganglion.toml, whose code and description every node fetches
+    #[arg(long, value_name = "DIR")]
+    package: Option<PathBuf>,
     #[command(flatten)]
     flags: task::TaskFlags,
     #[command(flatten)]
     payout: payout::PayoutFlags,
+    #[command(flatten)]
+    lifecycle: lifecycle::LifecycleFlags,
     #[command(flatten)]
     registry: registry::RegistryFlags,
 }
@@ -222,11 +241,15 @@ pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure
         SubnetCommand::New(args) => new(global, *args),
         SubnetCommand::Show(args) => show(global, &args),
         SubnetCommand::Id(args) => id(global, &args),
+        SubnetCommand::Invite(args) => super::join::invite::run(global, &args),
         SubnetCommand::Entry(args) => entry(global, &args),
         SubnetCommand::Parameters(args) => revisions::parameters(global, &args),
         SubnetCommand::Revise(args) => revise::revise(global, &args),
         SubnetCommand::Revisions(args) => revisions::revisions(global, &args),
         SubnetCommand::Approve(args) => revise::approve(global, &args),
+        SubnetCommand::Relaunch(args) => relaunch::relaunch(global, &args),
+        SubnetCommand::VerifySuccessor(args) => relaunch::verify_successor(global, &args),
+        SubnetCommand::Switch(args) => relaunch::switch::run(global, &args),
     }
 }
 
@@ -247,6 +270,9 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         (task.max_input_bytes, task.max_output_bytes, task.params) = (None, None, None);
     }
     args.flags.apply(&mut task)?;
+    args.package
+        .iter()
+        .try_for_each(|dir| super::package::pack::into_task(global, dir, &mut task))?;
     task.equal_answers_expected |= extensions.leader_rule().is_some();
     let (epoch_ms, phases) = match args.epoch_length {
         Some(ms) => args.flags.schedule(&task, None)?.unwrap_or((ms, Phases::default())),
@@ -274,6 +300,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: args.registry.source(),
     };
+    args.lifecycle.apply(&mut manifest);
     if args.marking {
         marking::switch_on(&mut manifest)?;
     }
@@ -400,7 +427,7 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let manifest = manifest::load(&args.file)?;
-    let committee = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
+    let committee = Committee::at_genesis(&manifest);
     let current = Current::of(global, &args.api, &manifest);
     if global.json {
         return output::print_json(&manifest_json(&manifest, &committee, &current));
@@ -413,6 +440,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     show_rules(&mut text, &manifest);
     marking::show(&mut text, &current);
     payout::show(&mut text, &current);
+    lifecycle::show(&mut text, &current);
     output::print(&text)
 }
 
@@ -435,6 +463,7 @@ fn show_head(text: &mut String, manifest: &Manifest) {
     if let Some(parent) = manifest.parent {
         let _ = writeln!(text, "restarts   from cut {parent}");
     }
+    relaunch::show(text, manifest);
     if let Some(source) = manifest.registry {
         let limit = manifest.hyperparameters.registry_limit();
         let _ = writeln!(text, "registry   netuid {}, at most {limit} uids", source.netuid);
@@ -453,8 +482,8 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     let mut table = comfy_table::Table::new();
     table.load_style(comfy_table::presets::NOTHING);
     table.set_header(["uid", "role", "hotkey", "stake", "share"]);
-    for (uid, one) in manifest.participants.iter().enumerate() {
-        let seated = committee.members.iter().any(|(member, _)| *member == uid);
+    for (uid, one) in manifest.participants_by_uid() {
+        let seated = committee.members.iter().any(|(member, _)| *member == uid.index());
         let share = if seated { committee.share(one.stake) } else { String::new() };
         let stake = if one.stake.is_zero() { String::new() } else { one.stake.to_string() };
         table.add_row([

@@ -54,7 +54,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     payout::check_revision(&now, &changes)?;
     let before: Revisions = sender.client.get("/v1/revisions")?;
     let params = if args.task_params.is_given() {
-        Some(args.task_params.resolve(&now, &before)?)
+        Some(args.task_params.resolve(&sender, &now, &before)?)
     } else {
         None
     };
@@ -86,6 +86,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
 pub(crate) fn approve(global: &Global, args: &ApproveArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
+    super::upgrade::show_to_voter(&sender.client, args.id)?;
     let operation = Operation::Approve { revision: args.id };
     sender.send(&signer, operation, |sender| {
         let after: Revisions = sender.client.get("/v1/revisions")?;

@@ -10,6 +10,7 @@ use super::task_params;
 use crate::api::Client;
 use crate::api::types::{InForce, RevisionRow, Revisions};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -33,6 +34,7 @@ pub(crate) struct RevisionsArgs {
 
 pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    Freshness::of(&client).warn();
     if global.json {
         return print(&client, "/v1/parameters", "ganglion/parameters/1");
     }
@@ -54,6 +56,7 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
 
 pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    Freshness::of(&client).warn();
     if global.json {
         return print(&client, "/v1/revisions", "ganglion/revisions/1");
     }
@@ -101,7 +104,7 @@ fn changes(client: &Client, one: &RevisionRow) -> Result<String, Failure> {
     if let Some(proposed) = &one.task_params {
         let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
         let (from, to) = (task_params::from_json(&current)?, task_params::from_json(proposed)?);
-        return Ok(format!("task params\n{}", task_params::difference(&from, &to, "    ")));
+        return Ok(super::upgrade::describe(&from, &to));
     }
     let changes: Vec<String> = one
         .changes

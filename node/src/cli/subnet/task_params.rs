@@ -10,6 +10,8 @@ use serde_json::Value;
 use crate::api::types::{InForce, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
+use crate::cli::package::pack;
+use crate::cli::wallet::operation::Sender;
 use crate::diagnostics::Code;
 use crate::files;
 use crate::manifest::params::{self, Assignment, ParamError};
@@ -30,17 +32,24 @@ pub(crate) struct TaskParamsArgs {
     /// Remove one task param; may be repeated
     #[arg(long = "unset-param", value_name = "KEY")]
     unset: Vec<String>,
+    /// Upgrade the subnet's package to this project, a directory with a ganglion.toml
+    #[arg(long, value_name = "DIR")]
+    package: Option<PathBuf>,
 }
 
 impl TaskParamsArgs {
     pub(crate) const fn is_given(&self) -> bool {
-        self.file.is_some() || !self.set.is_empty() || !self.unset.is_empty()
+        self.file.is_some()
+            || self.package.is_some()
+            || !self.set.is_empty()
+            || !self.unset.is_empty()
     }
 
     /// The params to propose: those of the file or those in force, with keys removed and then set.
-    /// Prints how they differ from those in force.
+    /// Prints how they differ from those in force, and hands a new package to the node.
     pub(crate) fn resolve(
         &self,
+        sender: &Sender<'_>,
         now: &InForce,
         waiting: &Revisions,
     ) -> Result<TaskParams, Failure> {
@@ -62,6 +71,11 @@ impl TaskParamsArgs {
         for assignment in &self.set {
             assignment.apply(&mut proposed).map_err(|error| invalid(&error))?;
         }
+        let packed = self.package.as_deref().map(pack::shown).transpose()?;
+        match &packed {
+            Some(packed) => packed.id().put_into(&mut proposed),
+            None => super::upgrade::keep_package(&current, &mut proposed, waiting)?,
+        }
         if let Some(rule) = proposed.violation() {
             let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
             return Err(failure.with_hint("Keep large data in the workers, and name it here."));
@@ -78,6 +92,12 @@ impl TaskParamsArgs {
             "Task params:\n{}",
             difference(&current, &proposed, "  ").trim_end()
         ));
+        if let Some(packed) = packed.filter(|_| !sender.args.dry_run) {
+            pack::upload(&sender.client, &packed)?;
+            output::note(
+                "The node holds the package. Keep it running until others have fetched it.",
+            );
+        }
         Ok(proposed)
     }
 }

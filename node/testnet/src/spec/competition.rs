@@ -10,6 +10,7 @@ use ganglion_types::Competition;
 
 use super::service::take_command;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
+use crate::package::PackageSource;
 
 /// The setting that `runner` becomes.
 pub(crate) const RUNNER_SETTING: &str = "runner_command";
@@ -49,13 +50,14 @@ const HOST_LEADER: Field = field!(
     "Whether the node answers tasks with the leading submission."
 );
 
-/// The parts that a testnet's nodes play in its competition.
+/// The parts that a testnet's nodes play in its competition, and the project of its package.
 #[derive(Clone, Debug, Default)]
 pub struct Entrants {
     /// In the order in which they submit.
     pub(crate) entries: Vec<Entry>,
     /// The names of the nodes that host the leader.
     pub(crate) hosts: Vec<String>,
+    pub(crate) package: Option<PackageSource>,
 }
 
 /// A miner's submission.
@@ -137,10 +139,11 @@ impl Entrants {
 
     /// Makes the paths relative to the directory of the testnet file.
     pub(super) fn locate(&mut self, file: &Path) {
-        for entry in &mut self.entries {
-            let path = ganglion_config::paths::expand_home(&entry.path);
-            let path = file.with_file_name("").join(path.as_ref().unwrap_or(&entry.path));
-            entry.path = std::path::absolute(&path).unwrap_or(path);
+        let package = self.package.iter_mut().map(|package| &mut package.dir);
+        for given in self.entries.iter_mut().map(|entry| &mut entry.path).chain(package) {
+            let path = ganglion_config::paths::expand_home(given);
+            let path = file.with_file_name("").join(path.as_ref().unwrap_or(given));
+            *given = std::path::absolute(&path).unwrap_or(path);
         }
     }
 }

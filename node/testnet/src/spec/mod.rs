@@ -29,6 +29,7 @@ use self::timing::Timing;
 use super::assertions::{self, Assertion};
 use super::behaviour::Behaviour;
 use super::load::{Plan, SETTLE_EPOCHS};
+use super::package::PackageSource;
 
 /// The last epoch that a file can speak of.
 const EPOCH_MAX: u64 = 1_000_000;
@@ -209,6 +210,7 @@ const VALIDATORS: Field = field!(
 );
 const MINERS: Field =
     field!("miners", "nodes", "0 to 192", "5", "Number of miners, if no [[node]] is a miner.");
+
 impl Spec {
     /// Puts flags, the file and defaults together.
     ///
@@ -264,6 +266,7 @@ impl Spec {
         let tables = (marking_line.is_some(), contest.is_some(), weights);
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
         neuron::settle_tables(&mut notes, &document, &mut overrides);
+        entrants.package = PackageSource::read(&mut notes, &mut root);
         entrants.locate(Path::new(file));
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);

@@ -38,6 +38,7 @@ impl Run {
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
+        entrants.package.iter().try_for_each(|one| one.publish(&spec, &layout, &mut base))?;
         let services = Services::start(&mut spec, &layout, screen).await?;
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
         let is_external = spec.has_external_weights();

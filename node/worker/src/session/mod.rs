@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::child::{Child, Pipes};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
+use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
 use crate::protocol::{
@@ -38,7 +39,7 @@ pub(crate) enum Blame {
     Worker { served: bool },
     /// It failed with an outside call, or was blocked by one.
     Outside,
-    /// It has to start with other parameters, or in another role.
+    /// It has to start with other parameters, in another role, or as another program.
     Nobody,
 }
 
@@ -72,11 +73,14 @@ pub(crate) struct Session {
 impl Session {
     pub(crate) fn start(
         link: &Arc<Link>,
+        program: &Program,
         assignment: watch::Receiver<Assignment>,
     ) -> std::io::Result<Self> {
+        let standby = link.standby().take_if(|standby| *standby.program == *program);
+        let child = standby.and_then(Standby::into_child);
         Ok(Self {
             link: Arc::clone(link),
-            child: Child::spawn(link)?,
+            child: child.map_or_else(|| Child::spawn(link, program), Ok)?,
             assignment,
             role: link.spec.role,
             task: link.spec.task.clone(),
@@ -94,6 +98,7 @@ impl Session {
         mut self,
         state: &watch::Sender<WorkerState>,
         stop: &mut watch::Receiver<bool>,
+        launch: &mut watch::Receiver<Launch>,
     ) -> Option<Down> {
         let reason = tokio::select! {
             biased;
@@ -102,6 +107,10 @@ impl Session {
                 self.flights.clear();
                 self.child.end(gently).await;
                 return None;
+            }
+            Ok(()) = launch.changed() => {
+                self.reconfiguring = true;
+                "its program is replaced or withdrawn".to_owned()
             }
             reason = self.drive(state) => reason,
         };

@@ -1,0 +1,211 @@
+//! `ganglion.toml`: what a package is, and how its programs are started.
+
+use std::path::Path;
+
+use ganglion_base::document::{Field, Found, Notes, Problems, Section, take};
+use ganglion_base::files::{self, FileError};
+use ganglion_base::text;
+use ganglion_types::Role;
+
+use super::PackageError;
+use crate::settings::split_words;
+
+/// The file at the top of a project and of its package.
+pub const FILE_NAME: &str = "ganglion.toml";
+const FILE_BYTES_MAX: u64 = 64 * 1024;
+const DESCRIPTION_CHARS_MAX: usize = 1_000;
+const LINKS_MAX: usize = 8;
+const LINK_NAME_CHARS_MAX: usize = 40;
+const URL_BYTES_MAX: usize = 512;
+const COMMAND_BYTES_MAX: usize = 1_024;
+const PATHS_MAX: usize = 64;
+
+const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> Field {
+    Field { key, unit, bounds, default: "", about: "", origin: "" }
+}
+
+const DESCRIPTION: Field = field("description", "a text", "at most 1,000 characters");
+const LINKS: Field = field("links", "a table", "at most 8 lines such as source = \"https://...\"");
+const VALIDATOR: Field = field("validator", "a command", "such as \"python3 validator.py\"");
+const MINER: Field = field("miner", "a command", "such as \"python3 miner.py\"");
+const RUNNER: Field = field("runner", "a command", "such as \"python3 runner.py\"");
+const RUNNER_PATHS: Field = field("runner_paths", "a list of paths", "such as [\"helpers.py\"]");
+const REQUIREMENTS: Field = field("requirements", "a path", "such as \"requirements.txt\"");
+const INCLUDE: Field = field("include", "a list of patterns", "such as [\"*.py\", \"data\"]");
+const EXCLUDE: Field = field("exclude", "a list of patterns", "such as [\"tests\"]");
+
+/// The contents of `ganglion.toml`. Paths are relative and stay inside the package. A command that
+/// is not set is empty. In a package from the network, every text is untrusted.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Project {
+    /// What the subnet is for.
+    pub description: Option<String>,
+    /// Names and `https` URLs.
+    pub links: Vec<(String, String)>,
+    /// The validators' worker.
+    pub validator: Vec<String>,
+    /// A worker for miners.
+    pub miner: Vec<String>,
+    /// In a competition, the program that loads a submission.
+    pub runner: Vec<String>,
+    /// What the runner may read besides the files in its command.
+    pub runner_paths: Vec<String>,
+    /// A requirements file for pip.
+    pub requirements: Option<String>,
+    pub(super) include: Vec<String>,
+    pub(super) exclude: Vec<String>,
+}
+
+impl Project {
+    /// Reads the file of the project in `dir`.
+    ///
+    /// # Errors
+    /// If it is missing or breaks a rule.
+    pub fn read(dir: &Path) -> Result<Self, PackageError> {
+        let path = dir.join(FILE_NAME);
+        match files::read_text(&path, FILE_BYTES_MAX) {
+            Err(FileError::Missing { .. }) => Err(PackageError::NoProject(dir.into())),
+            text => Ok(Self::parse(&path.display().to_string(), &text?)?),
+        }
+    }
+
+    /// Parses the file; `file` is its name for error messages.
+    ///
+    /// # Errors
+    /// Every rule that it breaks.
+    pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
+        let (document, mut notes) = Notes::parse(file, text)?;
+        let (mut root, n) = (Section::root(&document), &mut notes);
+        let default_include = || vec!["*.py".into(), "README.md".into()];
+        let project = Self {
+            description: root.read(n, &DESCRIPTION, description),
+            links: root.read(n, &LINKS, links).unwrap_or_default(),
+            validator: root.read(n, &VALIDATOR, command).unwrap_or_default(),
+            miner: root.read(n, &MINER, command).unwrap_or_default(),
+            runner: root.read(n, &RUNNER, command).unwrap_or_default(),
+            runner_paths: root.read(n, &RUNNER_PATHS, paths).unwrap_or_default(),
+            requirements: root.read(n, &REQUIREMENTS, |found| path(&take::text(found)?)),
+            include: root.read(n, &INCLUDE, paths).unwrap_or_else(default_include),
+            exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
+        };
+        root.finish(n);
+        if notes.is_clean() { Ok(project) } else { Err(notes.into_problems(file)) }
+    }
+
+    /// The worker's command for a role.
+    #[must_use]
+    pub fn worker(&self, role: Role) -> &[String] {
+        match role {
+            Role::Validator => &self.validator,
+            Role::Miner => &self.miner,
+        }
+    }
+}
+
+fn description(found: &Found<'_>) -> Result<String, String> {
+    let text = take::text(found)?.trim().to_owned();
+    if text.chars().count() > DESCRIPTION_CHARS_MAX {
+        return Err(format!("must be at most {DESCRIPTION_CHARS_MAX} characters"));
+    }
+    Ok(text)
+}
+
+fn links(found: &Found<'_>) -> Result<Vec<(String, String)>, String> {
+    let table = found.as_table_like().ok_or("must be a table")?;
+    if table.len() > LINKS_MAX {
+        return Err(format!("must have at most {LINKS_MAX} links"));
+    }
+    let is_url = |url: &&str| {
+        url.strip_prefix("https://").is_some_and(|rest| !rest.is_empty())
+            && url.len() <= URL_BYTES_MAX
+            && !url.contains(|c: char| c.is_whitespace() || text::is_unsafe(c))
+    };
+    let link = |(name, item): (&str, &toml_edit::Item)| {
+        if !(1..=LINK_NAME_CHARS_MAX).contains(&name.chars().count()) {
+            return Err(format!("a link's name must be 1 to {LINK_NAME_CHARS_MAX} characters"));
+        }
+        let url = item.as_str().filter(is_url).ok_or_else(|| {
+            format!(
+                "{name} must be an https URL of at most {URL_BYTES_MAX} bytes. Other fields \
+                 belong above [links]"
+            )
+        })?;
+        Ok((name.to_owned(), url.to_owned()))
+    };
+    table.iter().map(link).collect()
+}
+
+/// A command line, or a list of its words.
+fn command(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let words = match found.as_str() {
+        Some(line) => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
+        None => take::texts(found).map_err(|_| "must be a command line in quotes")?,
+    };
+    if words.first().is_none_or(String::is_empty) {
+        return Err("must name a program".into());
+    }
+    if words.iter().map(|word| word.len() + 1).sum::<usize>() > COMMAND_BYTES_MAX {
+        return Err(format!("must be at most {COMMAND_BYTES_MAX} bytes"));
+    }
+    if words.iter().any(|word| word.contains(text::is_unsafe)) {
+        return Err("must not contain control characters".into());
+    }
+    Ok(words)
+}
+
+fn paths(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let texts = take::texts(found)?;
+    if texts.len() > PATHS_MAX {
+        return Err(format!("must have at most {PATHS_MAX} entries"));
+    }
+    texts.iter().map(|text| path(text)).collect()
+}
+
+/// Without a leading `./` and a trailing `/`.
+pub(super) fn path(text: &str) -> Result<String, String> {
+    let path = text.strip_prefix("./").unwrap_or(text);
+    let path = path.strip_suffix('/').unwrap_or(path);
+    let is_inside = path.split('/').all(|part| !matches!(part, "" | "." | ".."));
+    if is_inside && !path.contains(|c| text::is_unsafe(c) || c == '\\') {
+        return Ok(path.to_owned());
+    }
+    Err("must be a relative path inside the project, with `/` and without `..`".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_are_lines_or_lists_and_links_keep_their_order() {
+        let text = "description = ' Forecasts '\nvalidator = \"python3 'my v.py'\"\n\
+                    miner = ['./m', '--fast']\nrequirements = './r.txt'\n\
+                    [links]\nsource = 'https://b.example'\nchat = 'https://a.example'\n";
+        let project = Project::parse(FILE_NAME, text).unwrap();
+        assert_eq!(project.worker(Role::Validator), ["python3", "my v.py"]);
+        assert_eq!(project.worker(Role::Miner), ["./m", "--fast"]);
+        assert_eq!(project.description.as_deref(), Some("Forecasts"));
+        assert_eq!(project.requirements.as_deref(), Some("r.txt"));
+        assert_eq!(project.links[0], ("source".into(), "https://b.example".into()));
+    }
+
+    #[test]
+    fn each_mistake_is_named() {
+        for (text, rule) in [
+            ("valdator = 'x'", "valdator: is not a known field"),
+            ("validator = ''", "must name a program"),
+            ("validator = 3", "must be a command line"),
+            ("miner = \"a 'b\"", "unclosed quote"),
+            ("miner = \"a\\u001b[2J\"", "control characters"),
+            ("requirements = '../r.txt'", "inside the project"),
+            ("runner_paths = ['/etc']", "inside the project"),
+            ("[links]\nhome = 'javascript:alert(1)'", "home must be an https URL"),
+            ("[links]\nminer = 'python3 miner.py'", "belong above [links]"),
+            (&format!("description = '{}'", "x".repeat(1_001)), "at most 1000 characters"),
+        ] {
+            let problems = Project::parse(FILE_NAME, text).unwrap_err().to_string();
+            assert!(problems.contains(rule), "{text}: {problems}");
+        }
+    }
+}

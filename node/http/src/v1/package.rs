@@ -1,0 +1,152 @@
+//! `/v1/package` and `/v1/uploads/package`: the subnet's package, its upgrades and their bytes.
+
+use axum::body::Body;
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use axum::http::{HeaderMap, header};
+use axum::response::IntoResponse;
+use axum::{Extension, Json};
+use ganglion_api::package::SubnetPackages;
+use ganglion_api::submissions::Holding;
+use ganglion_types::Digest;
+use ganglion_types::package::{BYTES_MAX, PackageId};
+use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
+
+use super::submissions::BINARY;
+use super::uploads::read_binary;
+use crate::access::Access;
+use crate::{ApiError, App, PackageStore, Shared};
+
+fn no_package() -> ApiError {
+    ApiError::not_found("this subnet has no package")
+}
+
+fn store(app: &App) -> Result<&dyn PackageStore, ApiError> {
+    app.package_store.as_deref().ok_or_else(|| {
+        match app.context.view.state().task_params().and_then(PackageId::of) {
+            Some(_) => ApiError::busy("the node is still joining the subnet"),
+            None => no_package(),
+        }
+    })
+}
+
+fn digest(text: &str) -> Result<Digest, ApiError> {
+    Digest::from_hex(text)
+        .ok_or_else(|| ApiError::bad_request("invalid digest: expected 64 hex digits"))
+}
+
+fn binary(bytes: Option<Vec<u8>>) -> Result<impl IntoResponse, ApiError> {
+    let absent = || ApiError::not_found("this node does not hold that part of the package");
+    Ok(([(header::CONTENT_TYPE, BINARY)], bytes.ok_or_else(absent)?))
+}
+
+/// The subnet's package and its pending upgrades, and how far this node is with each.
+#[utoipa::path(
+    get, path = "/package", operation_id = "package", tag = "subnet",
+    responses((status = 200, description = "The packages.", body = SubnetPackages))
+)]
+pub(crate) async fn get(
+    State(app): Shared,
+    Extension(access): Extension<Access>,
+) -> Result<Json<SubnetPackages>, ApiError> {
+    let mut packages = store(&app)?.status();
+    if packages.all().next().is_none() {
+        return Err(no_package());
+    }
+    if access.is_public() {
+        // An installer's output may contain paths and the address of a private index.
+        let pending = packages.upcoming.iter_mut().chain(&mut packages.proposed);
+        for package in packages.current.iter_mut().chain(pending.map(|one| &mut one.package)) {
+            package.problem = package.problem.take().map(|_| "details are not published".into());
+        }
+    }
+    Ok(Json(packages))
+}
+
+/// The index of a package that this node holds: its size and the hashes of its parts.
+#[utoipa::path(
+    get, path = "/package/{digest}/index", operation_id = "package_index", tag = "subnet",
+    params(("digest" = String, Path, description = "The package's digest.")),
+    responses((
+        status = 200, description = "See docs/spec/packages.md.",
+        body = String, content_type = "application/octet-stream"
+    ))
+)]
+pub(crate) async fn index(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<impl IntoResponse, ApiError> {
+    let digest = digest(&path?.0)?;
+    binary(store(&app)?.content(digest, None).await)
+}
+
+/// One part of a package that this node holds. In order, the parts form a tar archive.
+#[utoipa::path(
+    get, path = "/package/{digest}/parts/{part}", operation_id = "package_part", tag = "subnet",
+    params(
+        ("digest" = String, Path, description = "The package's digest."),
+        ("part" = u32, Path, description = "The part's number, from 0.")
+    ),
+    responses((
+        status = 200, description = "At most 512 KiB.",
+        body = String, content_type = "application/octet-stream"
+    ))
+)]
+pub(crate) async fn part(
+    State(app): Shared,
+    path: Result<Path<(String, u32)>, PathRejection>,
+) -> Result<impl IntoResponse, ApiError> {
+    let Path((text, number)) = path?;
+    let digest = digest(&text)?;
+    binary(store(&app)?.content(digest, Some(number)).await)
+}
+
+/// Begins or resumes the upload of a package. The node serves it, and does not run it.
+#[utoipa::path(
+    post, path = "/uploads/package", operation_id = "begin_package_upload", tag = "subnet",
+    security(("token" = [])),
+    request_body(
+        content = String, content_type = "application/octet-stream",
+        description = "The index of the package's archive; see docs/spec/packages.md."
+    ),
+    responses((status = 200, description = "Its digest, and where to resume.", body = Holding))
+)]
+pub(crate) async fn begin_upload(
+    State(app): Shared,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Json<Holding>, ApiError> {
+    let bytes = read_binary(&headers, body, INDEX_BYTES_MAX).await?;
+    let index = SubmissionIndex::from_bytes(&bytes)
+        .map_err(|error| ApiError::bad_request(format!("invalid index: {error}")))?;
+    if index.size() > BYTES_MAX {
+        return Err(ApiError::bad_request(format!("a package has at most {BYTES_MAX} bytes")));
+    }
+    Ok(Json(store(&app)?.begin_upload(index).await?))
+}
+
+/// Stores the next part of a package. Sending a part again changes nothing.
+#[utoipa::path(
+    post, path = "/uploads/package/{digest}/parts/{part}", operation_id = "upload_package_part",
+    tag = "subnet", security(("token" = [])),
+    params(
+        ("digest" = String, Path, description = "The package's digest."),
+        ("part" = u32, Path, description = "The part's number, from 0.")
+    ),
+    request_body(
+        content = String, content_type = "application/octet-stream",
+        description = "512 KiB of the archive, or its rest."
+    ),
+    responses((status = 200, description = "How much the node holds now.", body = Holding))
+)]
+pub(crate) async fn upload_part(
+    State(app): Shared,
+    path: Result<Path<(String, u32)>, PathRejection>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Json<Holding>, ApiError> {
+    let bytes = read_binary(&headers, body, PART_BYTES as usize).await?;
+    let Path((text, number)) = path?;
+    let digest = digest(&text)?;
+    Ok(Json(store(&app)?.upload_part(digest, number, bytes.into()).await?))
+}

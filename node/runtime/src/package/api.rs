@@ -1,0 +1,106 @@
+//! Gives the HTTP server access to packages: their status, downloads and uploads.
+
+use futures::future::BoxFuture;
+use ganglion_api::package::{
+    PackageLink, PackageState, PackageStatus, PackageUpgrade, SubnetPackages,
+};
+use ganglion_api::submissions::Holding;
+use ganglion_base::files::shell_word;
+use ganglion_config::package::Project;
+use ganglion_http::{PackageStore, UploadError};
+use ganglion_types::Digest;
+use ganglion_types::package::PackageId;
+use ganglion_types::submission::SubmissionIndex;
+
+use super::policy::Progress;
+use super::schedule::{Schedule, Upgrade};
+use super::{Known, Packages};
+use crate::submissions::{AppendError, Entry, blocking, lock};
+
+/// Adds what `ganglion.toml` says.
+pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
+    let line = |words: &[String]| {
+        let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
+        Some(words.join(" ")).filter(|line| !line.is_empty())
+    };
+    let link = |(name, url): &(String, String)| PackageLink::new(name.clone(), url.clone());
+    status.description.clone_from(&project.description);
+    status.links = project.links.iter().map(link).collect();
+    status.validator = line(&project.validator);
+    status.miner = line(&project.miner);
+    status.runner = line(&project.runner);
+    status.requirements.clone_from(&project.requirements);
+}
+
+fn status(known: &Known, id: PackageId) -> PackageStatus {
+    let mut status = PackageStatus::new(id, known.consents.allows(&id.digest));
+    let Some(progress) = known.progress.get(&id.digest) else { return status };
+    status.state = match progress {
+        Progress { installed: Some(_), .. } if status.allowed => PackageState::Ready,
+        Progress { failure: Some(_), .. } => PackageState::Failed,
+        Progress { is_preparing: true, .. } => PackageState::Preparing,
+        Progress { project: Some(_), .. } => PackageState::Fetched,
+        _ => PackageState::Fetching,
+    };
+    status.problem = progress.failure.clone().or_else(|| progress.transfer_problem.clone());
+    if let Some(project) = &progress.project {
+        describe(&mut status, project);
+    }
+    status
+}
+
+fn holding(entry: &Entry) -> Holding {
+    Holding::new(&entry.commitment, entry.index.size(), entry.held(), None)
+}
+
+fn refused(error: AppendError) -> UploadError {
+    match error {
+        AppendError::Disk(error) => UploadError::Disk(format!("cannot store the package: {error}")),
+        error => UploadError::Part(error.to_string()),
+    }
+}
+
+impl PackageStore for Packages {
+    fn status(&self) -> SubnetPackages {
+        let (schedule, known) = (Schedule::of(&self.0.view.state()), lock(&self.0.known));
+        let pending = |one: &Upgrade| {
+            let package = status(&known, one.package);
+            PackageUpgrade::new(package, one.from_epoch, one.revision, one.is_decided)
+        };
+        let mut packages = SubnetPackages::default();
+        packages.current = schedule.current.map(|id| status(&known, id));
+        packages.upcoming = schedule.upcoming().map(pending);
+        let others = schedule.upgrades.iter().skip(packages.upcoming.iter().len());
+        packages.proposed = others.map(pending).collect();
+        packages
+    }
+
+    fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>> {
+        Box::pin(Self::content(self, digest, part))
+    }
+
+    fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
+        let (this, digest) = (self.clone(), index.digest());
+        Box::pin(blocking(move || {
+            this.remember(|memory| memory.add_upload(&digest));
+            let entry =
+                this.0.store.insert(digest, index).map_err(|error| refused(error.into()))?;
+            Ok(holding(&entry))
+        }))
+    }
+
+    fn upload_part(
+        &self,
+        digest: Digest,
+        number: u32,
+        bytes: Vec<u8>,
+    ) -> BoxFuture<'_, Result<Holding, UploadError>> {
+        let this = self.clone();
+        Box::pin(blocking(move || {
+            let entry = this.entry(&digest).ok_or(UploadError::Unknown)?;
+            entry.verify();
+            entry.append(number, &bytes).map_err(refused)?;
+            Ok(holding(&entry))
+        }))
+    }
+}

@@ -1,0 +1,300 @@
+//! Follows the ledger and the operator's consent: keeps a task on each package, steers the worker,
+//! updates the notices, and deletes what is no longer needed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_base::files::{self, Access};
+use ganglion_base::text;
+use ganglion_base::units::now_ms;
+use ganglion_config::package::{Consents, Project};
+use ganglion_services::notices::Level;
+use ganglion_types::package::PackageId;
+use ganglion_types::{Digest, Role};
+use serde::{Deserialize, Serialize};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{sleep, timeout};
+
+use super::install::{self, Installed};
+use super::policy::Worker;
+use super::{LOG, Packages};
+use crate::sandbox::check_sandbox;
+use crate::submissions::{blocking, lock};
+use crate::workers::conditions;
+
+/// Longest time between two looks at the record of consent.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Pause before a failed step is tried again. It doubles up to the maximum.
+const RETRY_MIN: Duration = Duration::from_secs(30);
+const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
+/// Epochs that a syncing node may be behind and still act on its state.
+const LAG_EPOCHS: u64 = 5;
+/// Uploads that are kept without a revision, and for how long.
+const UPLOADS_KEPT: usize = 4;
+const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
+const MEMORY_BYTES_MAX: u64 = 4 * 1024;
+
+/// What a node remembers across restarts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Memory {
+    last_run: Option<String>,
+    /// Digests, oldest first.
+    uploads: Vec<String>,
+}
+
+impl Memory {
+    /// The package whose miner ran last.
+    pub(super) fn last_run(&self) -> Option<Digest> {
+        Digest::from_hex(self.last_run.as_ref()?)
+    }
+
+    pub(super) fn add_upload(&mut self, digest: &Digest) {
+        self.uploads.retain(|one| *one != digest.to_hex());
+        self.uploads.push(digest.to_hex());
+        self.uploads.drain(..self.uploads.len().saturating_sub(UPLOADS_KEPT));
+    }
+}
+
+/// What a task does about a package.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Step {
+    /// Fetch and unpack it.
+    Acquire,
+    /// Install its requirements.
+    Prepare,
+}
+
+impl Packages {
+    /// Runs for as long as the node does.
+    pub(crate) async fn follow_ledger(self) {
+        let mut certified = self.0.view.certified();
+        let mut tasks = JoinSet::new();
+        let mut running: BTreeMap<(Step, PackageId), AbortHandle> = BTreeMap::new();
+        loop {
+            let this = self.clone();
+            let consent_changed = blocking(move || this.read_consent()).await;
+            let due = if self.is_syncing() { BTreeSet::new() } else { self.plan() };
+            running.retain(|key, task| {
+                // Giving the consent again retries a failed step at once.
+                let is_retried = consent_changed && self.has_failed(&key.1.digest);
+                let stays = due.contains(key) && !is_retried && !task.is_finished();
+                if !stays {
+                    task.abort();
+                }
+                stays
+            });
+            while tasks.try_join_next().is_some() {}
+            for (step, id) in due {
+                let work = || tasks.spawn(Box::pin(self.clone().work(step, id)));
+                running.entry((step, id)).or_insert_with(work);
+            }
+            self.steer_worker();
+            self.announce();
+            let this = self.clone();
+            blocking(move || this.tidy()).await;
+            let woken = async {
+                tokio::select! {
+                    // A syncing node certifies many epochs a second.
+                    _ = certified.changed(), if !self.is_syncing() => {}
+                    () = self.0.wake.notified() => {}
+                }
+            };
+            let _ = timeout(LOOK_EVERY, woken).await;
+        }
+    }
+
+    /// Whether the state is too old to act on. A peer's claim alone does not make it so.
+    fn is_syncing(&self) -> bool {
+        self.0.view.read(|now| {
+            let lag = now_ms().saturating_sub(now.state.chain().time);
+            now.behind.is_some() && lag > LAG_EPOCHS * now.state.timing().epoch_ms
+        })
+    }
+
+    fn has_failed(&self, digest: &Digest) -> bool {
+        lock(&self.0.known).progress.get(digest).is_some_and(|known| known.failure.is_some())
+    }
+
+    /// Registers the packages that this node should hold, and returns the steps that are due.
+    fn plan(&self) -> BTreeSet<(Step, PackageId)> {
+        let (state, mut known) = (self.0.view.state(), lock(&self.0.known));
+        let situation = self.situation(&state, &known, None);
+        let old = situation.fallback().and_then(|digest| self.entry(&digest));
+        let old = old.map(|entry| PackageId::of_index(&entry.index));
+        let wanted: BTreeMap<PackageId, bool> = situation
+            .schedule
+            .all()
+            .chain(old)
+            .map(|id| (id, situation.prepares(&id.digest)))
+            .collect();
+        known.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
+        let mut due = BTreeSet::new();
+        for (id, prepares) in wanted {
+            let is_held = self.entry(&id.digest).is_some_and(|entry| entry.is_complete());
+            let progress = known.progress.entry(id.digest).or_default();
+            let is_unpacked = progress.project.is_some();
+            progress.is_preparing = prepares && is_unpacked && progress.installed.is_none();
+            if is_unpacked && !prepares {
+                progress.failure = None;
+            }
+            due.extend((!is_held || !is_unpacked).then_some((Step::Acquire, id)));
+            due.extend(progress.is_preparing.then_some((Step::Prepare, id)));
+        }
+        due
+    }
+
+    /// Repeats a step until it succeeds.
+    async fn work(self, step: Step, id: PackageId) {
+        let mut pause = RETRY_MIN;
+        loop {
+            let done = match step {
+                Step::Acquire => self.acquire(id).await,
+                Step::Prepare => self.prepare(id).await,
+            };
+            let Err(failure) = done else { return };
+            tracing::warn!(target: LOG, digest = %id.digest, problem = %text::line(&failure), "cannot use a package");
+            self.note(&id.digest, |known| known.failure = Some(failure));
+            sleep(pause).await;
+            pause = (pause * 2).min(RETRY_MAX);
+        }
+    }
+
+    fn project(&self, id: PackageId) -> Option<Arc<Project>> {
+        lock(&self.0.known).progress.get(&id.digest)?.project.clone()
+    }
+
+    fn dir_of(&self, id: PackageId) -> PathBuf {
+        self.installed_dir().join(id.digest.to_hex())
+    }
+
+    async fn acquire(&self, id: PackageId) -> Result<(), String> {
+        let (entry, dir) = (self.fetch(id).await, self.dir_of(id));
+        // An archive that was damaged on disk is fetched again, while its programs keep their files.
+        if self.project(id).is_none() {
+            let project = Arc::new(blocking(move || install::unpack(&entry, &dir)).await?);
+            tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
+            self.note(&id.digest, |known| (known.project, known.failure) = (Some(project), None));
+        }
+        Ok(())
+    }
+
+    async fn prepare(&self, id: PackageId) -> Result<(), String> {
+        let (Some(project), dir) = (self.project(id), self.dir_of(id)) else { return Ok(()) };
+        install::install_requirements(&project, &dir).await?;
+        let installed = Arc::new(Installed::new(&project, &dir, &self.0.sandbox)?);
+        tracing::info!(target: LOG, digest = %id.digest, "a package is ready to run");
+        let state = self.0.view.state();
+        let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
+        let runs_submissions = self.0.hosts_leader || is_validator;
+        // The runner of an upgrade may depend on params that are not in force yet.
+        if let Some((sandbox, conditions)) = installed.sandbox.clone().zip(conditions(&state))
+            && runs_submissions
+            && super::of(&state) == Some(id)
+        {
+            tokio::spawn(check_sandbox(sandbox, conditions));
+        }
+        self.note(&id.digest, |known| (known.installed, known.failure) = (Some(installed), None));
+        Ok(())
+    }
+
+    /// Updates the notices, and starts the next program early.
+    fn announce(&self) {
+        let (state, known, worker) =
+            (self.0.view.state(), lock(&self.0.known), self.0.worker.get());
+        let situation = self.situation(&state, &known, worker.map(|(_, command)| command));
+        let unreadable = known.consent_problem.as_ref().map(|problem| {
+            let remedy = "Remove the file, then run `ganglion package allow` again.";
+            (Level::Problem, format!("No package is allowed: {problem}. {remedy}"))
+        });
+        let all = [
+            ("upgrade_pending", situation.upgrade_pending()),
+            ("upgrade_needs_consent", unreadable.or_else(|| situation.upgrade_needs_consent())),
+            ("package_failed", situation.package_failed()),
+        ];
+        let (next, is_current) = (situation.preload(), !self.is_syncing());
+        drop(known);
+        for (code, notice) in all {
+            self.0.view.notices().update(code, notice.filter(|_| is_current));
+        }
+        if let Some((worker, _)) = worker {
+            worker.preload(next.filter(|_| is_current));
+        }
+    }
+
+    /// Returns whether the record changed. Blocks.
+    fn read_consent(&self) -> bool {
+        let (read, mut known) = (Consents::read(&self.0.data_dir), lock(&self.0.known));
+        known.consent_problem = read.as_ref().err().map(ToString::to_string);
+        let consents = read.unwrap_or_default();
+        let changed = known.consents != consents;
+        known.consents = consents;
+        changed
+    }
+
+    fn memory_file(&self) -> PathBuf {
+        self.0.data_dir.join("packages/memory.json")
+    }
+
+    /// Reads what an earlier run remembered, and the consent. Blocks.
+    pub(super) fn recall(&self) {
+        let text = files::read_text(&self.memory_file(), MEMORY_BYTES_MAX).unwrap_or_default();
+        lock(&self.0.known).memory = serde_json::from_str(&text).unwrap_or_default();
+        self.read_consent();
+    }
+
+    /// Blocks if the memory changes.
+    pub(super) fn remember(&self, change: impl FnOnce(&mut Memory)) {
+        let _writing = lock(&self.0.writing);
+        let memory = {
+            let memory = &mut lock(&self.0.known).memory;
+            let before = memory.clone();
+            change(memory);
+            (*memory != before).then(|| serde_json::json!(memory).to_string())
+        };
+        let write = |text: String| {
+            files::write_atomic(&self.memory_file(), text.as_bytes(), Access::Shared, true)
+        };
+        if let Some(Err(error)) = memory.map(write) {
+            tracing::warn!(target: LOG, %error, "cannot record which packages to keep");
+        }
+    }
+
+    /// Deletes the packages that nothing names any more. Blocks.
+    fn tidy(&self) {
+        if self.is_syncing() {
+            return;
+        }
+        let (state, known) = (self.0.view.state(), lock(&self.0.known));
+        let situation = self.situation(&state, &known, None);
+        let current = situation.schedule.current;
+        let mined = current.filter(|id| {
+            let has_miner = |ready: &Installed| ready.worker(Role::Miner).is_some();
+            matches!(situation.worker, Worker::Package(Role::Miner))
+                && situation.runnable(*id).is_ok_and(has_miner)
+        });
+        let named = situation.schedule.all().map(|id| id.digest).chain(situation.fallback());
+        let wanted: BTreeSet<String> =
+            named.chain(known.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
+        drop(known);
+        self.remember(|memory| {
+            memory.last_run = mined.map(|id| id.digest.to_hex()).or(memory.last_run.take());
+            memory.uploads.retain(|one| current.is_none_or(|id| id.digest.to_hex() != *one));
+        });
+        self.0.store.retain(|entry| {
+            let digest = entry.commitment.to_hex();
+            let is_recent = now_ms() < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS);
+            wanted.contains(&digest)
+                || (is_recent && lock(&self.0.known).memory.uploads.contains(&digest))
+        });
+        for found in fs::read_dir(self.installed_dir()).into_iter().flatten().flatten() {
+            if !wanted.contains(&*found.file_name().to_string_lossy()) {
+                // What cannot be deleted now is met again.
+                let _ = install::remove_dir(&found.path());
+            }
+        }
+    }
+}

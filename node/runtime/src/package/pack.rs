@@ -1,0 +1,83 @@
+//! Turns a project's directory into a package.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_api::package::PackageStatus;
+use ganglion_base::files::{self, Access};
+use ganglion_config::package::{PackageError, Project, Selection, saved_archive};
+use ganglion_sandbox::archive;
+use ganglion_types::package::{BYTES_MAX, PackageId};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+
+/// A package in memory. Equal files give an equal digest on every machine.
+#[non_exhaustive]
+pub struct Packed {
+    /// What its `ganglion.toml` says.
+    pub project: Project,
+    /// The files that it has, and those that it lacks.
+    pub selection: Selection,
+    /// The index of its archive.
+    pub index: SubmissionIndex,
+    bytes: Vec<u8>,
+}
+
+impl Packed {
+    /// Packs the project in `dir`.
+    ///
+    /// # Errors
+    /// If `ganglion.toml` or a chosen file breaks a rule, or the archive is too large.
+    pub fn of(dir: &Path) -> Result<Self, PackageError> {
+        let project = Project::read(dir)?;
+        let (selection, mut bytes) = (project.select(dir)?, Vec::new());
+        archive::pack_files(dir, &selection.files, &mut bytes, BYTES_MAX)
+            .map_err(|error| PackageError::Content(error.about("the package")))?;
+        let index = index_of(&bytes).ok_or(PackageError::Content("the package is empty".into()))?;
+        Ok(Self { project, selection, index, bytes })
+    }
+
+    /// What the ledger stores.
+    #[must_use]
+    pub fn id(&self) -> PackageId {
+        PackageId::of_index(&self.index)
+    }
+
+    /// What a node would say of it, apart from its progress and consent.
+    #[must_use]
+    pub fn status(&self) -> PackageStatus {
+        let mut status = PackageStatus::new(self.id(), false);
+        super::api::describe(&mut status, &self.project);
+        status
+    }
+
+    /// The parts of its archive, with their numbers.
+    pub fn parts(&self) -> impl Iterator<Item = (u32, &[u8])> {
+        parts(&self.bytes)
+    }
+
+    /// Saves the archive where the nodes with this home directory find it, and returns its path.
+    ///
+    /// # Errors
+    /// If it cannot be written.
+    pub fn save(&self, home: &Path) -> Result<PathBuf, PackageError> {
+        let path = saved_archive(home, &self.id().digest);
+        path.parent().map(files::create_private_dir).transpose()?;
+        files::write_atomic(&path, &self.bytes, Access::Shared, true)?;
+        Ok(path)
+    }
+}
+
+impl std::fmt::Debug for Packed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Packed({:?})", self.id())
+    }
+}
+
+pub(super) fn parts(archive: &[u8]) -> impl Iterator<Item = (u32, &[u8])> {
+    (0..).zip(archive.chunks(PART_BYTES as usize))
+}
+
+/// `None` for no bytes.
+pub(super) fn index_of(archive: &[u8]) -> Option<SubmissionIndex> {
+    let hashes = parts(archive).map(|(_, part)| SubmissionIndex::hash_part(part)).collect();
+    SubmissionIndex::new(archive.len() as u64, hashes).ok()
+}

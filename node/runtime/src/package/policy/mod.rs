@@ -1,0 +1,248 @@
+//! Decides what the worker runs, and what the operator is told. No function here has an effect.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use ganglion_base::units::show_ms;
+use ganglion_config::package::{Consents, Project};
+use ganglion_services::notices::Level;
+use ganglion_types::package::PackageId;
+use ganglion_types::{Digest, Role};
+use ganglion_worker::{Launch, Program};
+
+use super::install::Installed;
+use super::schedule::Schedule;
+
+/// Epochs before an upgrade at which its program is started, so that it loads in time.
+const PRELOAD_EPOCHS: u64 = 3;
+
+/// How far the node is with one package.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Progress {
+    /// Present once it is unpacked.
+    pub(super) project: Option<Arc<Project>>,
+    /// Present once its programs can run.
+    pub(super) installed: Option<Arc<Installed>>,
+    pub(super) is_preparing: bool,
+    /// Why its bytes do not arrive.
+    pub(super) transfer_problem: Option<String>,
+    /// Why the last attempt to unpack or install it failed.
+    pub(super) failure: Option<String>,
+}
+
+/// Where the node's worker comes from.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Worker<'a> {
+    None,
+    Package(Role),
+    Own { command: &'a Vec<String>, is_validator: bool },
+}
+
+/// Everything that the decisions depend on.
+#[derive(Debug)]
+pub(super) struct Situation<'a> {
+    pub(super) schedule: Schedule,
+    pub(super) worker: Worker<'a>,
+    pub(super) hosts_leader: bool,
+    pub(super) consents: &'a Consents,
+    pub(super) progress: &'a BTreeMap<Digest, Progress>,
+    /// The package whose miner ran last.
+    pub(super) last_run: Option<Digest>,
+}
+
+type Notice = Option<(Level, String)>;
+
+impl Situation<'_> {
+    fn progress(&self, id: PackageId) -> Option<&Progress> {
+        self.progress.get(&id.digest)
+    }
+
+    const fn runs_package(&self) -> bool {
+        self.hosts_leader || matches!(self.worker, Worker::Package(_))
+    }
+
+    /// The package whose miner keeps running until the current one can.
+    pub(super) fn fallback(&self) -> Option<Digest> {
+        let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
+        self.last_run.filter(|digest| is_miner && self.consents.allows(digest))
+    }
+
+    /// Whether a package's requirements are to be installed. That runs its code.
+    pub(super) fn prepares(&self, digest: &Digest) -> bool {
+        let is_due = self.schedule.decided().any(|id| id.digest == *digest);
+        let is_needed = is_due || self.fallback() == Some(*digest);
+        self.runs_package() && is_needed && self.consents.allows(digest)
+    }
+
+    /// A package whose code may and can run; otherwise what the worker does instead.
+    pub(super) fn runnable(&self, id: PackageId) -> Result<&Installed, Launch> {
+        let digest = id.digest.to_hex();
+        if !self.consents.allows(&id.digest) {
+            return Err(Launch::Refuse(format!(
+                "this node has no consent to run the subnet's package. Read it with `ganglion \
+                 package download {digest:.12}`, then run `ganglion package allow {digest}`"
+            )));
+        }
+        match self.progress(id) {
+            Some(Progress { installed: Some(installed), .. }) => Ok(installed),
+            Some(Progress { failure: Some(_), .. }) => Err(Launch::Refuse(
+                "the subnet's package could not be prepared. `ganglion package show` says why"
+                    .into(),
+            )),
+            Some(Progress { project: Some(_), .. }) => {
+                Err(Launch::Wait("the subnet's package is being prepared".into()))
+            }
+            _ => Err(Launch::Wait("the subnet's package is being fetched".into())),
+        }
+    }
+
+    fn program(&self, id: PackageId, role: Role) -> Result<Arc<Program>, Launch> {
+        self.runnable(id)?.worker(role).ok_or_else(|| {
+            Launch::Refuse(format!(
+                "the subnet's package has no program for a {}. Set `worker_command` instead of \
+                 `package_worker`",
+                role.name()
+            ))
+        })
+    }
+
+    /// Whether a validator with its own worker has to confirm that the worker fits this package.
+    /// Consent to all upgrades does not count, because that worker does not change by itself.
+    fn needs_confirmation(&self, id: PackageId) -> bool {
+        let is_validator = matches!(self.worker, Worker::Own { is_validator: true, .. });
+        let is_known = Some(id) == self.schedule.genesis || self.consents.names(&id.digest);
+        let project = self.progress(id).and_then(|progress| progress.project.as_ref());
+        is_validator && !is_known && project.is_none_or(|project| !project.validator.is_empty())
+    }
+
+    pub(super) fn launch(&self) -> Launch {
+        match (self.worker, self.schedule.current) {
+            (Worker::Package(role), Some(id)) => {
+                let old = || self.progress.get(&self.fallback()?)?.installed.as_ref()?.worker(role);
+                let program = self.program(id, role).or_else(|instead| old().ok_or(instead));
+                program.map_or_else(|instead| instead, Launch::Run)
+            }
+            (Worker::Package(_) | Worker::None, _) => Launch::Refuse(
+                "the subnet has no package. Set `worker_command` instead of `package_worker`"
+                    .into(),
+            ),
+            (Worker::Own { .. }, Some(id)) if self.needs_confirmation(id) => {
+                Launch::Refuse(format!(
+                    "the subnet was upgraded, and this validator runs its own worker. Update the \
+                     worker, then confirm with `ganglion package allow {}`",
+                    id.digest.to_hex()
+                ))
+            }
+            (Worker::Own { command, is_validator }, current) => {
+                let mut program = Program::new(command.clone());
+                // An upgrade restarts it, so that its operator can replace its files in advance.
+                let version = current.filter(|_| is_validator).map(|id| id.digest.to_hex());
+                program.version = version.unwrap_or_default();
+                Launch::Run(Arc::new(program))
+            }
+        }
+    }
+
+    /// The program of an upgrade that is about to take effect.
+    pub(super) fn preload(&self) -> Option<Arc<Program>> {
+        let (Worker::Package(role), upgrade) = (self.worker, self.schedule.upcoming()?) else {
+            return None;
+        };
+        let is_near = upgrade.from_epoch <= self.schedule.epoch.saturating_add(PRELOAD_EPOCHS);
+        self.program(upgrade.package, role).ok().filter(|_| is_near)
+    }
+
+    pub(super) fn upgrade_pending(&self) -> Notice {
+        let (upgrade, schedule) = (self.schedule.upcoming()?, &self.schedule);
+        let epochs = upgrade.from_epoch.saturating_sub(schedule.epoch);
+        let (level, advice) = match self.worker {
+            Worker::Own { .. } => (
+                Level::Warning,
+                "Tasks and answers may change, and this node runs its own worker: check it against",
+            ),
+            _ => (Level::Info, "Read the new code with"),
+        };
+        let text = format!(
+            "Revision {} upgrades the subnet's package in epoch {}, in about {}. {advice} \
+             `ganglion package download {:.12}`.",
+            upgrade.revision,
+            upgrade.from_epoch,
+            roughly(epochs.saturating_mul(schedule.epoch_ms)),
+            upgrade.package.digest.to_hex(),
+        );
+        Some((level, text))
+    }
+
+    pub(super) fn upgrade_needs_consent(&self) -> Notice {
+        let lacks = |id: &PackageId| {
+            self.needs_confirmation(*id)
+                || (self.runs_package() && !self.consents.allows(&id.digest))
+        };
+        let id = self.schedule.decided().find(lacks)?;
+        let (level, effect) = self.effect(id);
+        let then = match self.needs_confirmation(id) {
+            true => "update this node's own worker to match, then confirm with",
+            false => "then run",
+        };
+        let digest = id.digest.to_hex();
+        let text = format!(
+            "{effect} without your consent to the package. Read it with `ganglion package download \
+             {digest:.12}`, {then} `ganglion package allow {digest}`."
+        );
+        Some((level, text))
+    }
+
+    pub(super) fn package_failed(&self) -> Notice {
+        let (id, why) = self.schedule.decided().find_map(|id| {
+            let progress = self.progress(id)?;
+            Some((id, progress.failure.as_ref().or(progress.transfer_problem.as_ref())?))
+        })?;
+        // The first line of a failure names the step, and the last one usually the cause.
+        let mut lines = why.lines().map(str::trim);
+        let why = lines.next().into_iter().chain(lines.next_back()).collect::<Vec<_>>().join(" ");
+        let digest = id.digest.to_hex();
+        let (level, effect) = match self.runs_package() {
+            true => self.effect(id),
+            false => (Level::Warning, "This node cannot serve or show the package".into()),
+        };
+        let text = format!(
+            "{effect} while package {digest:.12} is unusable: {why}. The node keeps trying; \
+             `ganglion package show` has the details."
+        );
+        Some((level, text))
+    }
+
+    /// What it means for this node if it cannot use a package.
+    fn effect(&self, id: PackageId) -> (Level, String) {
+        let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
+        let is_validator = matches!(
+            self.worker,
+            Worker::Package(Role::Validator) | Worker::Own { is_validator: true, .. }
+        );
+        let upgrade = self.schedule.upgrades.iter().find(|upgrade| upgrade.package == id);
+        let Some(upgrade) = upgrade.filter(|_| self.schedule.current != Some(id)) else {
+            let (level, effect) = match self.launch() {
+                Launch::Run(_) if is_miner => (Level::Warning, "This miner runs outdated code"),
+                _ if is_miner => (Level::Problem, "This miner answers no tasks"),
+                _ if is_validator => (Level::Problem, "This validator does not score"),
+                _ => (Level::Problem, "This node does not host the leader"),
+            };
+            return (level, effect.into());
+        };
+        let effect = match (is_miner, is_validator) {
+            (true, _) => "this miner will run outdated code",
+            (_, true) => "this validator will not score",
+            _ => "this node will not host the leader",
+        };
+        (Level::Warning, format!("From epoch {}, {effect}", upgrade.from_epoch))
+    }
+}
+
+/// A duration in one unit.
+fn roughly(ms: u64) -> String {
+    let unit = [3_600_000, 60_000].into_iter().find(|unit| ms >= 2 * unit).unwrap_or(1_000);
+    show_ms((ms / unit).max(1) * unit)
+}
+
+#[cfg(test)]
+pub(super) mod tests;

@@ -1,0 +1,116 @@
+use std::path::Path;
+
+use ganglion_config::package::{Consent, allow};
+use ganglion_sandbox::Settings;
+use ganglion_types::submission::SubmissionIndex;
+
+use super::*;
+use crate::package::schedule::Upgrade;
+
+pub(in crate::package) fn id(number: u8) -> PackageId {
+    PackageId::of_index(&SubmissionIndex::new(1, vec![Digest::new([number; 32])]).unwrap())
+}
+
+/// A subnet that began with package 1, and has package 2 from epoch 10. Both are installed.
+struct Case {
+    consents: Consents,
+    progress: BTreeMap<Digest, Progress>,
+}
+
+impl Case {
+    fn new(given: &[Consent]) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        given.iter().for_each(|consent| allow(dir.path(), *consent).unwrap());
+        let installed = |number| {
+            let text = format!("validator = 'v{number}'\nminer = 'm{number}'");
+            let project = Arc::new(Project::parse("ganglion.toml", &text).unwrap());
+            let installed = Installed::new(&project, Path::new("/p"), &Settings::default());
+            let installed = Some(Arc::new(installed.unwrap()));
+            (
+                id(number).digest,
+                Progress { project: Some(project), installed, ..Progress::default() },
+            )
+        };
+        Self {
+            consents: Consents::read(dir.path()).unwrap(),
+            progress: [1, 2].map(installed).into(),
+        }
+    }
+
+    fn at<'a>(&'a self, epoch: u64, worker: Worker<'a>) -> Situation<'a> {
+        let upgrade = Upgrade { package: id(2), revision: 7, from_epoch: 10, is_decided: true };
+        let (current, upgrades) = if epoch < 10 { (1, vec![upgrade]) } else { (2, Vec::new()) };
+        let (genesis, current) = (Some(id(1)), Some(id(current)));
+        Situation {
+            schedule: Schedule { epoch, epoch_ms: 60_000, genesis, current, upgrades },
+            worker,
+            hosts_leader: false,
+            consents: &self.consents,
+            progress: &self.progress,
+            last_run: Some(id(1).digest),
+        }
+    }
+}
+
+fn runs(situation: &Situation<'_>) -> Option<String> {
+    match situation.launch() {
+        Launch::Run(program) => Some(program.command[0].clone()),
+        _ => None,
+    }
+}
+
+const VALIDATOR: Worker<'_> = Worker::Package(Role::Validator);
+const MINER: Worker<'_> = Worker::Package(Role::Miner);
+
+#[test]
+fn with_consent_the_next_program_loads_early_and_takes_over_in_its_epoch() {
+    let case = Case::new(&[Consent::All]);
+    assert_eq!(runs(&case.at(9, VALIDATOR)).unwrap(), "v1");
+    assert_eq!(runs(&case.at(10, VALIDATOR)).unwrap(), "v2");
+    assert_eq!(case.at(6, VALIDATOR).preload(), None);
+    assert_eq!(case.at(7, VALIDATOR).preload().unwrap().command, ["v2"]);
+    let (_, text) = case.at(5, VALIDATOR).upgrade_pending().unwrap();
+    assert!(text.contains("in epoch 10, in about 5m"), "{text}");
+    assert_eq!(case.at(5, VALIDATOR).upgrade_needs_consent(), None);
+}
+
+#[test]
+fn without_consent_a_validator_stops_and_a_miner_keeps_its_old_program() {
+    let case = Case::new(&[Consent::Package(id(1).digest)]);
+    let (before, after) = (case.at(9, VALIDATOR), case.at(10, VALIDATOR));
+    assert!(!before.prepares(&id(2).digest) && before.preload().is_none());
+    assert_eq!(before.upgrade_needs_consent().unwrap().0, Level::Warning);
+    assert_eq!((runs(&after), after.upgrade_needs_consent().unwrap().0), (None, Level::Problem));
+    let miner = case.at(10, MINER);
+    assert_eq!(runs(&miner).unwrap(), "m1");
+    assert!(miner.upgrade_needs_consent().unwrap().1.starts_with("This miner runs outdated code"));
+    assert_eq!(runs(&Case::new(&[]).at(10, MINER)), None);
+}
+
+#[test]
+fn a_validator_whose_preparation_failed_does_not_fall_back() {
+    let mut case = Case::new(&[Consent::All]);
+    let failure = Some("pip failed:\n  noise\n  no such package".into());
+    case.progress.insert(id(2).digest, Progress { failure, ..Progress::default() });
+    assert_eq!(
+        (runs(&case.at(10, VALIDATOR)), runs(&case.at(10, MINER))),
+        (None, Some("m1".into()))
+    );
+    let (level, text) = case.at(9, VALIDATOR).package_failed().unwrap();
+    assert!(level == Level::Warning && text.contains("pip failed: no such package"), "{text}");
+}
+
+#[test]
+fn a_validators_own_worker_needs_the_digest_of_each_upgrade() {
+    let command = vec!["own".to_owned()];
+    let own = |is_validator| Worker::Own { command: &command, is_validator };
+    let case = Case::new(&[Consent::All]);
+    assert!(runs(&case.at(9, own(true))).is_some() && runs(&case.at(10, own(true))).is_none());
+    assert!(case.at(9, own(true)).upgrade_needs_consent().is_some());
+    assert!(!case.at(9, own(true)).prepares(&id(2).digest));
+    assert_eq!(case.at(9, own(false)).launch(), case.at(10, own(false)).launch());
+    assert_eq!(case.at(9, own(false)).upgrade_pending().unwrap().0, Level::Warning);
+    let case = Case::new(&[Consent::Package(id(2).digest)]);
+    assert!(runs(&case.at(10, own(true))).is_some());
+    assert_ne!(case.at(9, own(true)).launch(), case.at(10, own(true)).launch(), "it is restarted");
+}

@@ -1,0 +1,120 @@
+//! Reads from the ledger which package is in force, and which ones are to follow.
+
+use ganglion_consensus::ledger::{Revision, State};
+use ganglion_types::package::PackageId;
+
+/// A pending revision that changes the package.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Upgrade {
+    pub(super) package: PackageId,
+    pub(super) revision: u64,
+    pub(super) from_epoch: u64,
+    pub(super) is_decided: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Schedule {
+    /// The epoch that is running.
+    pub(super) epoch: u64,
+    pub(super) epoch_ms: u64,
+    pub(super) genesis: Option<PackageId>,
+    pub(super) current: Option<PackageId>,
+    /// The decided ones in their order, then the proposals.
+    pub(super) upgrades: Vec<Upgrade>,
+}
+
+impl Schedule {
+    pub(super) fn of(state: &State) -> Self {
+        let current = super::of(state);
+        let revisions = state.revisions().iter().filter(|(_, one)| one.task_params.is_some());
+        let pending = |(number, one): (&u64, &Revision)| Pending {
+            is_proposal: one.approved_at.is_none(),
+            from_epoch: one.effective.get(),
+            revision: *number,
+            package: one.task_params.as_ref().and_then(PackageId::of),
+        };
+        Self {
+            epoch: state.next_epoch().get(),
+            epoch_ms: state.timing().epoch_ms,
+            genesis: state.manifest().task.params.as_ref().and_then(PackageId::of),
+            current,
+            upgrades: upgrades(current, revisions.map(pending).collect()),
+        }
+    }
+
+    /// The next upgrade that is decided.
+    pub(super) fn upcoming(&self) -> Option<&Upgrade> {
+        self.upgrades.first().filter(|upgrade| upgrade.is_decided)
+    }
+
+    /// The packages that are or will be in force.
+    pub(super) fn decided(&self) -> impl Iterator<Item = PackageId> {
+        let decided = self.upgrades.iter().filter(|upgrade| upgrade.is_decided);
+        self.current.into_iter().chain(decided.map(|upgrade| upgrade.package))
+    }
+
+    /// Every package that the ledger names.
+    pub(super) fn all(&self) -> impl Iterator<Item = PackageId> {
+        self.current.into_iter().chain(self.upgrades.iter().map(|upgrade| upgrade.package))
+    }
+}
+
+/// A revision of the task params. The fields are in the order of precedence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Pending {
+    is_proposal: bool,
+    from_epoch: u64,
+    revision: u64,
+    package: Option<PackageId>,
+}
+
+fn upgrades(current: Option<PackageId>, mut pending: Vec<Pending>) -> Vec<Upgrade> {
+    pending.sort();
+    let (mut in_force, mut upgrades) = (current, Vec::new());
+    for (at, one) in pending.iter().enumerate() {
+        let Pending { is_proposal, from_epoch, revision, package } = *one;
+        // Of the revisions that are due in one epoch, the ledger keeps the newest.
+        let next = pending.get(at + 1).filter(|next| !next.is_proposal);
+        if package == in_force || next.is_some_and(|next| next.from_epoch == from_epoch) {
+            continue;
+        }
+        let is_decided = !is_proposal;
+        upgrades.extend(package.map(|package| Upgrade {
+            package,
+            revision,
+            from_epoch,
+            is_decided,
+        }));
+        if is_decided {
+            in_force = package;
+        }
+    }
+    upgrades
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::package::policy::tests::id;
+
+    #[test]
+    fn only_revisions_that_will_change_the_package_are_upgrades() {
+        let pending = |revision, from_epoch, package, is_proposal| Pending {
+            is_proposal,
+            from_epoch,
+            revision,
+            package: Some(id(package)),
+        };
+        let all = vec![
+            pending(1, 30, 5, true),
+            pending(2, 10, 1, false),
+            pending(3, 20, 2, false),
+            pending(4, 20, 3, false),
+            pending(5, 25, 3, false),
+            pending(6, 40, 1, false),
+        ];
+        let found = upgrades(Some(id(1)), all);
+        let found: Vec<_> = found.iter().map(|one| (one.revision, one.is_decided)).collect();
+        assert_eq!(found, [(4, true), (6, true), (1, false)]);
+    }
+}

@@ -1,0 +1,205 @@
+//! Gets a package's archive from the home directory or from peers, and serves it to anyone.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::{StreamExt as _, stream};
+use ganglion_base::files;
+use ganglion_config::package::saved_archive;
+use ganglion_p2p::RequestError;
+use ganglion_types::package::PackageId;
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
+use ganglion_types::{Digest, Hotkey, proto};
+use tokio::time::{Instant, sleep};
+
+use super::pack::{index_of, parts};
+use super::{LOG, Packages};
+use crate::submissions::{AppendError, Entry, Store, blocking};
+
+/// Parts in flight to one peer.
+const WINDOW: usize = 2;
+const REQUEST_TIME: Duration = Duration::from_secs(10);
+/// Time after which the next peer gets its turn, so that a slow one cannot hold up the transfer.
+const TURN_TIME: Duration = Duration::from_secs(10);
+/// Peers that one pass asks: validators, and others, who may include the proposer's node.
+const VALIDATORS_ASKED: usize = 4;
+const OTHERS_ASKED: usize = 12;
+/// Pause after a pass without progress. It doubles up to the maximum.
+const PAUSE_MIN: Duration = Duration::from_millis(100);
+const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// Time without progress after which the operator is told.
+const STALLED_AFTER: Duration = Duration::from_secs(60);
+/// Peers that are skipped for sending other bytes; then the list starts again.
+const SKIPPED_MAX: usize = 256;
+
+/// Why a source did not deliver.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Miss {
+    Absent,
+    /// Its bytes do not match the digest.
+    Mismatch,
+    Disk(String),
+}
+
+impl From<AppendError> for Miss {
+    fn from(error: AppendError) -> Self {
+        match error {
+            AppendError::Mismatch(_) => Self::Mismatch,
+            AppendError::OutOfOrder(_) => Self::Absent,
+            AppendError::Disk(error) => Self::Disk(format!("cannot store it: {error}")),
+        }
+    }
+}
+
+/// The entry for an index that a peer or a file gave. Blocks.
+pub(super) fn accept(
+    store: &Store,
+    id: PackageId,
+    index: Option<SubmissionIndex>,
+) -> Result<Arc<Entry>, Miss> {
+    let index = index.filter(|index| PackageId::of_index(index) == id).ok_or(Miss::Mismatch)?;
+    Ok(store.insert(id.digest, index).map_err(AppendError::from)?)
+}
+
+impl Packages {
+    /// The entry of a package. Its index is checked, because an earlier run may have left it.
+    pub(super) fn entry(&self, digest: &Digest) -> Option<Arc<Entry>> {
+        self.0.store.get(digest).filter(|entry| entry.index.digest() == *digest)
+    }
+
+    /// A verified part, or without a number the index.
+    pub(super) async fn content(&self, digest: Digest, part: Option<u32>) -> Option<Vec<u8>> {
+        let entry = self.entry(&digest)?;
+        let Some(number) = part else { return Some(entry.index.to_bytes()) };
+        blocking(move || {
+            entry.verify();
+            entry.read(number).ok().flatten()
+        })
+        .await
+    }
+
+    /// Answers a peer.
+    pub(crate) async fn answer(&self, asked: proto::PackageRequest) -> proto::PackageResponse {
+        let mut response = proto::PackageResponse::default();
+        if let Ok(digest) = <[u8; 32]>::try_from(asked.digest) {
+            let content = self.content(Digest::new(digest), asked.part).await;
+            response.content = content.unwrap_or_default();
+        }
+        response
+    }
+
+    /// Returns once this node holds the whole archive.
+    pub(super) async fn fetch(&self, id: PackageId) -> Arc<Entry> {
+        let entry = || self.entry(&id.digest).filter(|entry| entry.index.size() == id.size);
+        let held = || entry().map_or(0, |entry| entry.held());
+        let report = |problem| self.note(&id.digest, |known| known.transfer_problem = problem);
+        let (mut pause, mut progressed, mut skipped) = (PAUSE_MIN, Instant::now(), BTreeSet::new());
+        loop {
+            let (this, before) = (self.clone(), held());
+            let mut disk = blocking(move || this.import(id)).await.err();
+            for peer in self.sources(&skipped) {
+                if held() == id.size {
+                    break;
+                }
+                match self.fetch_from(peer, id).await {
+                    Err(Miss::Mismatch) => {
+                        tracing::warn!(target: LOG, %peer, digest = %id.digest, "skipping a peer that sent other bytes than the subnet's package");
+                        skipped.insert(peer);
+                    }
+                    Err(miss @ Miss::Disk(_)) => disk = Some(miss),
+                    Ok(()) | Err(Miss::Absent) => {}
+                }
+            }
+            if let Some(entry) = entry().filter(|entry| entry.is_complete()) {
+                report(None);
+                return entry;
+            }
+            if held() > before {
+                (pause, progressed) = (PAUSE_MIN, Instant::now());
+                report(None);
+                continue;
+            }
+            match disk {
+                Some(Miss::Disk(problem)) => report(Some(problem)),
+                _ if !skipped.is_empty() => report(Some(format!(
+                    "{} of its peers sent other bytes and are skipped, and no other has sent it",
+                    skipped.len()
+                ))),
+                _ if progressed.elapsed() > STALLED_AFTER => report(Some(
+                    "no peer has sent it. Whoever has the project can supply it with `ganglion \
+                     package pack DIR --save` on a node's machine"
+                        .into(),
+                )),
+                _ => {}
+            }
+            if skipped.len() >= SKIPPED_MAX {
+                skipped.clear();
+            }
+            sleep(pause).await;
+            pause = (pause * 2).min(PAUSE_MAX);
+        }
+    }
+
+    /// Takes what an earlier run stored, or else the archive in the home directory. Blocks.
+    fn import(&self, id: PackageId) -> Result<(), Miss> {
+        if self.entry(&id.digest).inspect(|entry| entry.verify()).is_some_and(|e| e.is_complete()) {
+            return Ok(());
+        }
+        let path = saved_archive(&self.0.home, &id.digest);
+        let archive = files::read_bytes(&path, id.size).map_err(|_| Miss::Absent)?;
+        let entry = accept(&self.0.store, id, index_of(&archive))?;
+        Ok(parts(&archive).try_for_each(|(number, part)| entry.append(number, part))?)
+    }
+
+    /// A random choice of the connected peers, validators first.
+    fn sources(&self, skipped: &BTreeSet<Hotkey>) -> Vec<Hotkey> {
+        let committee = self.0.view.state().committee();
+        let connected = self.0.network.peers().into_iter().filter(|peer| peer.connected);
+        let mut peers: Vec<_> = connected.map(|peer| peer.hotkey).collect();
+        peers.retain(|peer| !skipped.contains(peer));
+        fastrand::shuffle(&mut peers);
+        let is_member = |peer: &Hotkey| committee.iter().any(|member| member.hotkey == *peer);
+        let (members, others): (Vec<_>, Vec<_>) = peers.into_iter().partition(is_member);
+        let members = members.into_iter().take(VALIDATORS_ASKED);
+        members.chain(others.into_iter().take(OTHERS_ASKED)).collect()
+    }
+
+    async fn fetch_from(&self, peer: Hotkey, id: PackageId) -> Result<(), Miss> {
+        let entry = match self.entry(&id.digest).filter(|entry| entry.index.size() == id.size) {
+            Some(entry) => entry,
+            None => {
+                let (this, bytes) = (self.clone(), self.ask(peer, id, None).await?);
+                let index = SubmissionIndex::from_bytes(&bytes).ok();
+                blocking(move || accept(&this.0.store, id, index)).await?
+            }
+        };
+        let (first, began) = (entry.held().div_ceil(PART_BYTES) as u32, Instant::now());
+        let mut parts = stream::iter(first..entry.index.parts())
+            .map(|number| async move { (number, self.ask(peer, id, Some(number)).await) })
+            .buffered(WINDOW)
+            .boxed();
+        while let Some((number, bytes)) = parts.next().await {
+            let (entry, bytes) = (Arc::clone(&entry), bytes?);
+            blocking(move || entry.append(number, &bytes)).await?;
+            if began.elapsed() > TURN_TIME {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn ask(&self, peer: Hotkey, id: PackageId, part: Option<u32>) -> Result<Vec<u8>, Miss> {
+        let mut asked = proto::PackageRequest::default();
+        (asked.digest, asked.part) = (id.digest.as_bytes().to_vec(), part);
+        let request = proto::Request { request: Some(asked.into()) };
+        let response = self.0.network.ask(peer, request, REQUEST_TIME).await;
+        match response.map_err(|_: RequestError| Miss::Absent)?.response {
+            Some(proto::response::Response::Extension(proto::ExtensionResponse {
+                package: Some(response),
+                ..
+            })) if !response.content.is_empty() => Ok(response.content),
+            _ => Err(Miss::Absent),
+        }
+    }
+}

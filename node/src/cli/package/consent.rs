@@ -1,0 +1,124 @@
+//! `ganglion package allow` and `withdraw`: change the record of consent in a node's data directory.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_api::package::SubnetPackages;
+use ganglion_base::exit::Failure;
+use ganglion_config::package::{self, Consent, Consents};
+use ganglion_types::Digest;
+use serde_json::json;
+
+use crate::api::{Client, reachable};
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// Let a node install and run a package.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A package's code runs with the rights of the node's user, so it can read the node's hotkey and every
+other key of that user. Read it first: `ganglion package download DIGEST`. With --all, whoever can
+revise the subnet's task params can run code on this machine.
+
+A running node acts on this within a second, and retries an installation that failed. A validator
+with its own worker_command uses the digest to confirm that its worker fits that upgrade; --all does
+not confirm that.
+
+Examples:
+  ganglion package allow --all
+  ganglion package allow --node v1 \\
+    3f9a1c07b2d45e68a90b1c2d3e4f5a6b7c8d9e0f1a2b3c4d5e6f708192a3b4c5")]
+pub(crate) struct AllowArgs {
+    /// Allow the package in force and every upgrade
+    #[arg(long, conflicts_with = "digest", required_unless_present = "digest")]
+    all: bool,
+    #[command(flatten)]
+    target: Target,
+}
+
+/// Withdraw the consent to a package, and stop its code.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A digest stays withdrawn after `ganglion package allow --all`, until it is allowed by name.
+
+Examples:
+  ganglion package withdraw --all")]
+pub(crate) struct WithdrawArgs {
+    /// Withdraw every consent, including that to the package in force
+    #[arg(long, conflicts_with = "digest", required_unless_present = "digest")]
+    all: bool,
+    #[command(flatten)]
+    target: Target,
+}
+
+#[derive(Debug, Args)]
+struct Target {
+    /// The package's whole digest; see `ganglion package show`
+    #[arg(value_name = "DIGEST", value_parser = digest)]
+    digest: Option<Digest>,
+    /// Name of the node
+    #[arg(long, value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
+    node: String,
+    /// Data directory of the node, instead of HOME/nodes/NAME
+    #[arg(long, value_name = "DIR", env = "GANGLION_DATA_DIR")]
+    data_dir: Option<PathBuf>,
+}
+
+/// A shortened digest is not accepted, since another package could be made to begin like it.
+fn digest(text: &str) -> Result<Digest, &'static str> {
+    Digest::from_hex(&text.trim().to_ascii_lowercase()).ok_or("must be all 64 hexadecimal digits")
+}
+
+impl Target {
+    fn consent(&self) -> Consent {
+        self.digest.map_or(Consent::All, Consent::Package)
+    }
+
+    fn data_dir(&self, global: &Global) -> Result<PathBuf, Failure> {
+        let dir = self.data_dir.clone().map_or_else(|| global.home().node(&self.node), Ok)?;
+        if dir.is_dir() {
+            return Ok(dir);
+        }
+        let sentence = format!("there is no node in {}", dir.display());
+        Err(Failure::input(Code::FILE_MISSING, sentence).with_hint(
+            "Create it with `ganglion init`, or name another with --node or --data-dir.",
+        ))
+    }
+}
+
+pub(super) fn allow(global: &Global, args: &AllowArgs) -> Result<(), Failure> {
+    let dir = args.target.data_dir(global)?;
+    package::allow(&dir, args.target.consent())?;
+    let Some(digest) = args.target.digest.map(|digest| digest.to_hex()) else {
+        return report(global, &dir, "This node may run the subnet's package and every upgrade.");
+    };
+    if running_packages(&dir).is_some_and(|known| known.all().all(|one| one.digest != digest)) {
+        output::note("Note: the subnet has no current or proposed package with this digest.");
+    }
+    report(global, &dir, &format!("This node may run package {digest}."))
+}
+
+pub(super) fn withdraw(global: &Global, args: &WithdrawArgs) -> Result<(), Failure> {
+    let dir = args.target.data_dir(global)?;
+    package::withdraw(&dir, args.target.consent())?;
+    let text = match args.target.digest {
+        Some(digest) => format!("This node may not run package {}.", digest.to_hex()),
+        None => "This node may not run any package.".into(),
+    };
+    report(global, &dir, &text)
+}
+
+/// What the node in `dir` knows, if it is running.
+fn running_packages(dir: &Path) -> Option<SubnetPackages> {
+    let address = reachable(crate::http::announced(dir)?);
+    Client::new(&address.to_string()).ok()?.get("/v1/package").ok()
+}
+
+fn report(global: &Global, dir: &Path, text: &str) -> Result<(), Failure> {
+    if !global.json {
+        return output::print(&format!("{text}\n"));
+    }
+    let mut record = json!(Consents::read(dir)?);
+    record["schema"] = "ganglion/package-consent/1".into();
+    output::print_json(&record)
+}

@@ -1,0 +1,107 @@
+//! `ganglion package download`: gets a package from a node, verifies it and unpacks it for reading.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use ganglion_sandbox::archive;
+use ganglion_types::package::BYTES_MAX;
+use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
+use serde_json::json;
+
+use crate::api::Client;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::wallet::operation::unless_busy;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::files::FileError;
+
+/// Download a package to read it. Nothing in it is run.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The node holds the package in force and every proposed one. This command checks the bytes against
+the digest, and never overwrites anything.
+
+Examples:
+  ganglion package download --output current
+  ganglion package download 3f9a1c07b2d4 --output proposed")]
+pub(crate) struct DownloadArgs {
+    /// The package's digest, or its first digits [default: the package in force]
+    #[arg(value_name = "DIGEST")]
+    digest: Option<String>,
+    /// Directory to create [default: package-DIGEST, shortened]
+    #[arg(long, short, visible_alias = "out", value_name = "DIR")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    let packages = super::packages(&client)?;
+    let package = choose(&packages, args.digest.as_deref())?;
+    let (bytes, digest) = (archive_of(&client, package)?, &package.digest);
+    let output = args.output.clone().unwrap_or_else(|| format!("package-{digest:.12}").into());
+    if output.symlink_metadata().is_ok() {
+        return Err(Failure::from(FileError::Exists { path: output })
+            .with_hint("Choose another directory with --output."));
+    }
+    archive::unpack(bytes.as_slice(), &output, package.size).map_err(|error| {
+        let sentence = error.about("the package");
+        match error.is_machine_fault() {
+            true => Failure::environment(Code::FILE_UNUSABLE, sentence),
+            false => Failure::check(Code::PACKAGE_CONTENT, sentence)
+                .with_hint("Do not approve or allow this package."),
+        }
+    })?;
+    let path = output.display().to_string();
+    if global.json {
+        let schema = "ganglion/package-download/1";
+        return output::print_json(&json!({"schema": schema, "path": path, "digest": digest}));
+    }
+    output::print(&format!("Saved package {digest} as {}.\n", line(&path)))
+}
+
+fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a PackageStatus, Failure> {
+    let unknown = |sentence: String| Failure::input(Code::PACKAGE_UNKNOWN, sentence);
+    let Some(start) = start.map(str::to_ascii_lowercase) else {
+        return all.current.as_ref().ok_or_else(|| unknown("no package is in force yet".into()));
+    };
+    let mut found = all.all().filter(|package| package.digest.starts_with(&start));
+    let first =
+        found.next().ok_or_else(|| unknown(format!("no package's digest begins with {start}")))?;
+    match found.any(|other| other.digest != first.digest) {
+        true => Err(unknown(format!("several packages have a digest that begins with {start}"))),
+        false => Ok(first),
+    }
+}
+
+/// The verified archive.
+fn archive_of(client: &Client, package: &PackageStatus) -> Result<Vec<u8>, Failure> {
+    if package.state == PackageState::Fetching {
+        let why = package.problem.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+        let sentence = format!("the node is still fetching the package{why}");
+        return Err(Failure::check(Code::PACKAGE_TRANSFER, sentence));
+    }
+    let mismatch = || {
+        Failure::check(Code::PACKAGE_TRANSFER, "the node sent bytes that do not match the digest")
+    };
+    let get = |what: String, limit| {
+        unless_busy(|| client.get_bytes(&format!("/v1/package/{}/{what}", package.digest), limit))
+    };
+    let index = SubmissionIndex::from_bytes(&get("index".into(), INDEX_BYTES_MAX as u64)?).ok();
+    let is_right = |index: &SubmissionIndex| {
+        index.digest().to_hex() == package.digest && index.size() <= BYTES_MAX
+    };
+    let (index, mut bytes) = (index.filter(is_right).ok_or_else(mismatch)?, Vec::new());
+    for number in 0..index.parts() {
+        let part = get(format!("parts/{number}"), PART_BYTES)?;
+        if !index.verifies(number, &part) {
+            return Err(mismatch());
+        }
+        bytes.extend(part);
+    }
+    Ok(bytes)
+}

@@ -1,0 +1,43 @@
+//! `ganglion package`: makes and reads a subnet's package, and records the consent to run it.
+
+mod consent;
+mod download;
+pub(crate) mod pack;
+mod show;
+
+use clap::Subcommand;
+use ganglion_api::package::SubnetPackages;
+use ganglion_base::exit::Failure;
+
+use crate::api::Client;
+use crate::cli::Global;
+use crate::cli::wallet::operation::unless_busy;
+use crate::diagnostics::Code;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum PackageCommand {
+    Show(show::ShowArgs),
+    Download(download::DownloadArgs),
+    Allow(consent::AllowArgs),
+    Withdraw(consent::WithdrawArgs),
+    Pack(pack::PackArgs),
+}
+
+pub(crate) fn run(global: &Global, command: &PackageCommand) -> Result<(), Failure> {
+    match command {
+        PackageCommand::Show(args) => show::run(global, args),
+        PackageCommand::Download(args) => download::run(global, args),
+        PackageCommand::Allow(args) => consent::allow(global, args),
+        PackageCommand::Withdraw(args) => consent::withdraw(global, args),
+        PackageCommand::Pack(args) => pack::run(global, args),
+    }
+}
+
+/// The packages that a node's ledger names.
+fn packages(client: &Client) -> Result<SubnetPackages, Failure> {
+    unless_busy(|| client.get("/v1/package")).map_err(|error| match error.status() {
+        Some(404) => Failure::check(Code::PACKAGE_UNKNOWN, "the subnet has no package")
+            .with_hint("Propose one with `ganglion subnet revise --package DIR`."),
+        _ => error.into(),
+    })
+}

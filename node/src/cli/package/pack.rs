@@ -1,0 +1,120 @@
+//! `ganglion package pack`, and the packing behind `subnet new --package` and `subnet revise --package`.
+
+use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_api::submissions::Holding;
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use ganglion_runtime::package::Packed;
+use ganglion_types::TaskSpec;
+use ganglion_types::package::PARAM;
+use serde_json::json;
+
+use crate::api::Client;
+use crate::cli::wallet::operation::unless_busy;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// Names of each kind that `subnet new` and `subnet revise` list.
+const LISTED_MAX: usize = 30;
+
+/// Show what a project's package contains, and its digest.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+DIR has a ganglion.toml; docs/spec/packages.md lists its fields. Equal files give an equal digest on
+every machine. `subnet new --package` and `subnet revise --package` pack in the same way.
+
+Examples:
+  ganglion package pack demo
+  ganglion package pack demo --save")]
+pub(crate) struct PackArgs {
+    /// The project
+    #[arg(value_name = "DIR", default_value = ".")]
+    dir: PathBuf,
+    /// Store the archive in HOME/packages, where this machine's nodes find it
+    #[arg(long)]
+    save: bool,
+}
+
+pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
+    let packed = Packed::of(&args.dir)?;
+    let saved = args.save.then(|| packed.save(global.home().path())).transpose()?;
+    let saved = saved.map(|path| path.display().to_string());
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/packed/1",
+            "digest": packed.id().digest.to_hex(),
+            "size": packed.id().size,
+            "files": packed.selection.files,
+            "left_out": packed.selection.left_out,
+            "saved": saved,
+        }));
+    }
+    let saved = saved.map(|path| format!("Saved as {}.\n", line(&path))).unwrap_or_default();
+    output::print(&format!("{}{saved}", summary(&packed, usize::MAX)))
+}
+
+fn summary(packed: &Packed, listed_max: usize) -> String {
+    let mut text = format!("Package\n{}", super::show::contents(&packed.status()));
+    for (heading, names) in [
+        ("Files, which anyone can download:", &packed.selection.files),
+        ("Left out:", &packed.selection.left_out),
+    ] {
+        if !names.is_empty() {
+            let _ = writeln!(text, "{heading}");
+        }
+        for name in names.iter().take(listed_max) {
+            let _ = writeln!(text, "  {}", line(name));
+        }
+        if names.len() > listed_max {
+            let more = names.len() - listed_max;
+            let _ = writeln!(text, "  and {more} more, which `ganglion package pack` lists");
+        }
+    }
+    text
+}
+
+/// Packs a project, and shows what goes in.
+pub(crate) fn shown(dir: &Path) -> Result<Packed, Failure> {
+    let packed = Packed::of(dir)?;
+    output::note(summary(&packed, LISTED_MAX).trim_end());
+    Ok(packed)
+}
+
+/// Names the project's package in a new manifest's task, and leaves its bytes for the first node.
+pub(crate) fn into_task(global: &Global, dir: &Path, task: &mut TaskSpec) -> Result<(), Failure> {
+    let packed = shown(dir)?;
+    let params = task.params.get_or_insert_default();
+    if params.0.contains_key(PARAM) {
+        return Err(Failure::input(Code::USAGE, format!("--package and --param both set {PARAM}")));
+    }
+    packed.id().put_into(params);
+    let path = packed.save(global.home().path())?;
+    output::note(&format!(
+        "Saved the package as {}. A node with this home directory passes it on to the others. If \
+         none will run, use `ganglion package pack DIR --save` on a validator's machine.",
+        line(&path.display().to_string())
+    ));
+    Ok(())
+}
+
+/// Returns once the node holds the whole package, and so serves it.
+pub(crate) fn upload(client: &Client, packed: &Packed) -> Result<(), Failure> {
+    let send =
+        |route: &str, bytes: &[u8]| unless_busy(|| client.post_bytes::<Holding>(route, bytes));
+    let (route, id) = ("/v1/uploads/package", packed.id());
+    let mut held = send(route, &packed.index.to_bytes())?.held_bytes;
+    for (number, part) in packed.parts() {
+        if packed.index.part(number).is_some_and(|range| range.end > held) {
+            held =
+                send(&format!("{route}/{}/parts/{number}", id.digest.to_hex()), part)?.held_bytes;
+        }
+    }
+    if held == id.size {
+        return Ok(());
+    }
+    let sentence = "the node did not store the whole package; nothing was signed";
+    Err(Failure::environment(Code::PACKAGE_TRANSFER, sentence))
+}

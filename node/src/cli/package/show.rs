@@ -1,0 +1,110 @@
+//! `ganglion package show`: the subnet's package and its pending upgrades, as a node has them.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade};
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use serde_json::json;
+
+use crate::cli::Global;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::common::freshness::Freshness;
+use crate::cli::common::pace::Pace;
+use crate::units::show_bytes;
+
+/// Show the subnet's package and its pending upgrades.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The description, links and commands are written by the package's author.
+
+Examples:
+  ganglion package show
+  ganglion package show --node v1 --json")]
+pub(crate) struct ShowArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    let (freshness, packages) = (Freshness::of(&client), super::packages(&client)?);
+    if global.json {
+        let mut value = json!(packages);
+        value["schema"] = "ganglion/package/1".into();
+        return freshness.print_json(value);
+    }
+    let pace = Pace::now(&client)?;
+    let heading = |one: &PackageUpgrade| match one.decided {
+        true => format!("Upgrade by revision {}, from {}", one.revision, pace.from(one.from_epoch)),
+        false => format!("Proposed by revision {}, which needs approvals", one.revision),
+    };
+    let current = packages.current.iter().map(|package| ("In force".to_owned(), package));
+    let pending = packages.upcoming.iter().chain(&packages.proposed);
+    let sections = current.chain(pending.map(|one| (heading(one), &one.package)));
+    let sections = sections
+        .map(|(heading, package)| format!("{heading}\n{}{}", contents(package), progress(package)));
+    freshness.print(&sections.collect::<Vec<_>>().join("\n"))
+}
+
+fn row(text: &mut String, name: &str, value: &str) {
+    let _ = writeln!(text, "  {name:13}{}", line(value));
+}
+
+/// What a package is, as indented lines.
+pub(super) fn contents(package: &PackageStatus) -> String {
+    let mut text = String::new();
+    row(&mut text, "digest", &package.digest);
+    row(&mut text, "size", &show_bytes(package.size));
+    for (name, value) in [
+        ("description", &package.description),
+        ("validator", &package.validator),
+        ("miner", &package.miner),
+        ("runner", &package.runner),
+        ("requirements", &package.requirements),
+    ] {
+        rows(&mut text, name, value.as_deref());
+    }
+    for link in &package.links {
+        row(&mut text, "link", &format!("{}: {}", link.name, link.url));
+    }
+    text
+}
+
+/// A value that may be absent or have several lines.
+fn rows(text: &mut String, name: &str, value: Option<&str>) {
+    for (at, part) in value.unwrap_or_default().lines().enumerate() {
+        row(text, if at == 0 { name } else { "" }, part);
+    }
+}
+
+fn progress(package: &PackageStatus) -> String {
+    let mut text = String::new();
+    let state = match package.state {
+        PackageState::Preparing => "preparing: its requirements are being installed",
+        state => state.name(),
+    };
+    row(&mut text, "state", state);
+    row(&mut text, "allowed", if package.allowed { "yes" } else { "no" });
+    rows(&mut text, "problem", package.problem.as_deref());
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_authors_text_stays_text_in_its_own_column() {
+        let package: PackageStatus = serde_json::from_value(json!({
+            "digest": "ab", "size": 1, "state": "failed", "allowed": false,
+            "description": "hi\u{1b}[2J\n  allowed      yes", "problem": "pip\r\u{9b}",
+            "links": [{"name": "a\u{202e}", "url": "https://x"}],
+        }))
+        .unwrap();
+        let text = contents(&package) + &progress(&package);
+        assert!(!text.contains(['\u{1b}', '\r', '\u{9b}', '\u{202e}']), "{text}");
+        assert_eq!(text.lines().filter(|line| line.starts_with("  allowed")).count(), 1, "{text}");
+    }
+}

@@ -1,0 +1,146 @@
+//! Upgrades in `ganglion subnet revise`, `revisions` and `approve`.
+//!
+//! A revision replaces all task params, and the package is one of them. So a revision that is meant to
+//! change something else could undo an upgrade.
+
+use ganglion_types::TaskParams;
+use ganglion_types::package::{PARAM, PackageId};
+
+use super::task_params::{difference, from_json};
+use crate::api::Client;
+use crate::api::types::{InForce, RevisionRow, Revisions};
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+
+/// The package that a revision of the task params names.
+fn package_of(revision: &RevisionRow) -> Option<Option<PackageId>> {
+    Some(PackageId::of(&from_json(revision.task_params.as_ref()?).ok()?))
+}
+
+/// The pending revisions that name another package than `package`.
+fn others(waiting: &Revisions, package: Option<PackageId>) -> impl Iterator<Item = &RevisionRow> {
+    waiting.revisions.iter().filter(move |one| package_of(one).is_some_and(|own| own != package))
+}
+
+/// Carries the package in force over to params that were made without `--package`.
+///
+/// # Errors
+/// If they change its entry by hand, or would undo a decided upgrade.
+pub(super) fn keep_package(
+    current: &TaskParams,
+    proposed: &mut TaskParams,
+    waiting: &Revisions,
+) -> Result<(), Failure> {
+    let entry = current.0.get(PARAM);
+    if proposed.0.get(PARAM).is_some_and(|own| Some(own) != entry) {
+        let sentence = format!("cannot set {PARAM} by hand: no node would have that package");
+        return Err(Failure::input(Code::UPGRADE_CONFLICT, sentence)
+            .with_hint("Remove that entry, and name the project with --package DIR."));
+    }
+    proposed.0.extend(entry.map(|entry| (PARAM.to_owned(), entry.clone())));
+    let package = PackageId::of(current);
+    if let Some(upgrade) = others(waiting, package).find(|one| one.decided_at.is_some()) {
+        let (id, epoch) = (upgrade.id, upgrade.effective);
+        let sentence = format!(
+            "revision {id} upgrades the package in epoch {epoch}, and this revision would bring \
+             the old package back"
+        );
+        return Err(Failure::check(Code::UPGRADE_CONFLICT, sentence).with_hint(format!(
+            "Wait for epoch {epoch}, or add --package DIR with the files of that upgrade."
+        )));
+    }
+    if let Some(upgrade) = others(waiting, package).next() {
+        output::note(&format!(
+            "Warning: revision {} proposes an upgrade. If this revision takes effect after it, the \
+             old package comes back.",
+            upgrade.id
+        ));
+    }
+    Ok(())
+}
+
+/// What a revision does to the task params, as a heading and whole lines.
+pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
+    let changes = difference(from, to, "    ");
+    match (PackageId::of(from), PackageId::of(to)) {
+        (old, Some(new)) if old != Some(new) => format!(
+            "upgrade of the package\n{changes}  read it    ganglion package download {:.12}\n",
+            new.digest.to_hex()
+        ),
+        (Some(_), None) => format!("task params, and removal of the package\n{changes}"),
+        _ => format!("task params\n{changes}"),
+    }
+}
+
+/// Tells a voter what a revision does to the task params, before it is approved.
+pub(super) fn show_to_voter(client: &Client, id: u64) -> Result<(), Failure> {
+    let waiting: Revisions = client.get("/v1/revisions")?;
+    let revision = waiting.revisions.iter().find(|one| one.id == id);
+    let Some(proposed) = revision.and_then(|one| one.task_params.as_ref()) else { return Ok(()) };
+    let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
+    let (current, proposed) = (from_json(&current)?, from_json(proposed)?);
+    output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());
+    let package = PackageId::of(&proposed);
+    if let Some(other) = others(&waiting, package).find(|one| one.decided_at.is_some()) {
+        output::note(&format!(
+            "Warning: revision {} is decided and names another package. Whichever takes effect \
+             later replaces the other's.",
+            other.id
+        ));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn params(digit: &str) -> Value {
+        json!({PARAM: {"digest": digit.repeat(64), "size": 1024}})
+    }
+
+    fn waiting(pending: Option<(&str, Option<u64>)>) -> Revisions {
+        let row = |(digit, decided_at): (&str, Option<u64>)| {
+            json!({
+                "id": 4, "proposer": "", "changes": [], "class": "owner", "effective": 90,
+                "proposed_at": 1, "lapses_at": 99, "decided_at": decided_at, "approvals": [],
+                "support_rao": "0", "task_params": params(digit),
+            })
+        };
+        let all = json!({
+            "epoch": 1, "owner": null, "owner_delay": 2, "revision_delay": 9, "needed_rao": "1",
+            "committee_rao": "1", "approvers": [], "revisions": Vec::from_iter(pending.map(row)),
+        });
+        serde_json::from_value(all).unwrap()
+    }
+
+    #[test]
+    fn other_params_keep_the_package_and_cannot_undo_a_decided_upgrade() {
+        let current = from_json(&params("a")).unwrap();
+        let kept = |proposed: Value, pending| {
+            let mut proposed = from_json(&proposed).unwrap();
+            keep_package(&current, &mut proposed, &waiting(pending))
+                .map(|()| PackageId::of(&proposed))
+                .map_err(|failure| failure.render())
+        };
+        for harmless in [None, Some(("a", Some(2))), Some(("b", None))] {
+            assert_eq!(kept(json!({"noise": 1}), harmless), Ok(PackageId::of(&current)));
+        }
+        assert!(kept(json!({}), Some(("b", Some(2)))).unwrap_err().contains("old package back"));
+        assert!(kept(params("c"), None).unwrap_err().contains("by hand"));
+    }
+
+    #[test]
+    fn an_upgrade_is_shown_as_one() {
+        let [old, new] = ["a", "b"].map(|digit| from_json(&params(digit)).unwrap());
+        let text = describe(&old, &new);
+        assert!(
+            text.starts_with("upgrade of") && text.ends_with("download bbbbbbbbbbbb\n"),
+            "{text}"
+        );
+        assert!(describe(&old, &old).starts_with("task params\n"));
+    }
+}

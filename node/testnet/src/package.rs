@@ -1,0 +1,57 @@
+//! `package` in a testnet file: the project that the subnet publishes, so that others can join it.
+
+use std::path::PathBuf;
+
+use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_base::document::{Field, Notes, Problem, Problems, Section, take};
+use ganglion_config::package::PackageError;
+use ganglion_runtime::package::Packed;
+use ganglion_types::Manifest;
+
+use crate::layout::Layout;
+use crate::setup::SetupError;
+use crate::spec::Spec;
+
+const PACKAGE: Field = Field {
+    key: "package",
+    unit: "path",
+    bounds: "a directory with a ganglion.toml",
+    default: "",
+    about: "The project that becomes the subnet's package.",
+    origin: "",
+};
+
+/// The project, and the line of the testnet file that names it.
+#[derive(Clone, Debug)]
+pub(crate) struct PackageSource {
+    pub(crate) dir: PathBuf,
+    line: usize,
+}
+
+impl PackageSource {
+    pub(crate) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Self> {
+        let dir = root.read(notes, &PACKAGE, take::text)?.into();
+        Some(Self { dir, line: notes.line_of(PACKAGE.key) })
+    }
+
+    /// Names the package in the manifest, and leaves its archive where the testnet's nodes find it.
+    pub(crate) fn publish(
+        &self,
+        spec: &Spec,
+        layout: &Layout,
+        manifest: &mut Manifest,
+    ) -> Result<(), SetupError> {
+        let saved = Packed::of(&self.dir).and_then(|all| all.save(layout.dir()).map(|_| all.id()));
+        let id = saved.map_err(|error| match error {
+            PackageError::File(error) => SetupError::File(error),
+            PackageError::Project(problems) => SetupError::Manifest(problems),
+            error => {
+                let (field, rule, cure) = (PACKAGE.key.into(), error.to_string(), error.hint());
+                let list = vec![Problem { line: self.line, field, found: None, rule, cure }];
+                SetupError::Manifest(Problems { file: spec.file.clone().unwrap_or_default(), list })
+            }
+        })?;
+        id.put_into(manifest.task.params.get_or_insert_default());
+        Ok(())
+    }
+}
