@@ -241,5 +241,8 @@ pub(super) fn address(bytes: &[u8]) {
         assert_eq!(amount.to_string().parse(), Ok(amount));
     }
     let _ = text.parse::<ganglion::snapshots::Checkpoint>();
+    if let Ok(invitation) = text.parse::<ganglion::invitation::Invitation>() {
+        assert_eq!(invitation.to_string().parse(), Ok(invitation));
+    }
     let _ = ganglion::manifest::parse_genesis("", text).is_ok();
 }

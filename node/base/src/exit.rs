@@ -108,6 +108,12 @@ impl Failure {
         self
     }
 
+    /// Whether one of its problems has this code.
+    #[must_use]
+    pub fn has_code(&self, code: Code) -> bool {
+        self.problems.iter().any(|problem| problem.code == code)
+    }
+
     /// How the process ends.
     #[must_use]
     pub const fn exit(&self) -> Exit {

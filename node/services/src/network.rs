@@ -36,6 +36,10 @@ pub trait Network: Send + Sync {
     fn peer_id(&self) -> String;
     /// Addresses listened on, and where relays take connections for it, without peer id.
     fn listen(&self) -> Vec<String>;
+    /// The addresses that the operator gave to advertise, without peer id.
+    fn external(&self) -> Vec<String> {
+        Vec::new()
+    }
     /// Whether others can connect to this node: `unknown`, `public` or `behind_nat`.
     fn reach(&self) -> &'static str {
         "unknown"
@@ -72,6 +76,10 @@ impl Network for p2p::Handle {
 
     fn listen(&self) -> Vec<String> {
         self.listen_addresses()
+    }
+
+    fn external(&self) -> Vec<String> {
+        self.external_addresses()
     }
 
     fn reach(&self) -> &'static str {

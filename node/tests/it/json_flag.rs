@@ -32,6 +32,7 @@ const OFFLINE: &str = "
     subnet show s.toml
     subnet id s.toml
     init --manifest s.toml --hotkey v --node v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0
+    ! join ganglion:mistyped
     config show --node v
     ! config show --api nowhere
     doctor --node v --offline
@@ -39,6 +40,9 @@ const OFFLINE: &str = "
     api-key list --node v
     api-key revoke app --node v
     run --node v --exit-with-stdin
+    subnet relaunch --node v --force
+    subnet verify-successor successor.toml --node v
+    subnet switch successor.toml --node v --force --no-run
     receipt verify --request request.json --response response.json
     yuma run case.jsonl
     yuma check case.jsonl
@@ -65,6 +69,8 @@ const LEDGER: &str = "
     delegate 2 --hotkey h0 --coldkey c1
     undelegate 2 --hotkey h0 --coldkey c1
     take 5% --hotkey h0 --coldkey c0
+    ! restake on --hotkey h0 --coldkey c0
+    ! admit h0 --coldkey c0
     subnet revise max_validators=32 --coldkey c1
     subnet revisions
     subnet approve 1 --coldkey c0
@@ -96,10 +102,12 @@ const MODEL_SERVER: &str = "
 const RUNNING_NODE: &str = "
     status
     status --live
+    subnet invite
     rounds
     metagraph
     leaderboard
     peers
+    seats
     weights
     epoch list
     epoch show 1

@@ -22,6 +22,7 @@ mod frames;
 mod hostile;
 mod http;
 mod jobs;
+mod join;
 mod json_flag;
 mod keys;
 mod layers;

@@ -2,6 +2,8 @@
 
 pub(crate) mod address;
 pub(crate) mod api;
+pub(crate) mod freshness;
 pub(crate) mod pace;
 pub(crate) mod progress;
 pub(crate) mod stopped;
+pub(crate) mod syncing;

@@ -1,7 +1,7 @@
 //! `ganglion submit`: enters a file or directory into a competition.
 
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
@@ -97,7 +97,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     if sender.status.role == "validator" {
         let sentence = "cannot submit through this node: its hotkey is a validator's";
         return Err(Failure::check(Code::RULE_NOT_MINER, sentence)
-            .with_hint("Select a miner's node with --node, or create one with `ganglion init`."));
+            .with_hint("Select a miner's node with --node, or create one with `ganglion join`."));
     }
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index)?;
@@ -122,6 +122,17 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     }
     let reports = wait(client, &row, args.no_wait)?;
     report(global, args, client, &reports)
+}
+
+/// Whether the hotkey's latest submission has these files, and no longer competes or leads.
+pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
+    let route = format!("/v1/submissions/{hotkey}");
+    let row: SubmissionDetail = match unless_busy(|| client.get(&route)) {
+        Err(error) if error.status() == Some(404) => return Ok(false),
+        row => row?,
+    };
+    let is_over = !matches!(row.status.as_str(), "queued" | "on_trial" | "leading");
+    Ok(is_over && is_recorded(&upload::index_of(path, terms(client)?.max_bytes)?, &row))
 }
 
 /// The node's latest submission, if it has one.

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use clap::Args;
-use ganglion_config::paths;
+use ganglion_config::{intended_role, paths};
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
 use crate::cli::common::address;
 use crate::cli::exit::Failure;
+use crate::cli::wallet::role::RoleFlag;
 use crate::cli::{Global, output};
 use crate::config::{
     self, CompetitionArgs, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker,
@@ -20,9 +21,13 @@ use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 use crate::{manifest, units};
 
+/// Settings that exclude each other.
+const WORKER_SETTINGS: [&str; 4] = ["worker", "worker_command", "worker_url", "package_worker"];
+
 /// Create a node's data directory.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+For those who have the manifest as a file, such as a subnet's founders; others use `ganglion join`.
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
 Relative paths, also those in commands, are stored as absolute paths. A --worker-command that needs
@@ -36,6 +41,9 @@ pub(crate) struct InitArgs {
     /// Replace node.toml and the manifest of an existing directory; its store is kept
     #[arg(long)]
     force: bool,
+    /// Role that the hotkey is going to register in; the worker starts in it [default: miner]
+    #[arg(long, value_enum)]
+    role: Option<RoleFlag>,
     #[command(flatten)]
     config: ConfigArgs,
     #[command(flatten)]
@@ -89,6 +97,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
     let text = files::read_text(&config.manifest, u64::MAX)?;
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
+    args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
 
     // What `run` will find, to be sure that it finds it.
     let again = ConfigArgs {
@@ -98,6 +107,29 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<Prepared, Failure> {
     };
     let config = config::resolve(&again, &home, &env)?;
     Ok(Prepared { config, manifest, hotkey })
+}
+
+/// Writes these flags into `node.toml`, beside what it has. A file that already has them is left as
+/// it is, with its comments.
+pub(crate) fn store_settings(
+    global: &Global,
+    args: &ConfigArgs,
+    competition: &CompetitionArgs,
+) -> Result<(), Failure> {
+    // The environment would hide values of the file.
+    let settings = |args: &ConfigArgs, competition: &CompetitionArgs| {
+        stored_settings(&config::resolve_with(args, competition, &global.home(), &|_| None)?, true)
+    };
+    let (node, data_dir) = (args.node.clone(), args.data_dir.clone());
+    let no_flags = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
+    let (file, given) =
+        (args.data_dir(&global.home())?.join(FILE_NAME), settings(args, competition)?);
+    if file.exists()
+        && settings(&no_flags, &CompetitionArgs::default()).is_ok_and(|had| had == given)
+    {
+        return Ok(());
+    }
+    Ok(files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, true)?)
 }
 
 fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
@@ -125,9 +157,15 @@ fn stored_settings(
     keep_file: bool,
 ) -> Result<Vec<(&'static str, Vec<String>)>, Failure> {
     let mut stored = vec![("manifest", vec![MANIFEST_NAME.to_owned()])];
+    let is_worker = |shown: &Shown| WORKER_SETTINGS.contains(&shown.key);
+    let has_new_worker = config
+        .shown()
+        .iter()
+        .any(|shown| is_worker(shown) && matches!(shown.source, Source::Flag(_)));
     for shown in config.shown().iter().filter(|shown| shown.key != "manifest") {
         let values = match &shown.source {
             Source::Flag(_) => portable(shown, config)?,
+            _ if has_new_worker && is_worker(shown) => continue,
             // The file may have the command as a list, but it is written as one line.
             Source::File { .. } if keep_file && !shown.many && shown.values.len() > 1 => {
                 vec![command_line(&shown.values)]
@@ -168,8 +206,8 @@ fn command_line(words: &[String]) -> String {
 
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
     let Prepared { config, manifest, hotkey } = prepared;
-    let participant = manifest.participants.iter().position(|one| one.hotkey == *hotkey);
-    let role = participant.and_then(|uid| manifest.participants.get(uid)).map(|one| one.role);
+    let listed = manifest.participants_by_uid().find(|(_, one)| one.hotkey == *hotkey);
+    let (participant, role) = listed.map(|(uid, one)| (uid.get(), one.role)).unzip();
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/init/1",

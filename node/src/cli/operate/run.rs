@@ -9,6 +9,7 @@ use ganglion_types::Manifest;
 use serde_json::json;
 
 use crate::cli::exit::Failure;
+use crate::cli::subnet::relaunch::handover;
 use crate::cli::{Global, output, signals};
 use crate::config::{CompetitionArgs, Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
@@ -50,28 +51,53 @@ pub(crate) struct RunArgs {
     competition: CompetitionArgs,
 }
 
+impl RunArgs {
+    /// Runs an existing node with these settings.
+    pub(crate) fn of(config: ConfigArgs) -> Self {
+        let competition = CompetitionArgs::default();
+        Self { init: false, exit_with_stdin: false, behaviour: None, config, competition }
+    }
+}
+
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
-    let mut config = super::config::resolve_with(global, &settings, &args.competition)?;
+    let resolve = || super::config::resolve_with(global, &settings, &args.competition);
+    let mut config = handover::before_run(resolve)?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = manifest::load(&config.manifest)?;
     require_marking(behaviour, &manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
+    let options = Options { init: args.init, exit_with_stdin: args.exit_with_stdin };
+    serve(global, Start { config, manifest, hotkey, behaviour }, options, std::future::pending())
+}
+
+/// The flags of `ganglion run` that are not settings.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Options {
+    init: bool,
+    exit_with_stdin: bool,
+}
+
+pub(crate) fn runtime() -> Result<tokio::runtime::Runtime, NodeError> {
+    let built = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
+    built.map_err(|source| NodeError::System { what: "cannot start the async runtime", source })
+}
+
+/// Runs the node until a signal or `failure` stops it. `failure` is first polled once the API listens.
+pub(crate) fn serve(
+    global: &Global,
+    Start { config, manifest, hotkey, behaviour }: Start,
+    options: Options,
+    failure: impl Future<Output = Failure> + Send,
+) -> Result<(), Failure> {
     let stop = signals::intercept(STOP_GRACE);
     let (withheld, _last_lines) = telemetry::log(&config);
-    if args.init {
+    if options.init {
         create(&config, &manifest)?;
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .map_err(|source| node::NodeError::System {
-            what: "cannot start the async runtime",
-            source,
-        })?;
+    let runtime = runtime()?;
     runtime.spawn(withheld.report());
     if behaviour != Behaviour::Honest {
         tracing::warn!(%behaviour, "this testnet node is configured to misbehave");
@@ -85,16 +111,23 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         "subnet": manifest.subnet_id().to_hex(),
         "hotkey": hotkey.hotkey().to_string(),
     });
+    let (dir, mut is_moving, mut failed) = (config.data_dir.clone(), false, None);
     let shutdown = async {
         tokio::select! {
             _ = stop.requested() => {}
-            () = node::stdin_ended(), if args.exit_with_stdin => {}
+            () = handover::requested(&dir) => is_moving = true,
+            () = node::stdin_ended(), if options.exit_with_stdin => {}
+            failure = failure => failed = Some(failure),
         }
     };
     let result =
         runtime.block_on(node::run(Start { config, manifest, hotkey, behaviour }, shutdown));
     runtime.shutdown_timeout(Duration::from_millis(300));
     result?;
+    failed.map_or(Ok(()), Err)?;
+    if is_moving && stop.received().is_none() {
+        return Err(handover::restart());
+    }
     if global.json {
         report["signal"] = stop.received().map(signals::Signal::name).into();
         output::print_json(&report)?;

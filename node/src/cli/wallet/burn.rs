@@ -14,10 +14,10 @@ use crate::keys::KeyPair;
 
 pub(crate) fn run(
     global: &Global,
+    sender: &Sender<'_>,
     args: &RegisterArgs,
     registration: &Registration,
 ) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
     let consenter = Consenter::find(global, &args.hotkey, &args.consent, &args.send.password)?;
     let signer = sender.coldkey(&args.coldkey)?;
     let max_price = args.max_price.unwrap_or_else(|| headroom(registration.burn_price_rao.0));

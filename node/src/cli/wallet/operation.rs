@@ -33,7 +33,9 @@ use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, Submi
 use crate::api::{ApiError, Client};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
+use crate::cli::common::syncing::synced_status;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::{Global, output};
@@ -115,7 +117,9 @@ pub(crate) struct Sender<'a> {
 impl<'a> Sender<'a> {
     pub(crate) fn new(global: &'a Global, args: &'a SendArgs) -> Result<Self, Failure> {
         let client = args.api.client(global)?;
-        let status: Status = unless_busy(|| client.get("/v1/status"))?;
+        let status = synced_status(&client)?;
+        Freshness::from_status(&status).warn();
+        let status: Status = client.typed(status)?;
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
             Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
         })?;
@@ -166,7 +170,8 @@ impl<'a> Sender<'a> {
         let hotkey = hotkey.to_string();
         let graph: Metagraph = unless_busy(|| self.client.get("/v1/metagraph"))?;
         graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
-            Failure::check(Code::RULE_NOT_REGISTERED, format!("{hotkey} is not registered"))
+            let sentence = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
+            Failure::check(Code::RULE_NOT_REGISTERED, sentence)
         })
     }
 

@@ -41,6 +41,8 @@ const ATTEMPTS_MAX: u32 = 8;
 /// Register a hotkey in a running node's subnet, by proof of work or by paying from a balance.
 #[derive(Debug, Args)]
 #[command(after_help = "\
+Waits while the node is syncing, like every command that signs an operation.
+
 The work is bound to a recent cut, the hotkey, the coldkey and the role. If a newer cut arrives
 first, the search restarts; this does not lower the chance of success. The registration is gossiped,
 decided in the cut of the epoch being closed, and active from the next epoch. In a full subnet it
@@ -107,19 +109,23 @@ struct Applicant<'a> {
 }
 
 pub(crate) fn run(global: &Global, args: &RegisterArgs) -> Result<(), Failure> {
-    let client = args.send.api.client(global)?;
+    let sender = Sender::new(global, &args.send)?;
     // A full or closed subnet is told before a person is asked for a password.
-    let registration: Registration = client.get("/v1/registration")?;
+    let registration: Registration = sender.client.get("/v1/registration")?;
     require_capacity(&registration)?;
     if args.burn {
-        burn::run(global, args, &registration)
+        burn::run(global, &sender, args, &registration)
     } else {
-        work(global, args, registration)
+        work(global, &sender, args, registration)
     }
 }
 
-fn work(global: &Global, args: &RegisterArgs, registration: Registration) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
+fn work(
+    global: &Global,
+    sender: &Sender<'_>,
+    args: &RegisterArgs,
+    registration: Registration,
+) -> Result<(), Failure> {
     let client = &sender.client;
     let (path, public) = local_key(global, KeyKind::Hotkey, &args.hotkey)?;
     let coldkey = coldkey(global, &args.coldkey)?;
@@ -143,7 +149,7 @@ fn work(global: &Global, args: &RegisterArgs, registration: Registration) -> Res
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
     let journal = sender.journal(&public);
-    let applicant = Applicant { sender: &sender, journal: &journal, pair, draft, threads };
+    let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
     let (tracker, fate) = applicant.apply(registration)?;
     let (id, hotkey) = (tracker.signed.id(), draft.hotkey.to_string());
     let (text, epoch, uid) = match &fate {

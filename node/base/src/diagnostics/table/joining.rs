@@ -13,6 +13,8 @@ area! { JOINING "Joining"
         "Ask for an invitation from another node of the subnet. Nothing was stored or run.";
     JOIN_UNCONFIRMED "join-unconfirmed" "Joining needs a confirmation that was not given."
         "Run the command on a terminal and answer its question, or add the flag that the message names.";
+    JOIN_WORKER "join-worker" "The worker does not start, so the hotkey was not registered."
+        "Fix the worker, whose output is in the log above, and repeat the command.";
     JOIN_CONFLICT "join-conflict" "The flags of `join` do not fit the subnet or the existing node."
         "Correct the flag that the message names, or choose another node with --node.";
 }

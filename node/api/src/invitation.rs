@@ -1,0 +1,20 @@
+//! Response type of `GET /v1/invitation`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// `GET /v1/invitation`: how to join this node's subnet.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct InvitationReport {
+    /// The argument of `ganglion join`.
+    pub line: String,
+    /// Subnet id, hex.
+    pub subnet: String,
+    /// The addresses in the line, each ending in a peer id.
+    pub addresses: Vec<String>,
+    /// From where the best of them can be dialed: `public`, `private` or `loopback`.
+    pub scope: String,
+    /// The checkpoint in the line, as `EPOCH:CUTID`; null while this node serves every epoch.
+    pub checkpoint: Option<String>,
+}

@@ -1,0 +1,293 @@
+//! The line with which a newcomer finds a subnet (`docs/spec/joining.md`).
+//!
+//! ```text
+//! ganglion:SUBNET,ADDRESS[,ADDRESS...][,EPOCH:CUTID],CHECKSUM
+//! ```
+
+use std::fmt;
+use std::net::{IpAddr, SocketAddr};
+use std::str::FromStr;
+
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_types::sign::tagged_hash;
+use ganglion_types::{SubnetId, hex, limits};
+use multiaddr::{Multiaddr, Protocol};
+
+const PREFIX: &str = "ganglion:";
+/// Addresses in one invitation.
+pub const ADDRESSES_MAX: usize = 8;
+/// Bytes of a line: above the longest valid one.
+const LINE_BYTES_MAX: usize = 4 * 1024;
+const CHECKSUM_BYTES: usize = 4;
+
+/// Why a line is not an invitation.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum InvitationError {
+    /// It is some other text.
+    #[error("invalid invitation: it must begin with `{PREFIX}`")]
+    Prefix,
+    /// It was changed or cut short.
+    #[error("invalid invitation: its checksum does not match, so a character is wrong or missing")]
+    Checksum,
+    /// It has the right checksum and breaks this rule.
+    #[error("invalid invitation: {0}")]
+    Form(&'static str),
+    /// An address that cannot be dialed.
+    #[error(
+        "invalid address {0:?}: expected HOST:PORT, or /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo..."
+    )]
+    Address(String),
+}
+
+/// From where an address can be dialed, narrowest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Scope {
+    /// One machine.
+    Loopback,
+    /// One private network.
+    Private,
+    /// Anywhere, as far as the address shows.
+    Public,
+}
+
+impl Scope {
+    /// Its name in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Loopback => "loopback",
+            Self::Private => "private",
+            Self::Public => "public",
+        }
+    }
+
+    fn of_ip(ip: IpAddr) -> Self {
+        match ip.to_canonical() {
+            ip if ip.is_loopback() => Self::Loopback,
+            IpAddr::V4(ip) => {
+                let is_carrier_nat = matches!(ip.octets(), [100, 64..=127, ..]);
+                let is_private = ip.is_private() || ip.is_link_local() || is_carrier_nat;
+                if is_private { Self::Private } else { Self::Public }
+            }
+            IpAddr::V6(ip) if ip.is_unique_local() || ip.is_unicast_link_local() => Self::Private,
+            IpAddr::V6(_) => Self::Public,
+        }
+    }
+}
+
+/// A host, a TCP port and a peer id, written in characters that no shell interprets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerAddress {
+    text: String,
+    scope: Scope,
+}
+
+impl PeerAddress {
+    /// The address of `peer_id` at `place`, which is `HOST:PORT` or a multiaddr. A multiaddr may name
+    /// another peer.
+    ///
+    /// # Errors
+    /// If others could not dial it.
+    pub fn at(place: &str, peer_id: &str) -> Result<Self, InvitationError> {
+        let base = match (place.parse::<SocketAddr>(), place.split_once(':')) {
+            (Ok(SocketAddr::V4(at)), _) => format!("/ip4/{}/tcp/{}", at.ip(), at.port()),
+            (Ok(SocketAddr::V6(at)), _) => format!("/ip6/{}/tcp/{}", at.ip(), at.port()),
+            (Err(_), Some((host, port))) if !place.contains('/') => {
+                format!("/dns/{host}/tcp/{port}")
+            }
+            _ => place.to_owned(),
+        };
+        let text = if base.contains("/p2p/") { base } else { format!("{base}/p2p/{peer_id}") };
+        Self::checked(&text).ok_or_else(|| InvitationError::Address(place.into()))
+    }
+
+    fn checked(text: &str) -> Option<Self> {
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/.:-_".contains(&byte);
+        if text.len() > limits::ADDRESS_BYTES || !text.bytes().all(is_plain) {
+            return None;
+        }
+        let address: Multiaddr = text.parse().ok()?;
+        let parts: Vec<Protocol<'_>> = address.iter().collect();
+        let [host, Protocol::Tcp(1..), Protocol::P2p(_)] = &parts[..] else { return None };
+        let scope = match host {
+            Protocol::Ip4(ip) if !ip.is_unspecified() => Scope::of_ip((*ip).into()),
+            Protocol::Ip6(ip) if !ip.is_unspecified() => Scope::of_ip((*ip).into()),
+            Protocol::Dns(name) | Protocol::Dns4(name) | Protocol::Dns6(name) => match &**name {
+                "" => return None,
+                "localhost" => Scope::Loopback,
+                name if !name.contains('.') || name.ends_with(".local") => Scope::Private,
+                _ => Scope::Public,
+            },
+            _ => return None,
+        };
+        Some(Self { text: address.to_string(), scope })
+    }
+
+    /// The multiaddr, which ends in the peer id.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+
+    /// From where it can be dialed.
+    #[must_use]
+    pub const fn scope(&self) -> Scope {
+        self.scope
+    }
+}
+
+/// A subnet, and where to find it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Invitation {
+    /// The hash of the manifest.
+    pub subnet: SubnetId,
+    /// Peers to begin with, 1 to [`ADDRESSES_MAX`].
+    pub addresses: Vec<PeerAddress>,
+    /// A cut that the inviter vouches for.
+    pub checkpoint: Option<Checkpoint>,
+}
+
+impl Invitation {
+    /// An invitation.
+    ///
+    /// # Errors
+    /// If there are no addresses, or too many.
+    pub fn new(
+        subnet: SubnetId,
+        addresses: Vec<PeerAddress>,
+        checkpoint: Option<Checkpoint>,
+    ) -> Result<Self, InvitationError> {
+        if !(1..=ADDRESSES_MAX).contains(&addresses.len()) {
+            return Err(InvitationError::Form("it must have 1 to 8 addresses"));
+        }
+        Ok(Self { subnet, addresses, checkpoint })
+    }
+
+    /// The widest scope of its addresses.
+    #[must_use]
+    pub fn scope(&self) -> Scope {
+        self.addresses.iter().map(PeerAddress::scope).max().unwrap_or(Scope::Loopback)
+    }
+
+    /// Its addresses as multiaddrs.
+    #[must_use]
+    pub fn bootnodes(&self) -> Vec<String> {
+        self.addresses.iter().map(|address| address.text.clone()).collect()
+    }
+}
+
+fn checksum(body: &str) -> String {
+    hex(&tagged_hash("ganglion/invitation", &[body.as_bytes()]).as_bytes()[..CHECKSUM_BYTES])
+}
+
+impl fmt::Display for Invitation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut fields = vec![self.subnet.to_hex()];
+        fields.extend(self.bootnodes());
+        fields.extend(self.checkpoint.iter().map(Checkpoint::to_string));
+        let body = fields.join(",");
+        write!(f, "{PREFIX}{body},{}", checksum(&body))
+    }
+}
+
+impl FromStr for Invitation {
+    type Err = InvitationError;
+
+    /// Ignores white space, which a mail program adds when it wraps the line.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text.len() > LINE_BYTES_MAX {
+            return Err(InvitationError::Form("it is longer than 4 KiB"));
+        }
+        let line: String = ganglion_base::text::trim(text).split_whitespace().collect();
+        let rest = line.strip_prefix(PREFIX).ok_or(InvitationError::Prefix)?;
+        let split = rest.rsplit_once(',').filter(|(body, sum)| checksum(body) == *sum);
+        let mut fields = split.ok_or(InvitationError::Checksum)?.0.split(',').peekable();
+        let subnet = fields.next().and_then(SubnetId::from_hex);
+        let subnet = subnet.ok_or(InvitationError::Form("its subnet id is malformed"))?;
+        let mut addresses = Vec::new();
+        while let Some(text) = fields.next_if(|field| field.starts_with('/')) {
+            let invalid = || InvitationError::Address(text.into());
+            addresses.push(PeerAddress::checked(text).ok_or_else(invalid)?);
+        }
+        let checkpoint = fields.next().map(str::parse).transpose();
+        match (checkpoint, fields.next()) {
+            (Ok(checkpoint), None) => Self::new(subnet, addresses, checkpoint),
+            _ => Err(InvitationError::Form("it has a field that this version does not know")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::{CutId, Epoch};
+
+    use super::*;
+    use crate::keys::{KeyPair, peer_id};
+
+    fn at(place: &str) -> Result<PeerAddress, InvitationError> {
+        PeerAddress::at(place, &peer_id(&KeyPair::from_seed(&[1; 32]).hotkey()).to_string())
+    }
+
+    fn invitation() -> Invitation {
+        let places = ["203.0.113.7:7800", "[2001:db8::1]:7800", "node.example.org:7800"];
+        let checkpoint = Checkpoint::Cut(Epoch::new(128), CutId::new([9; 32]));
+        let addresses = places.map(|place| at(place).unwrap()).to_vec();
+        Invitation::new(SubnetId::new([7; 32]), addresses, Some(checkpoint)).unwrap()
+    }
+
+    #[test]
+    fn a_line_needs_no_quotes_and_survives_wrapping() {
+        let line = invitation().to_string();
+        assert!(line.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/.:,".contains(&byte)));
+        assert_eq!(line.parse(), Ok(invitation()));
+        assert_eq!(format!(" {}\n  {}\r\n", &line[..72], &line[72..]).parse(), Ok(invitation()));
+    }
+
+    #[test]
+    fn every_wrong_or_missing_character_is_reported_as_one() {
+        let line = invitation().to_string();
+        for at in PREFIX.len()..line.len() {
+            let (head, tail) = (&line[..at], &line[at + 1..]);
+            for typed in [format!("{head}+{tail}"), format!("{head}{tail}"), head.to_owned()] {
+                assert_eq!(typed.parse::<Invitation>(), Err(InvitationError::Checksum), "{typed}");
+            }
+        }
+        assert_eq!(line[1..].parse::<Invitation>(), Err(InvitationError::Prefix));
+    }
+
+    #[test]
+    fn a_valid_checksum_excuses_nothing_else() {
+        let (id, address) = (SubnetId::new([7; 32]).to_hex(), at("10.0.0.1:1").unwrap().text);
+        for body in [
+            id.clone(),
+            format!("{id},{}", [address.as_str(); ADDRESSES_MAX + 1].join(",")),
+            format!("{id},/ip4/10.0.0.1/tcp/1"),
+            format!("{id},{address},genesis,more"),
+            format!("00,{address}"),
+        ] {
+            let error = format!("{PREFIX}{body},{}", checksum(&body)).parse::<Invitation>();
+            assert!(matches!(error, Err(InvitationError::Form(_) | InvitationError::Address(_))));
+        }
+    }
+
+    #[test]
+    fn addresses_have_a_scope_or_are_refused() {
+        for (place, scope) in [
+            ("127.0.0.1:1", Some(Scope::Loopback)),
+            ("localhost:1", Some(Scope::Loopback)),
+            ("/ip4/192.168.1.2/tcp/1", Some(Scope::Private)),
+            ("100.64.0.1:1", Some(Scope::Private)),
+            ("[fd00::1]:1", Some(Scope::Private)),
+            ("node.example.org:1", Some(Scope::Public)),
+            ("0.0.0.0:1", None),
+            ("10.0.0.1:0", None),
+            ("10.0.0.1", None),
+            ("/dns/$(id).example.org/tcp/1", None),
+        ] {
+            assert_eq!(at(place).ok().map(|address| address.scope()), scope, "{place}");
+        }
+    }
+}

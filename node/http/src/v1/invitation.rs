@@ -1,0 +1,125 @@
+//! `GET /v1/invitation`.
+
+use std::cmp::Reverse;
+
+use axum::Json;
+use axum::extract::State;
+use ganglion_api::invitation::InvitationReport;
+use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
+use ganglion_config::keys::peer_id;
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_storage::Reader;
+use ganglion_types::{Canonical as _, Hotkey, Snapshot, limits};
+
+use crate::{ApiError, App, Shared};
+
+/// Addresses in the line, and how many of them may be this node's.
+const ADDRESSES: usize = 4;
+const OWN_ADDRESSES: usize = 2;
+
+/// The line with which others join this subnet.
+#[utoipa::path(
+    get, path = "/invitation", operation_id = "invitation", tag = "subnet",
+    responses((
+        status = 200,
+        description = "The addresses of this node and of connected validators.",
+        body = InvitationReport
+    ))
+)]
+pub(crate) async fn get(State(app): Shared) -> Result<Json<InvitationReport>, ApiError> {
+    app.read(|app| {
+        let subnet = *app.context.view.state().subnet();
+        let invitation = Invitation::new(subnet, addresses(app), checkpoint(&app.reader()?))
+            .map_err(|_| ApiError::not_found("this node knows no TCP address to invite to"))?;
+        let mut report = InvitationReport::default();
+        (report.line, report.subnet) = (invitation.to_string(), subnet.to_hex());
+        (report.addresses, report.scope) =
+            (invitation.bootnodes(), invitation.scope().name().into());
+        report.checkpoint = invitation.checkpoint.map(|checkpoint| checkpoint.to_string());
+        Ok(Json(report))
+    })
+    .await
+}
+
+fn addresses(app: &App) -> Vec<PeerAddress> {
+    let (network, now) = (&app.context.network, app.now());
+    let external = network.external();
+    let own = if external.is_empty() { network.listen() } else { external };
+    let committee = now.state.committee();
+    let stake = |hotkey: &Hotkey| {
+        committee.iter().find(|member| member.hotkey == *hotkey).map(|member| member.stake)
+    };
+    let mut peers = network.peers();
+    // A peer that names a relay is behind NAT.
+    let is_relayed = |address: &String| address.contains("/p2p-circuit");
+    peers.retain(|peer| peer.connected && !peer.relayed && !peer.addresses.iter().any(is_relayed));
+    peers.sort_by_cached_key(|peer| Reverse(stake(&peer.hotkey)));
+    let peers = peers.iter().filter_map(|peer| {
+        let address = dialable(&peer.addresses, &peer.hotkey).into_iter().next()?;
+        Some((address, stake(&peer.hotkey).is_some()))
+    });
+    choose(dialable(&own, &now.hotkey), peers.collect())
+}
+
+/// Widest scope first.
+fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
+    let id = peer_id(hotkey).to_string();
+    let direct = places.iter().filter(|place| !place.contains("/p2p/"));
+    let mut found: Vec<_> = direct.filter_map(|place| PeerAddress::at(place, &id).ok()).collect();
+    found.sort_by_key(|address| Reverse(address.scope()));
+    found
+}
+
+/// This node's best addresses, then those of peers, each with whether it is in the committee. Anyone
+/// can connect, so other peers are named only if they reach further than this node.
+fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec<PeerAddress> {
+    let best = own.first().map(PeerAddress::scope);
+    own.retain(|address| Some(address.scope()) == best);
+    own.truncate(OWN_ADDRESSES);
+    peers.retain(|(address, is_member)| {
+        Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)
+    });
+    peers.sort_by_key(|(address, _)| Reverse(address.scope()));
+    let mut all: Vec<_> = own.into_iter().chain(peers.into_iter().map(|peer| peer.0)).collect();
+    if all.iter().any(|address| address.scope() > Scope::Loopback) {
+        all.retain(|address| address.scope() > Scope::Loopback);
+    }
+    all.truncate(ADDRESSES);
+    all
+}
+
+/// The cut of the newest snapshot, if a newcomer could not sync from genesis here.
+fn checkpoint(reader: &Reader) -> Option<Checkpoint> {
+    reader.complete_from().filter(|first| *first > 1)?;
+    let files = reader.snapshots();
+    let header = files.part(*files.epochs().ok()?.last()?, 0).ok()??;
+    let snapshot = Snapshot::from_bytes(&header, limits::RPC_BYTES).ok()?;
+    Some(Checkpoint::Cut(snapshot.epoch, snapshot.cut))
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_config::keys::KeyPair;
+
+    use super::*;
+
+    fn chosen(own: &[&str], peers: &[(&str, bool)]) -> Vec<String> {
+        let hotkey = KeyPair::from_seed(&[1; 32]).hotkey();
+        let at = |hosts: &[&str]| {
+            let places: Vec<_> = hosts.iter().map(|host| format!("/ip4/{host}/tcp/1")).collect();
+            dialable(&places, &hotkey)
+        };
+        let peers = peers.iter().map(|(host, is_member)| (at(&[host]).remove(0), *is_member));
+        let host = |address: PeerAddress| address.as_str().split('/').nth(2).unwrap().to_owned();
+        choose(at(own), peers.collect()).into_iter().map(host).collect()
+    }
+
+    #[test]
+    fn the_line_names_the_addresses_that_reach_furthest() {
+        let peers = [("10.0.0.2", true), ("203.0.113.2", true), ("203.0.113.3", false)];
+        assert_eq!(chosen(&["127.0.0.1", "203.0.113.1"], &peers), ["203.0.113.1", "203.0.113.2"]);
+        assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3", "10.0.0.2"]);
+        assert_eq!(chosen(&["10.0.0.1"], &[("10.0.0.2", true); 9]).len(), ADDRESSES);
+        assert_eq!(chosen(&["127.0.0.1"], &[]), ["127.0.0.1"]);
+    }
+}

@@ -1,0 +1,54 @@
+//! Serves the subnet's manifest to peers, and fetches one by its id (`docs/spec/joining.md`).
+
+mod fetch;
+#[cfg(test)]
+mod tests;
+
+use std::sync::{Arc, OnceLock};
+
+pub use fetch::{FetchError, Fetched, fetch};
+use ganglion_p2p as p2p;
+use ganglion_services::view::View;
+use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::{Canonical as _, submission};
+
+/// The largest manifest that is fetched, in canonical bytes.
+const BYTES_MAX: u64 = 64 << 20;
+
+/// The part that a request asks for, if it asks for the manifest.
+pub(crate) fn part_asked(request: &proto::Request) -> Option<u32> {
+    let Some(Request::Extension(extension)) = &request.request else { return None };
+    extension.manifest.as_ref().map(|asked| asked.part)
+}
+
+/// The manifest's bytes, encoded when they are first asked for.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ManifestServer(Arc<OnceLock<Vec<u8>>>);
+
+impl ManifestServer {
+    /// The network bounds the requests that wait for an answer.
+    pub(crate) fn serve(
+        &self,
+        network: &p2p::Handle,
+        view: &View,
+        part: u32,
+        token: p2p::ResponseToken,
+    ) {
+        let (bytes, network, state) = (Arc::clone(&self.0), network.clone(), view.state());
+        tokio::task::spawn_blocking(move || {
+            let bytes = bytes.get_or_init(|| state.manifest().to_bytes());
+            network.respond(token, response(bytes, part));
+        });
+    }
+}
+
+fn response(bytes: &[u8], number: u32) -> proto::Response {
+    let mut manifest = proto::ManifestResponse::default();
+    manifest.size = bytes.len() as u64;
+    if let Some(range) = submission::part(manifest.size, number) {
+        manifest.part = bytes[range.start as usize..range.end as usize].to_vec();
+    }
+    let mut extension = proto::ExtensionResponse::default();
+    extension.manifest = Some(manifest);
+    proto::Response { response: Some(Response::Extension(extension)) }
+}

@@ -1,0 +1,56 @@
+//! Waits for a node to sync, because an operation checked against an old ledger fails or expires.
+
+use std::time::{Duration, Instant};
+
+use ganglion_api::condition::StatusReport;
+use serde_json::Value;
+
+use super::progress::ProgressLine;
+use crate::api::Client;
+use crate::cli::exit::Failure;
+use crate::cli::wallet::decision::PAUSE;
+use crate::cli::wallet::operation::unless_busy;
+use crate::units::show_bytes;
+
+/// How long a command waits for a node that makes no progress.
+const STALL_MAX: Duration = Duration::from_secs(30);
+
+/// What the node is doing, while its ledger is not the subnet's current one.
+pub(crate) fn progress(report: &StatusReport) -> Option<String> {
+    let status = &report.status;
+    if let Some(join) = &status.joining {
+        let (received, all) = (show_bytes(join.bytes), show_bytes(join.bytes_all));
+        return Some(format!(
+            "fetching the snapshot of epoch {}: {} cuts verified, {received} of {all}",
+            join.epoch, join.cut
+        ));
+    }
+    let epoch = status.epoch;
+    match (status.behind, status.sync.and_then(|sync| sync.eta_s)) {
+        (Some(best), Some(eta)) => Some(format!("syncing: epoch {epoch} of {best}, {eta} s left")),
+        (Some(best), None) => Some(format!("syncing: epoch {epoch} of {best}")),
+        _ if report.current => None,
+        _ if status.peers == 0 => Some("waiting for the node to connect to a peer".into()),
+        _ => Some(format!("syncing: epoch {epoch}")),
+    }
+}
+
+/// The node's status once it has synced, or has made no progress for [`STALL_MAX`].
+pub(crate) fn synced_status(client: &Client) -> Result<Value, Failure> {
+    let (mut line, mut last) = (ProgressLine::new(), None);
+    let mut progressed = Instant::now();
+    loop {
+        let value = unless_busy(|| client.get_value("/v1/status"))?;
+        let report: StatusReport = client.typed(value.clone())?;
+        let status = &report.status;
+        let reached = (status.epoch, status.joining.as_ref().map(|join| (join.cut, join.bytes)));
+        if last.replace(reached) != Some(reached) {
+            progressed = Instant::now();
+        }
+        match progress(&report) {
+            Some(text) if progressed.elapsed() < STALL_MAX => line.show(&text),
+            _ => return Ok(value),
+        }
+        std::thread::park_timeout(PAUSE);
+    }
+}

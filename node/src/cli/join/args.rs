@@ -1,0 +1,91 @@
+//! The flags of `ganglion join`.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use clap::Args;
+use ganglion_config::package::Consent;
+use ganglion_types::Rao;
+
+use crate::config::{CompetitionArgs, ConfigArgs};
+
+/// Bytes of a display name.
+const NAME_BYTES_MAX: usize = 64;
+
+/// Join a subnet by its invitation, and run a node.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = "\
+Fetches the manifest, checks it against the subnet id, creates keys and a node, syncs, and runs
+until Ctrl-C. With a worker or --submit, it shows the price and registers. Without, it observes.
+Repeat the command to resume: it keeps the keys and the settings, and skips what is done.
+
+The subnet's own code runs only if you agree, on the terminal or with --allow-code.
+
+The new hotkey is stored unencrypted, so that the node can restart unattended. The new coldkey,
+which receives the rewards, gets a password from the terminal. --password-file encrypts both.
+
+Examples:
+  ganglion join LINE --mine --name 'Team Axon'
+  ganglion join LINE --worker-command 'python3 my_miner.py' --coldkey 5FA9nQDVg267DEd8m1Zy... --yes
+  ganglion join LINE --worker-url http://127.0.0.1:8080
+  ganglion join LINE --validate --stake 100
+  ganglion join LINE --submit model.onnx")]
+pub(crate) struct JoinArgs {
+    /// The line that `ganglion subnet invite` printed
+    #[arg(value_name = "LINE")]
+    pub(super) line: String,
+    /// Mine, with the subnet's own miner unless another worker is set
+    #[arg(long, conflicts_with = "validate")]
+    pub(super) mine: bool,
+    /// Validate, with the subnet's own validator unless another worker is set
+    #[arg(long)]
+    pub(super) validate: bool,
+    /// Wait until the coldkey has funds, then raise its stake on this validator to UNITS
+    #[arg(long, value_name = "UNITS", requires = "validate")]
+    pub(super) stake: Option<Rao>,
+    /// Enter this file or directory into the subnet's competition
+    #[arg(long, value_name = "PATH", conflicts_with = "validate")]
+    pub(super) submit: Option<PathBuf>,
+    /// Display name to publish, at most 64 bytes
+    #[arg(long, value_name = "TEXT", value_parser = checked_name)]
+    pub(super) name: Option<String>,
+    /// Coldkey that receives the rewards: an address, or the name of a local key [default: the local
+    /// coldkey, created if there is none]
+    #[arg(long, value_name = "ADDRESS")]
+    pub(super) coldkey: Option<String>,
+    /// Store a new coldkey unencrypted
+    #[arg(long, conflicts_with = "password_file")]
+    pub(super) no_password: bool,
+    /// Run the subnet's code without asking: the package with this digest, or `all` versions of it
+    #[arg(long, value_name = "DIGEST|all", value_parser = super::package::consent_of)]
+    pub(super) allow_code: Option<Consent>,
+    /// Register without asking; this does not allow any code to run
+    #[arg(long, short)]
+    pub(super) yes: bool,
+    /// Pay for the registration from the coldkey's balance instead of doing proof of work
+    #[arg(long)]
+    pub(super) burn: bool,
+    /// Maximum price, in units [default: 1.5 times the current price]
+    #[arg(long, value_name = "UNITS", requires = "burn")]
+    pub(super) max_price: Option<Rao>,
+    /// Threads for the proof of work [default: all cores]
+    #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
+    pub(super) threads: Option<NonZeroUsize>,
+    /// Create the keys and the node, and do not start it
+    #[arg(long)]
+    pub(super) no_run: bool,
+    #[command(flatten)]
+    pub(super) config: ConfigArgs,
+    #[command(flatten)]
+    pub(super) competition: CompetitionArgs,
+}
+
+fn checked_name(text: &str) -> Result<String, String> {
+    if text.chars().any(ganglion_base::text::is_unsafe) {
+        return Err("must not contain control characters".into());
+    }
+    match text.len() {
+        1..=NAME_BYTES_MAX => Ok(text.into()),
+        bytes => Err(format!("has {bytes} bytes; a name has 1 to {NAME_BYTES_MAX}")),
+    }
+}

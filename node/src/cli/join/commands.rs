@@ -1,0 +1,114 @@
+//! Runs the ledger's commands against the node that `ganglion join` has started.
+
+use std::ffi::OsString;
+use std::path::Path;
+
+use clap::{Args, FromArgMatches as _, Subcommand as _};
+use ganglion_types::{Coldkey, Rao, Role};
+
+use super::enroll::Enrollment;
+use super::{keys, terminal};
+use crate::api::Client;
+use crate::cli::compete::submit;
+use crate::cli::exit::Failure;
+use crate::cli::wallet::record::{self, RecordCommand};
+use crate::cli::wallet::{funds, register};
+use crate::diagnostics::Code;
+use crate::http::ApiToken;
+use crate::keys::{KeyFile, PasswordSource};
+
+fn flag(name: &str, value: impl Into<OsString>) -> OsString {
+    let mut word = OsString::from(format!("--{name}="));
+    word.push(value.into());
+    word
+}
+
+fn misused(error: clap::Error) -> Failure {
+    Failure::input(Code::USAGE, error.to_string().trim_end())
+}
+
+fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
+    let command = T::augment_args(clap::Command::new("join").no_binary_name(true));
+    command
+        .try_get_matches_from(words)
+        .and_then(|found| T::from_arg_matches(&found))
+        .map_err(misused)
+}
+
+impl Enrollment {
+    /// The flags that every command takes.
+    fn common(&self, client: &Client) -> Vec<OsString> {
+        let mut words = vec![
+            flag("api", client.base()),
+            flag("api-token-file", ApiToken::path(&self.config.data_dir)),
+            flag("hotkey", &self.config.hotkey),
+        ];
+        if let PasswordSource::File(path) = &self.config.password {
+            words.push(flag("password-file", path));
+        }
+        words
+    }
+
+    fn coldkey_flag(&self, coldkey: &Coldkey) -> OsString {
+        match keys::coldkey_file(&self.global, &self.args, coldkey) {
+            Some(path) => flag("coldkey", path),
+            None => flag("coldkey", coldkey.to_string()),
+        }
+    }
+
+    /// Runs a command, with the log paused if it will ask for the password of the hotkey or `payer`.
+    fn signing<T>(&self, payer: Option<&Coldkey>, command: impl FnOnce() -> T) -> T {
+        let payer = payer.and_then(|key| keys::coldkey_file(&self.global, &self.args, key));
+        let mut files = payer.iter().chain([&self.config.hotkey]);
+        let asks = matches!(self.config.password, PasswordSource::Ask(_))
+            && files.any(|path| KeyFile::read(path).is_ok_and(|file| file.is_encrypted()));
+        let _paused = (asks && terminal::is_interactive(&self.global)).then(terminal::pause_log);
+        command()
+    }
+
+    /// Registers by proof of work, or for at most `max_price`.
+    pub(super) fn send_registration(
+        &self,
+        client: &Client,
+        (role, coldkey): (Role, &Coldkey),
+        max_price: Option<Rao>,
+    ) -> Result<(), Failure> {
+        let mut words = self.common(client);
+        words.extend([self.coldkey_flag(coldkey), flag("role", role.name()), "--yes".into()]);
+        words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
+        if let Some(price) = max_price {
+            words.extend(["--burn".into(), flag("max-price", price.to_string())]);
+        }
+        let args = arguments(words)?;
+        self.signing(max_price.and(Some(coldkey)), || register::run(&self.global, &args))
+    }
+
+    pub(super) fn send_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        let value = ["--", "name", name].map(OsString::from);
+        let words = ["set".into()].into_iter().chain(self.common(client)).chain(value);
+        let command = RecordCommand::augment_subcommands(clap::Command::new("join"));
+        let found = command.no_binary_name(true).try_get_matches_from(words).map_err(misused)?;
+        let command = RecordCommand::from_arg_matches(&found).map_err(misused)?;
+        self.signing(None, || record::run(&self.global, &command))
+    }
+
+    pub(super) fn send_stake(
+        &self,
+        client: &Client,
+        coldkey: &Coldkey,
+        amount: Rao,
+    ) -> Result<(), Failure> {
+        let mut words = self.common(client);
+        words.extend([self.coldkey_flag(coldkey), amount.to_string().into()]);
+        let args = arguments(words)?;
+        self.signing(Some(coldkey), || funds::stake(&self.global, &args))
+    }
+
+    pub(super) fn send_submission(&self, client: &Client, path: &Path) -> Result<(), Failure> {
+        let mut words = self.common(client);
+        words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
+        words.extend(["--".into(), path.into()]);
+        let args = arguments(words)?;
+        self.signing(None, || submit::run(&self.global, &args))
+    }
+}

@@ -1,0 +1,326 @@
+//! The steps of `ganglion join` that need a running node. They run on a thread beside it, as clients of
+//! its API.
+
+use std::time::{Duration, Instant};
+
+use ganglion_api::condition::StatusReport;
+use ganglion_api::submissions::Records;
+use ganglion_types::{Coldkey, Hotkey, Rao, Role};
+
+use super::args::JoinArgs;
+use super::{keys, package, summary, terminal};
+use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
+use crate::api::{Client, reachable};
+use crate::cli::common::api::units;
+use crate::cli::common::syncing;
+use crate::cli::compete::submit;
+use crate::cli::exit::Failure;
+use crate::cli::wallet::decision::PAUSE;
+use crate::cli::wallet::operation::unless_busy;
+use crate::cli::wallet::receiver::account;
+use crate::cli::{Global, output};
+use crate::config::Config;
+use crate::diagnostics::Code;
+use crate::http::{self, ApiToken};
+use crate::units::{now_ms, show_time};
+
+/// Pause between two lines of progress.
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+/// How long a worker may keep failing before the command gives up.
+const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
+/// How often a registration is repeated because others used up the epoch's registrations.
+const REGISTRATIONS_MAX: u32 = 20;
+
+/// A node that is to take part.
+pub(super) struct Enrollment {
+    pub(super) global: Global,
+    pub(super) args: JoinArgs,
+    pub(super) config: Config,
+    pub(super) hotkey: Hotkey,
+    /// `None` for an observer.
+    pub(super) role: Option<Role>,
+    /// Whether another chain registers the participants.
+    pub(super) has_registry: bool,
+}
+
+/// What a step is waiting for.
+pub(super) enum Step<T> {
+    Done(T),
+    Waiting(String),
+}
+
+/// Polls until `step` is done. Its text is shown in whole lines, because the node logs in between.
+pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Result<T, Failure> {
+    let mut shown: Option<(Instant, String)> = None;
+    loop {
+        let text = match step()? {
+            Step::Done(result) => return Ok(result),
+            Step::Waiting(text) => text,
+        };
+        if shown.as_ref().is_none_or(|(at, last)| at.elapsed() >= PROGRESS_EVERY && *last != text) {
+            output::note(&ganglion_base::text::line(&text));
+            shown = Some((Instant::now(), text));
+        }
+        std::thread::park_timeout(PAUSE);
+    }
+}
+
+/// A node that is busy or restarting its server is asked again.
+fn poll<T>(
+    client: &Client,
+    mut step: impl FnMut(StatusReport) -> Result<Step<T>, Failure>,
+) -> Result<T, Failure> {
+    wait(|| match client.get("/v1/status") {
+        Err(error) if error.is_transient() => Ok(Step::Waiting("waiting for the node".into())),
+        report => step(report?),
+    })
+}
+
+impl Enrollment {
+    /// Begins when it is first polled, by which time the node's API listens. Completes only with a
+    /// failure that must stop the node.
+    pub(super) async fn failure(self) -> Failure {
+        let (failed, failure) = tokio::sync::oneshot::channel();
+        let thread = std::thread::Builder::new().name("join".into()).spawn(move || {
+            if let Err(failure) = self.run() {
+                // The node may have stopped by itself.
+                let _ = failed.send(failure);
+            }
+        });
+        if let Err(error) = thread {
+            return Failure::environment(
+                Code::SYSTEM_REFUSED,
+                format!("cannot start a thread: {error}"),
+            );
+        }
+        match failure.await {
+            Ok(failure) => failure,
+            Err(_) => std::future::pending().await,
+        }
+    }
+
+    fn run(&self) -> Result<(), Failure> {
+        let dir = &self.config.data_dir;
+        let address = reachable(http::announced(dir).unwrap_or(self.config.api));
+        let token = ApiToken::read(&ApiToken::path(dir))?;
+        let client = Client::new(&address.to_string())?.with_token(Some(token));
+        let status = poll(&client, |report| {
+            Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
+        })?;
+        // A participant keeps running: others may depend on it.
+        match self.take_part(&client, &status) {
+            Err(failure) if status.uid.is_some() && self.args.submit.is_none() => {
+                self.warn(&failure)
+            }
+            result => result?,
+        }
+        Ok(())
+    }
+
+    fn warn(&self, failure: &Failure) {
+        output::note(if self.global.json { failure.json() } else { failure.render() }.trim_end());
+        output::note("The node keeps running.");
+    }
+
+    fn take_part(&self, client: &Client, status: &Status) -> Result<(), Failure> {
+        let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
+        let package = package::fetched(self, client)?;
+        let mut rows = package.as_ref().map(package::description).unwrap_or_default();
+        rows.extend(summary::ledger_rows(client, status, &registration)?);
+        output::note(&summary::columns(&rows));
+        package::obtain_consent(self, package.as_ref())?;
+        match (self.member(client)?, self.role) {
+            (Some(row), _) => self.check_member(&row)?,
+            (None, Some(_)) if self.has_registry => {
+                output::note(
+                    "This subnet's participants register on another chain; see `ganglion link --help`.",
+                );
+                return Ok(());
+            }
+            (None, Some(role)) => self.register(client, role, &registration)?,
+            (None, None) => {
+                output::note(
+                    "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
+                );
+                return Ok(());
+            }
+        }
+        if let Some(name) = &self.args.name {
+            self.publish_name(client, name).unwrap_or_else(|failure| self.warn(&failure));
+        }
+        self.stake(client).unwrap_or_else(|failure| self.warn(&failure));
+        match &self.args.submit {
+            Some(path) if submit::was_tried(client, &self.hotkey, path)? => {
+                output::note(
+                    "These files have had their trial. `ganglion submit` enters them again.",
+                );
+            }
+            Some(path) => self.send_submission(client, path)?,
+            None => {}
+        }
+        output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
+        Ok(())
+    }
+
+    fn member(&self, client: &Client) -> Result<Option<MetagraphRow>, Failure> {
+        let graph: Metagraph = unless_busy(|| client.get("/v1/metagraph"))?;
+        let hotkey = self.hotkey.to_string();
+        Ok(graph.rows.into_iter().find(|row| row.hotkey == hotkey))
+    }
+
+    fn check_member(&self, row: &MetagraphRow) -> Result<(), Failure> {
+        output::note(&format!("The hotkey is registered: uid {}, a {}.", row.uid, row.role));
+        let chosen = keys::chosen_coldkey(&self.global, &self.args, &self.config)?;
+        if chosen.is_some_and(|coldkey| coldkey.to_string() != row.coldkey) {
+            output::note(&format!("Warning: its rewards go to the coldkey {}.", row.coldkey));
+        }
+        let Some(role) = self.role.filter(|role| role.name() != row.role) else { return Ok(()) };
+        let sentence = format!("the hotkey is registered as a {}, not a {}", row.role, role.name());
+        Err(Failure::check(Code::JOIN_CONFLICT, sentence)
+            .with_hint("Run `ganglion serve` to change its role, or join with another --node."))
+    }
+
+    fn register(
+        &self,
+        client: &Client,
+        role: Role,
+        registration: &Registration,
+    ) -> Result<(), Failure> {
+        let coldkey = keys::coldkey(&self.global, &self.args, &self.config)?;
+        let price = registration.burn_price_rao.0;
+        let headroom = Rao::new(price.saturating_add(price.div_ceil(2)));
+        let max_price = self.args.burn.then(|| self.args.max_price.unwrap_or(headroom));
+        // `register` explains a closed subnet.
+        if registration.allowed {
+            self.confirm(role, &coldkey, (registration, max_price))?;
+            self.wait_for_worker(client)?;
+            // A validator without stake could lose its uid while it waits for funds.
+            let stake = self.args.stake.map_or(0, Rao::get);
+            let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
+            wait_for_funds(client, &coldkey, Rao::new(needed))?;
+        }
+        poll(client, |report| match report.status.genesis_time {
+            time if time > now_ms() => {
+                Ok(Step::Waiting(format!("the subnet starts at {}", show_time(time))))
+            }
+            _ => Ok(Step::Done(())),
+        })?;
+        let mut attempts = 1;
+        loop {
+            let epoch = client.get::<Status>("/v1/status")?.epoch;
+            let Err(failure) = self.send_registration(client, (role, &coldkey), max_price) else {
+                return Ok(());
+            };
+            // The registration of an interrupted run may have come first.
+            if self.member(client)?.is_some() {
+                return Ok(());
+            }
+            if attempts == REGISTRATIONS_MAX || !failure.has_code(Code::RULE_EPOCH_LIMIT) {
+                return Err(failure);
+            }
+            attempts += 1;
+            poll(client, |report| match report.status.epoch > epoch {
+                true => Ok(Step::Done(())),
+                false => {
+                    Ok(Step::Waiting("this epoch's registrations are used up; waiting".into()))
+                }
+            })?;
+        }
+    }
+
+    fn confirm(
+        &self,
+        role: Role,
+        coldkey: &Coldkey,
+        (registration, max_price): (&Registration, Option<Rao>),
+    ) -> Result<(), Failure> {
+        let cost = match max_price {
+            Some(max) => format!("{} units, and at most {max}", units(registration.burn_price_rao)),
+            None => format!("a proof of work of about {} hashes", registration.difficulty),
+        };
+        let offer =
+            format!("Registering as a {} costs {cost}. Rewards go to {coldkey}.", role.name());
+        if self.args.yes {
+            output::note(&offer);
+        } else if !(terminal::is_interactive(&self.global) && terminal::agrees(&offer, "Register?"))
+        {
+            let sentence = format!("the hotkey was not registered, which costs {cost}");
+            return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence)
+                .with_hint("Repeat the command with --yes to register."));
+        }
+        Ok(())
+    }
+
+    /// A newcomer's immunity runs from its registration, so the worker must be ready first.
+    fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
+        package::wait_until_prepared(self, client)?;
+        let mut failing_since = None;
+        poll(client, |StatusReport { status, .. }| match status.worker.as_str() {
+            "failing"
+                if failing_since.get_or_insert_with(Instant::now).elapsed()
+                    > WORKER_FAILING_MAX =>
+            {
+                let ready = client.get::<Ready>("/v1/node").map(|ready| ready.reasons);
+                let reason = ready.into_iter().flatten().find(|one| one.starts_with("the worker"));
+                let reason = reason.unwrap_or_else(|| "the worker is failing".into());
+                Err(Failure::check(
+                    Code::JOIN_WORKER,
+                    format!("the hotkey was not registered: {reason}"),
+                ))
+            }
+            "failing" | "starting" => Ok(Step::Waiting("waiting for the worker to start".into())),
+            _ => Ok(Step::Done(())),
+        })
+    }
+
+    fn publish_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        let route = format!("/v1/records?participant={}", self.hotkey);
+        let Records { records, .. } = unless_busy(|| client.get(&route))?;
+        let is_set =
+            records.iter().any(|one| one.name == "name" && one.value.as_deref() == Some(name));
+        if is_set { Ok(()) } else { self.send_name(client, name) }
+    }
+
+    /// Raises a validator's own stake to `--stake`, counting what is queued.
+    fn stake(&self, client: &Client) -> Result<(), Failure> {
+        let row = self.member(client)?.filter(|row| row.role == Role::Validator.name());
+        let Some(row) = row else { return Ok(()) };
+        let queued =
+            account(client, &row.coldkey)?.into_iter().flat_map(|account| account.entering);
+        let queued: u64 = queued.filter(|one| one.uid == row.uid).map(|one| one.amount_rao.0).sum();
+        let own = row.stake_rao.0.saturating_sub(row.delegated_rao.0).saturating_add(queued);
+        let missing = self.args.stake.map_or(0, |wanted| wanted.get().saturating_sub(own));
+        if missing > 0 {
+            let invalid =
+                |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid coldkey");
+            let coldkey = row.coldkey.parse().map_err(invalid)?;
+            wait_for_funds(client, &coldkey, Rao::new(missing))?;
+            return self.send_stake(client, &coldkey, Rao::new(missing));
+        }
+        if own == 0 {
+            output::note(&format!(
+                "A validator needs stake. Have the coldkey funded, then stake from another terminal:\n  {}\n  \
+                 ganglion stake AMOUNT --hotkey {} --coldkey {}{}",
+                summary::funding(None, &row.coldkey),
+                self.hotkey,
+                row.coldkey,
+                summary::flags(&self.global, &self.args),
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn wait_for_funds(client: &Client, coldkey: &Coldkey, needed: Rao) -> Result<(), Failure> {
+    let coldkey = coldkey.to_string();
+    poll(client, |_| {
+        let balance = account(client, &coldkey)?.map_or(0, |account| account.balance_rao.0);
+        Ok(match needed.get().saturating_sub(balance) {
+            0 => Step::Done(()),
+            missing => Step::Waiting(format!(
+                "Waiting for funds. Whoever sends them runs: {}",
+                summary::funding(Some(Rao::new(missing)), &coldkey)
+            )),
+        })
+    })
+}

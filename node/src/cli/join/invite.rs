@@ -1,0 +1,80 @@
+//! `ganglion subnet invite`: prints the line with which others join.
+
+use clap::Args;
+use ganglion_api::invitation::InvitationReport;
+use serde_json::json;
+
+use crate::api::types::Status;
+use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::invitation::{Invitation, InvitationError, PeerAddress, Scope};
+use crate::snapshots::Checkpoint;
+
+/// Print the line with which others join a running subnet.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The line has the subnet id and up to four addresses of this node and of validators connected to it.
+It contains no secret, and works for as long as one of them can be reached. Once this node has
+pruned the first epochs, the line also has the cut of its newest snapshot as a checkpoint.
+
+Examples:
+  ganglion subnet invite
+  ganglion subnet invite --node v1 --address node.example.org:7800
+  ganglion subnet invite --home testnet --node bootnode --json")]
+pub(crate) struct InviteArgs {
+    /// Where others dial this node (HOST:PORT), or any node (a multiaddr with /p2p/); can be repeated
+    #[arg(long = "address", value_name = "ADDR")]
+    addresses: Vec<String>,
+    /// Cut for newcomers to trust, no later than the peers' newest snapshot
+    #[arg(long, value_name = "EPOCH:CUTID")]
+    checkpoint: Option<Checkpoint>,
+    /// Leave the checkpoint out: newcomers verify every certificate since genesis
+    #[arg(long, conflicts_with = "checkpoint")]
+    no_checkpoint: bool,
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    let status: Status = client.get("/v1/status")?;
+    let report: InvitationReport = client.get("/v1/invitation").map_err(|error| {
+        with_hint(error, 404, "Run this release on the node, and let it listen on a TCP address.")
+    })?;
+    let mut invitation: Invitation = report.line.parse().map_err(|error: InvitationError| {
+        Failure::environment(Code::NODE_ANSWER, format!("the node sent an {error}"))
+    })?;
+    if !args.addresses.is_empty() {
+        let given = args.addresses.iter().map(|place| PeerAddress::at(place, &status.peer_id));
+        invitation = given
+            .collect::<Result<_, _>>()
+            .and_then(|given| Invitation::new(invitation.subnet, given, invitation.checkpoint))
+            .map_err(|error| Failure::input(Code::INVITATION_ADDRESS, error.to_string()))?;
+    }
+    invitation.checkpoint =
+        args.checkpoint.or(invitation.checkpoint).filter(|_| !args.no_checkpoint);
+    match invitation.scope() {
+        Scope::Loopback => output::note(
+            "Warning: this invitation works only on this machine. Run the node with --listen \
+             /ip4/0.0.0.0/tcp/7800, and give its public name or address with --address.",
+        ),
+        Scope::Private => output::note(
+            "Warning: this invitation has only private addresses, so it works only inside this \
+             network. Give a public name or address with --address HOST:PORT.",
+        ),
+        _ => {}
+    }
+    if !global.json {
+        return output::print(&format!("{invitation}\n"));
+    }
+    output::print_json(&json!({
+        "schema": "ganglion/invitation/1",
+        "line": invitation.to_string(),
+        "subnet": invitation.subnet.to_hex(),
+        "addresses": invitation.bootnodes(),
+        "scope": invitation.scope().name(),
+        "checkpoint": invitation.checkpoint.map(|checkpoint| checkpoint.to_string()),
+    }))
+}

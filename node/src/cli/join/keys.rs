@@ -1,0 +1,139 @@
+//! Finds or creates the keys of a joining node. A key file is written atomically and never replaced.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_types::Coldkey;
+
+use super::args::JoinArgs;
+use super::terminal;
+use crate::cli::common::address;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::config::Config;
+use crate::diagnostics::Code;
+use crate::files::{self, Access};
+use crate::keys::{
+    KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, SecretUri, WordCount,
+};
+
+/// The file in the data directory with the address that the node registers with.
+const COLDKEY_FILE: &str = "coldkey";
+const COLDKEY_NAME: &str = "default";
+
+/// The node's hotkey, unlocked. With `may_create`, a missing one is created.
+pub(super) fn hotkey(config: &Config, may_create: bool) -> Result<KeyPair, Failure> {
+    let path = &config.hotkey;
+    if path.exists() || !may_create {
+        return Ok(KeyFile::load(path, KeyKind::Hotkey, &config.password)?);
+    }
+    let password = match &config.password {
+        source @ PasswordSource::File(_) => source.fresh()?,
+        _ => Password::none(),
+    };
+    let pair = SecretUri::of_phrase(Phrase::generate(WordCount::Twelve)?).pair();
+    write(KeyKind::Hotkey, path, &pair, &password)?;
+    Ok(pair)
+}
+
+/// The coldkey that was named now or in an earlier run.
+pub(super) fn chosen_coldkey(
+    global: &Global,
+    args: &JoinArgs,
+    config: &Config,
+) -> Result<Option<Coldkey>, Failure> {
+    let path = config.data_dir.join(COLDKEY_FILE);
+    let stored = || path.exists().then(|| files::read_text(&path, 256)).transpose();
+    let named = args.coldkey.clone().map_or_else(stored, |given| Ok(Some(given)))?;
+    let Some(named) = named else { return Ok(None) };
+    let coldkey = address::coldkey(global, named.trim())?;
+    address::require_spendable("coldkey", &coldkey)?;
+    if address::is_local_hotkey(global, coldkey.as_bytes()) {
+        return Err(address::wrong_role(&coldkey.to_string(), KeyKind::Hotkey));
+    }
+    Ok(Some(coldkey))
+}
+
+/// The chosen coldkey, or else this home's, or else a new one. The choice is stored.
+pub(super) fn coldkey(
+    global: &Global,
+    args: &JoinArgs,
+    config: &Config,
+) -> Result<Coldkey, Failure> {
+    let coldkey = match chosen_coldkey(global, args, config)? {
+        Some(coldkey) => coldkey,
+        None => match global.home().key_names(KeyKind::Coldkey)?.as_slice() {
+            [] => create_coldkey(global, args, config)?,
+            [only] => address::coldkey(global, only)?,
+            names if names.iter().any(|name| name == COLDKEY_NAME) => {
+                address::coldkey(global, COLDKEY_NAME)?
+            }
+            _ => {
+                let sentence = "cannot choose a coldkey for the rewards: this home has several";
+                return Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+                    .with_hint("Select one with --coldkey; `ganglion keys list` shows them."));
+            }
+        },
+    };
+    files::create_private_dir(&config.data_dir)?;
+    let (path, line) = (config.data_dir.join(COLDKEY_FILE), format!("{coldkey}\n"));
+    files::write_atomic(&path, line.as_bytes(), Access::Shared, true)?;
+    Ok(coldkey)
+}
+
+/// The key file of a coldkey, if it is on this machine.
+pub(super) fn coldkey_file(global: &Global, args: &JoinArgs, coldkey: &Coldkey) -> Option<PathBuf> {
+    let names = args.coldkey.iter().cloned().chain([coldkey.to_string()]);
+    let mut found =
+        names.filter_map(|name| address::local_key(global, KeyKind::Coldkey, &name).ok());
+    found.find(|(_, public)| public == coldkey.as_bytes()).map(|(path, _)| path)
+}
+
+fn create_coldkey(global: &Global, args: &JoinArgs, config: &Config) -> Result<Coldkey, Failure> {
+    let (is_interactive, _paused) = (terminal::is_interactive(global), terminal::pause_log());
+    let password = match &config.password {
+        _ if args.no_password => Password::none(),
+        source @ PasswordSource::File(_) => source.fresh()?,
+        source if is_interactive => {
+            output::note("Choose a password for your new coldkey, which will hold your rewards.");
+            source.fresh()?
+        }
+        _ => {
+            let sentence = "cannot create a coldkey: there is no terminal to ask for its password";
+            return Err(Failure::input(Code::NO_PASSWORD, sentence).with_hint(
+                "Add --coldkey ADDRESS to keep the coldkey elsewhere, --password-file FILE, or \
+                 --no-password.",
+            ));
+        }
+    };
+    let phrase = Phrase::generate(WordCount::Twelve)?;
+    let pair = SecretUri::of_phrase(phrase.clone()).pair();
+    // Without a terminal, standard error is a log file, which must not hold the phrase.
+    if is_interactive {
+        let context = format!(
+            "\nRecovery phrase of your coldkey. It is shown only once. Anyone who has it controls the\n\
+             key: write it down on paper and keep it away from this machine.\n\n  {}\n",
+            phrase.words().as_str()
+        );
+        terminal::ask(&context, "Press Enter when you have written it down.");
+    }
+    let path = global.home().key_file(KeyKind::Coldkey, COLDKEY_NAME)?;
+    write(KeyKind::Coldkey, &path, &pair, &password)?;
+    if !is_interactive {
+        output::note(
+            "That file is the only copy of the coldkey. Back it up, or print its secret with \
+             `ganglion keys export default --role coldkey`.",
+        );
+    }
+    Ok(pair.coldkey())
+}
+
+fn write(kind: KeyKind, path: &Path, pair: &KeyPair, password: &Password) -> Result<(), Failure> {
+    if let Some(dir) = path.parent() {
+        files::create_private_dir(dir)?;
+    }
+    let file = KeyFile::seal(kind, pair, password)?;
+    file.write(path, false)?;
+    let protection = if file.is_encrypted() { "encrypted" } else { "unencrypted, mode 0600" };
+    output::note(&format!("Created the {kind} {} ({protection}).", path.display()));
+    Ok(())
+}

@@ -1,0 +1,238 @@
+//! `ganglion join`: from an invitation to a running, registered node (`docs/spec/joining.md`).
+//!
+//! ```text
+//! manifest ► keys ► data directory ► run the node
+//!                                      └► sync ► consent ► register ► name ► stake or submit
+//! ```
+//! Each step looks at the disk or the ledger first, so the command can be repeated at any point.
+
+mod args;
+mod commands;
+mod enroll;
+pub(crate) mod invite;
+mod keys;
+mod nodes;
+mod package;
+mod successor;
+mod summary;
+mod terminal;
+
+use std::time::Duration;
+
+use ed25519_dalek::SigningKey;
+use ganglion_config::intended_role;
+use ganglion_runtime::manifests;
+use ganglion_storage::{OpenError, Store};
+use ganglion_subnet::Behaviour;
+use ganglion_types::{Manifest, Role};
+
+pub(crate) use self::args::JoinArgs;
+use self::enroll::Enrollment;
+use self::nodes::LocalNode;
+use crate::cli::common::address;
+use crate::cli::exit::{Failure, no_randomness};
+use crate::cli::operate::{self, init, run};
+use crate::cli::subnet::relaunch::handover;
+use crate::cli::{Global, output};
+use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
+use crate::diagnostics::Code;
+use crate::files::{self, Access, FileError};
+use crate::invitation::{Invitation, InvitationError};
+use crate::keys::{KeyKind, KeyPair};
+use crate::manifest;
+use crate::node::{NodeError, Start};
+use crate::snapshots::Checkpoint;
+
+/// How long the invitation's peers get to accept a connection.
+const CONNECT_TIME: Duration = Duration::from_secs(20);
+
+pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
+    let mut invitation: Invitation = args.line.parse().map_err(|error: InvitationError| {
+        Failure::input(Code::INVITATION_FORM, error.to_string())
+    })?;
+    if let Some(path) = args.submit.clone().filter(|path| !path.exists()) {
+        return Err(FileError::Missing { path }.into());
+    }
+    if let Some(hotkey) = &mut args.config.hotkey {
+        *hotkey = address::as_name(global, KeyKind::Hotkey, hotkey)?;
+    }
+    let mut others = nodes::all(global);
+    args.config.node = nodes::name(global, &args.config, &others, invitation.subnet);
+    let Some(manifest) = find_manifest(global, &mut args, &mut invitation, &others)? else {
+        return Ok(());
+    };
+    let dir = args.config.data_dir(&global.home())?;
+    let real = |dir: &std::path::Path| std::fs::canonicalize(dir).ok();
+    others.retain(|node| real(&node.config.data_dir) != real(&dir));
+    let (hotkey, role) = prepare(global, &mut args, (&invitation, &manifest), &others)?;
+    args.config.log_format = args.config.log_format.or(global.json.then(|| "json".into()));
+    let config = resolve(global, &args)?;
+    summary::print_node(global, &args, &config, (&manifest, &hotkey.hotkey()))?;
+    if args.no_run {
+        return Ok(());
+    }
+    let enrollment = Enrollment {
+        global: Global { home: global.home.clone(), ..*global },
+        args,
+        config: config.clone(),
+        hotkey: hotkey.hotkey(),
+        role,
+        has_registry: manifest.registry.is_some(),
+    };
+    let start = Start { config, manifest, hotkey, behaviour: Behaviour::Honest };
+    run::serve(global, start, run::Options::default(), enrollment.failure())
+}
+
+fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failure> {
+    operate::config::resolve_with(global, &args.config, &args.competition)
+}
+
+/// The manifest that the node is to run: its own if it has joined before, or else the peers'. `None`
+/// if a running node has moved to it.
+fn find_manifest(
+    global: &Global,
+    args: &mut JoinArgs,
+    invitation: &mut Invitation,
+    others: &[LocalNode],
+) -> Result<Option<Manifest>, Failure> {
+    let given = args.config.manifest.take();
+    let config = handover::before_run(|| resolve(global, args))?;
+    let exists = config.data_dir.join(FILE_NAME).exists();
+    let own = exists.then(|| manifest::load(&config.manifest)).transpose()?;
+    let own = own.map(|own| LocalNode::new(args.config.node.clone(), config, Some(own)));
+    if let Some(node) = own.as_ref().filter(|node| node.has_joined(invitation.subnet)) {
+        return Ok(node.manifest.clone());
+    }
+    let manifest = match given {
+        Some(path) => read_manifest(&path, invitation)?,
+        None => fetch_manifest(invitation)?,
+    };
+    if let Some(parent) = successor::parent_node(args, &manifest, own.as_ref(), others)? {
+        args.config.node.clone_from(&parent.name);
+        let is_running = successor::switch(global, args, parent, (invitation, &manifest))?;
+        return Ok((!is_running).then_some(manifest));
+    }
+    let Some(own) = own else { return Ok(Some(manifest)) };
+    let sentence = format!("{} belongs to another subnet", own.config.data_dir.display());
+    Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+        .with_hint("Give a new name with --node, or omit the flag."))
+}
+
+fn read_manifest(path: &str, invitation: &Invitation) -> Result<Manifest, Failure> {
+    let manifest = manifest::load(path.as_ref())?;
+    if manifest.subnet_id() == invitation.subnet {
+        return Ok(manifest);
+    }
+    let sentence = format!("{path} does not match the invitation's subnet id");
+    Err(Failure::input(Code::MANIFEST_MISMATCH, sentence).with_hint("Omit --manifest."))
+}
+
+fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
+    output::note("Fetching the subnet's manifest from its peers.");
+    // No key is created for an invitation that leads nowhere.
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed).map_err(no_randomness)?;
+    let warn = |text: &str| output::note(&format!("Warning: {}.", ganglion_base::text::line(text)));
+    let fetch = manifests::fetch(invitation, SigningKey::from_bytes(&seed), CONNECT_TIME, warn);
+    let fetched = run::runtime()?.block_on(fetch)?;
+    // Trusts no more than syncing from genesis does: every certificate is verified.
+    invitation.checkpoint =
+        invitation.checkpoint.or(fetched.is_pruned.then_some(Checkpoint::Genesis));
+    // Parsing checks the manifest's rules.
+    let stored = manifest::parse("the subnet's manifest", &manifest::render(&fetched.manifest))?;
+    if stored.subnet_id() != invitation.subnet {
+        let sentence = "cannot store the subnet's manifest: this release cannot write it as TOML";
+        return Err(Failure::check(Code::MANIFEST, sentence)
+            .with_hint("Ask the subnet's operators for the file, and pass it with --manifest."));
+    }
+    Ok(stored)
+}
+
+/// Creates what is missing of the keys and the data directory. `node.toml` comes last, and marks the
+/// node as complete.
+fn prepare(
+    global: &Global,
+    args: &mut JoinArgs,
+    (invitation, manifest): (&Invitation, &Manifest),
+    others: &[LocalNode],
+) -> Result<(KeyPair, Option<Role>), Failure> {
+    let config = resolve(global, args)?;
+    let (dir, subnet) = (config.data_dir.clone(), manifest.subnet_id());
+    let is_new = !dir.join(FILE_NAME).exists();
+    if is_new && nodes::source(&config, "hotkey") == Source::Default {
+        args.config.hotkey = Some(args.config.node.clone());
+    }
+    let role = role(args, &config, manifest)?;
+    package::select_worker(args, &config, manifest, role)?;
+    let config = resolve(global, args)?;
+    let coldkey = keys::chosen_coldkey(global, args, &config)?;
+    if let Some(coldkey) = coldkey.filter(|_| args.stake.is_some() || args.burn)
+        && keys::coldkey_file(global, args, &coldkey).is_none()
+    {
+        let sentence = format!("--stake and --burn need the key file of the coldkey {coldkey}");
+        return Err(Failure::input(Code::JOIN_CONFLICT, sentence)
+            .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
+    }
+    summary::note_subnet(manifest, invitation.checkpoint.filter(|_| is_new));
+    let hotkey = keys::hotkey(&config, is_new)?;
+    nodes::require_unused(others, manifest, &hotkey.hotkey())?;
+    let is_listed = manifest.participants.iter().any(|one| one.hotkey == hotkey.hotkey());
+    if coldkey.is_some() || (is_new && role.is_some() && !is_listed) {
+        keys::coldkey(global, args, &config)?;
+    }
+    files::create_private_dir(&dir)?;
+    // Fails if the node is running.
+    match Store::init(&dir, *subnet.as_bytes()) {
+        Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
+        Err(error) => return Err(NodeError::from(error).into()),
+    }
+    if is_new {
+        let text = manifest::render(manifest);
+        files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
+    }
+    role.map(|role| intended_role::write(&dir, role)).transpose()?;
+    args.allow_code.map(|consent| ganglion_config::package::allow(&dir, consent)).transpose()?;
+    // After a relaunch, the parent's invitation says nothing about the successor.
+    if invitation.subnet == subnet {
+        use_invitation(args, &config, invitation);
+    }
+    nodes::choose_ports(&mut args.config, &config, others, invitation);
+    init::store_settings(global, &args.config, &args.competition)?;
+    Ok((hotkey, role))
+}
+
+fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation) {
+    let mut bootnodes: Vec<String> = config.bootnodes.iter().map(ToString::to_string).collect();
+    let mut new = invitation.bootnodes();
+    new.retain(|address| !bootnodes.contains(address));
+    if !new.is_empty() {
+        bootnodes.splice(0..0, new);
+        bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
+        args.config.bootnodes = bootnodes;
+    }
+    if matches!(nodes::source(config, "checkpoint"), Source::Default | Source::File { .. }) {
+        args.config.checkpoint = invitation.checkpoint.map(|checkpoint| checkpoint.to_string());
+    }
+}
+
+/// Whether the settings name a worker of the operator's choice.
+fn has_own_worker(config: &Config) -> bool {
+    config.worker != Worker::Auto || config.serving.worker_url.is_some()
+}
+
+/// The role to register in; `None` for an observer.
+fn role(args: &JoinArgs, config: &Config, manifest: &Manifest) -> Result<Option<Role>, Failure> {
+    let rules = manifest.hyperparameters.extensions;
+    if args.submit.is_some() && rules.competition.is_none() {
+        return Err(Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"));
+    }
+    let is_scorer = matches!(&config.worker, Worker::Builtin(name)
+        if crate::models::builtin(name).is_ok_and(|one| one.role == crate::worker::Role::Validator));
+    let implied =
+        has_own_worker(config).then_some(if is_scorer { Role::Validator } else { Role::Miner });
+    Ok(match (args.validate, args.mine || args.submit.is_some()) {
+        (true, _) => Some(Role::Validator),
+        (_, true) => Some(Role::Miner),
+        _ => config.package_worker().or(intended_role::read(&config.data_dir)).or(implied),
+    })
+}

@@ -1,0 +1,173 @@
+//! Fits a joining node in among the other nodes of its home: its name, its hotkey and its ports.
+
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::ops::Range;
+
+use ganglion_types::{Hotkey, Manifest, SubnetId};
+
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::config::{self, Config, ConfigArgs, FILE_NAME, Relaunched, Source};
+use crate::diagnostics::Code;
+use crate::invitation::{Invitation, Scope};
+use crate::keys::KeyFile;
+use crate::manifest;
+
+pub(super) const DEFAULT_NAME: &str = "default";
+const OWN_PREFIX: &str = "subnet-";
+/// The first of each is the setting's default.
+const LISTEN_PORTS: Range<u16> = 7800..7880;
+const API_PORTS: Range<u16> = 7880..7960;
+
+/// A node of this home.
+pub(super) struct LocalNode {
+    pub(super) name: String,
+    pub(super) config: Config,
+    pub(super) manifest: Option<Manifest>,
+    pub(super) subnet: Option<SubnetId>,
+}
+
+impl LocalNode {
+    pub(super) fn new(name: String, config: Config, manifest: Option<Manifest>) -> Self {
+        Self { name, config, subnet: manifest.as_ref().map(Manifest::subnet_id), manifest }
+    }
+
+    /// Whether it is a node of `subnet`, or has moved from there to a successor.
+    pub(super) fn has_joined(&self, subnet: SubnetId) -> bool {
+        let moved = || Relaunched::read(&self.config.data_dir);
+        self.subnet == Some(subnet)
+            || moved().is_some_and(|one| one.parents.contains(&subnet.to_hex()))
+    }
+}
+
+/// The nodes whose settings can be read, by name.
+pub(super) fn all(global: &Global) -> Vec<LocalNode> {
+    let home = global.home();
+    let entries = std::fs::read_dir(home.nodes()).into_iter().flatten().flatten();
+    let mut nodes: Vec<LocalNode> = entries
+        .filter(|entry| entry.path().join(FILE_NAME).exists())
+        .filter_map(|entry| {
+            let name = entry.file_name().into_string().ok()?;
+            let args = ConfigArgs { node: name.clone(), ..ConfigArgs::default() };
+            let config = config::resolve(&args, &home, &|_| None).ok()?;
+            let manifest = manifest::load(&config.manifest).ok();
+            Some(LocalNode::new(name, config, manifest))
+        })
+        .collect();
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    nodes
+}
+
+/// The name of a node whose home's `default` belongs to another subnet.
+fn own_name(subnet: SubnetId) -> String {
+    format!("{OWN_PREFIX}{}", &subnet.to_hex()[..8])
+}
+
+/// Whether the node has a name that [`name`] chooses by itself.
+pub(super) fn is_automatic(args: &ConfigArgs, subnet: SubnetId) -> bool {
+    args.data_dir.is_none() && (args.node == DEFAULT_NAME || args.node == own_name(subnet))
+}
+
+/// The name of the node for `subnet`: the one given, or `default` unless another subnet has it.
+pub(super) fn name(
+    global: &Global,
+    args: &ConfigArgs,
+    nodes: &[LocalNode],
+    subnet: SubnetId,
+) -> String {
+    if !is_automatic(args, subnet) {
+        return args.node.clone();
+    }
+    let is_chosen = |node: &&LocalNode| node.name == args.node || node.name.starts_with(OWN_PREFIX);
+    let exists = |name: &str| global.home().nodes().join(name).join(FILE_NAME).exists();
+    match nodes.iter().filter(is_chosen).find(|node| node.has_joined(subnet)) {
+        Some(node) => node.name.clone(),
+        None if exists(&args.node) || exists(&own_name(subnet)) => own_name(subnet),
+        None => args.node.clone(),
+    }
+}
+
+/// One hotkey on two nodes of a subnet gets a validator slashed. Nor may it go on signing for a parent.
+pub(super) fn require_unused(
+    others: &[LocalNode],
+    manifest: &Manifest,
+    hotkey: &Hotkey,
+) -> Result<(), Failure> {
+    let subnets = [Some(manifest.subnet_id()), manifest.succession().map(|parent| parent.subnet)];
+    let has_key = |node: &&LocalNode| {
+        let public = KeyFile::read(&node.config.hotkey).ok().and_then(|file| file.public());
+        public.as_ref() == Some(hotkey.as_bytes())
+            && node.subnet.is_some()
+            && subnets.contains(&node.subnet)
+    };
+    let Some(LocalNode { name, .. }) = others.iter().find(has_key) else { return Ok(()) };
+    let sentence = format!("the node {name} already has the hotkey {hotkey} in this subnet");
+    Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint(format!(
+        "Add --node {name} to resume that node, or give a new key's name with --hotkey."
+    )))
+}
+
+/// Sets `listen` and `api` where the user has not, and replaces earlier choices that are now taken.
+pub(super) fn choose_ports(
+    args: &mut ConfigArgs,
+    config: &Config,
+    others: &[LocalNode],
+    invitation: &Invitation,
+) {
+    let is_reserved = |port: u16| {
+        let suffix = format!("/tcp/{port}");
+        others.iter().any(|LocalNode { config, .. }| {
+            config.api.port() == port
+                || config.listen.iter().any(|at| at.as_str().ends_with(&suffix))
+        })
+    };
+    // With all of them taken, the system chooses.
+    let free = |mut ports: Range<u16>| {
+        ports.find(|port| !is_reserved(*port) && is_free(*port)).unwrap_or(0)
+    };
+    let listen = |ip: Ipv4Addr, port: u16| format!("/ip4/{ip}/tcp/{port}");
+    match (source(config, "listen"), config.listen.as_slice()) {
+        (Source::Default, _) => {
+            let is_local = invitation.scope() == Scope::Loopback;
+            let ip = if is_local { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
+            args.listen = vec![listen(ip, free(LISTEN_PORTS))];
+        }
+        // An external address names a port that must not move.
+        (Source::File { .. }, [stored]) if config.external.is_empty() => {
+            for ip in [Ipv4Addr::LOCALHOST, Ipv4Addr::UNSPECIFIED] {
+                let taken = |port: &u16| stored.as_str() == listen(ip, *port) && !is_free(*port);
+                if let Some(port) = LISTEN_PORTS.into_iter().find(taken) {
+                    args.listen = vec![listen(ip, free(LISTEN_PORTS))];
+                    output::note(&format!(
+                        "Port {port} is taken; listening at {}.",
+                        args.listen[0]
+                    ));
+                }
+            }
+        }
+        _ => {}
+    }
+    let (api, port) = (config.api, config.api.port());
+    let needs_api = match source(config, "api") {
+        Source::Default => true,
+        Source::File { .. } => {
+            api.ip() == Ipv4Addr::LOCALHOST && API_PORTS.contains(&port) && !is_free(port)
+        }
+        Source::Flag(_) | Source::Environment(_) => false,
+    };
+    if needs_api {
+        args.api = Some(SocketAddr::from((Ipv4Addr::LOCALHOST, free(API_PORTS))).to_string());
+    }
+}
+
+/// Where a setting's value came from.
+pub(super) fn source(config: &Config, key: &str) -> Source {
+    let shown = config.shown().iter().find(|shown| shown.key == key);
+    shown.map_or(Source::Default, |shown| shown.source.clone())
+}
+
+fn is_free(port: u16) -> bool {
+    [Ipv4Addr::UNSPECIFIED, Ipv4Addr::LOCALHOST]
+        .iter()
+        .all(|ip| TcpListener::bind((*ip, port)).is_ok())
+}

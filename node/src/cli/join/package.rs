@@ -1,0 +1,160 @@
+//! The subnet's package in `ganglion join`: its description, the consent to run it, and its program as
+//! the worker.
+
+use std::time::{Duration, Instant};
+
+use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_config::package::{self, Consent, Consents};
+use ganglion_types::package::PackageId;
+use ganglion_types::{Digest, Manifest, Role};
+
+use super::args::JoinArgs;
+use super::enroll::{Enrollment, Step, wait};
+use super::{summary, terminal};
+use crate::api::Client;
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::cli::wallet::operation::unless_busy;
+use crate::config::Config;
+use crate::diagnostics::Code;
+
+/// How long a node that will not run the package waits for its description.
+const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);
+
+/// The value of `--allow-code`.
+pub(super) fn consent_of(text: &str) -> Result<Consent, &'static str> {
+    match Digest::from_hex(text) {
+        Some(digest) => Ok(Consent::Package(digest)),
+        None if text == "all" => Ok(Consent::All),
+        None => Err("must be `all`, or a package's digest of 64 hexadecimal digits"),
+    }
+}
+
+/// With `--mine` or `--validate` and no other worker, chooses the package's program.
+pub(super) fn select_worker(
+    args: &mut JoinArgs,
+    config: &Config,
+    manifest: &Manifest,
+    role: Option<Role>,
+) -> Result<(), Failure> {
+    let is_wanted = (args.mine || args.validate) && !super::has_own_worker(config);
+    let Some(role) = role.filter(|_| is_wanted) else { return Ok(()) };
+    let (params, rules) = (manifest.task.params.as_ref(), manifest.hyperparameters.extensions);
+    let needs_none = match role {
+        Role::Validator => {
+            rules.external_weights || crate::models::builtin(&manifest.task.scorer).is_ok()
+        }
+        Role::Miner => !rules.has_live_rounds(),
+    };
+    if needs_none && params.and_then(PackageId::of).is_none() {
+        return Ok(());
+    }
+    // A revision can add a package to any subnet that has task params.
+    params.ok_or_else(|| no_program(role))?;
+    args.competition.package_worker = Some(role.name().into());
+    Ok(())
+}
+
+fn no_program(role: Role) -> Failure {
+    let sentence = format!("the subnet has no package with a {}'s program", role.name());
+    Failure::input(Code::JOIN_CONFLICT, sentence)
+        .with_hint("Give your own with --worker-command, --worker-url or --worker.")
+}
+
+fn current(client: &Client) -> Result<Option<PackageStatus>, Failure> {
+    match unless_busy(|| client.get::<SubnetPackages>("/v1/package")) {
+        Err(error) if error.status() == Some(404) => Ok(None),
+        packages => Ok(packages?.current),
+    }
+}
+
+/// The package in force, once the node has it.
+pub(super) fn fetched(
+    join: &Enrollment,
+    client: &Client,
+) -> Result<Option<PackageStatus>, Failure> {
+    let (began, is_needed) = (Instant::now(), join.config.package_worker().is_some());
+    wait(|| {
+        let waits = is_needed || began.elapsed() < DESCRIPTION_WAIT;
+        Ok(match current(client)? {
+            Some(package) if waits && package.state == PackageState::Fetching => {
+                let problem = package.problem.map_or_else(String::new, |text| format!(": {text}"));
+                Step::Waiting(format!("fetching the subnet's package{problem}"))
+            }
+            package => Step::Done(package),
+        })
+    })
+}
+
+/// What the subnet's authors say about it.
+pub(super) fn description(package: &PackageStatus) -> Vec<(&'static str, String)> {
+    let lines = package.description.iter().flat_map(|text| text.lines());
+    let lines = lines.filter(|line| !line.trim().is_empty()).enumerate();
+    let lines = lines.map(|(at, line)| (if at == 0 { "description" } else { "" }, line.to_owned()));
+    let links = package.links.iter().map(|link| ("link", format!("{}: {}", link.name, link.url)));
+    lines.chain(links).collect()
+}
+
+/// Asks before the package's program runs, unless it is allowed already.
+pub(super) fn obtain_consent(
+    join: &Enrollment,
+    package: Option<&PackageStatus>,
+) -> Result<(), Failure> {
+    let Some(role) = join.config.package_worker() else { return Ok(()) };
+    let package = package.ok_or_else(|| no_program(role))?;
+    let command = if role == Role::Validator { &package.validator } else { &package.miner };
+    let command =
+        command.clone().ok_or_else(|| failed(package).unwrap_or_else(|| no_program(role)))?;
+    let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid digest");
+    let digest = Digest::from_hex(&package.digest).ok_or_else(invalid)?;
+    let mut rows = vec![("package", digest.to_hex()), ("it runs", command)];
+    rows.extend(package.runner.clone().map(|runner| ("its runner", runner)));
+    rows.extend(package.requirements.clone().map(|file| ("it installs", file)));
+    let (code, dir) = (summary::columns(&rows), &join.config.data_dir);
+    if Consents::read(dir)?.allows(&digest) {
+        output::note(&code);
+        return Ok(());
+    }
+    let flags = summary::flags(&join.global, &join.args);
+    let context = format!(
+        "{code}\nThis code would run with your user's rights and without a sandbox, so it could read your \
+         key files.\nTo read it first, use `ganglion package download{flags}` while the node runs."
+    );
+    let answer = if terminal::is_interactive(&join.global) {
+        terminal::ask(&context, "Run it? [y]es, [a]lso every upgrade, [N]o")
+    } else {
+        output::note(&context);
+        String::new()
+    };
+    match answer.as_str() {
+        "y" | "yes" => {}
+        "a" | "all" | "also" => package::allow(dir, Consent::All)?,
+        _ => {
+            let yes = if join.args.yes { "" } else { " --yes registers without a question." };
+            let sentence = "the subnet's code was not run: it needs your consent";
+            return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence).with_hint(format!(
+                "Add --allow-code {digest}, or --allow-code all to include upgrades.{yes}",
+                digest = digest.to_hex()
+            )));
+        }
+    }
+    Ok(package::allow(dir, Consent::Package(digest))?)
+}
+
+fn failed(package: &PackageStatus) -> Option<Failure> {
+    let problem = package.problem.as_ref().filter(|_| package.state == PackageState::Failed)?;
+    Some(Failure::check(Code::JOIN_WORKER, format!("the subnet's package cannot run: {problem}")))
+}
+
+/// Waits while the node installs the package's requirements.
+pub(super) fn wait_until_prepared(join: &Enrollment, client: &Client) -> Result<(), Failure> {
+    if join.config.package_worker().is_none() {
+        return Ok(());
+    }
+    wait(|| match current(client)?.filter(|package| package.state != PackageState::Ready) {
+        Some(package) => {
+            failed(&package).map_or(Ok(Step::Waiting("preparing the subnet's package".into())), Err)
+        }
+        None => Ok(Step::Done(())),
+    })
+}

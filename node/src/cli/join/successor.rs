@@ -1,0 +1,72 @@
+//! An invitation to a relaunched subnet moves the parent's node, instead of creating a second one.
+
+use std::sync::Arc;
+
+use ganglion_types::Manifest;
+
+use super::args::JoinArgs;
+use super::nodes::LocalNode;
+use super::terminal;
+use crate::cli::exit::Failure;
+use crate::cli::subnet::relaunch::handover::Request;
+use crate::cli::subnet::relaunch::switch::Plan;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::invitation::Invitation;
+
+/// The node to move: the one that the flags name, or this home's only node of the parent.
+pub(super) fn parent_node<'a>(
+    args: &JoinArgs,
+    manifest: &Manifest,
+    named: Option<&'a LocalNode>,
+    all: &'a [LocalNode],
+) -> Result<Option<&'a LocalNode>, Failure> {
+    let Some(succession) = manifest.succession() else { return Ok(None) };
+    let is_parent = |node: &&LocalNode| node.subnet == Some(succession.subnet);
+    if !super::nodes::is_automatic(&args.config, manifest.subnet_id()) {
+        return Ok(named.filter(is_parent));
+    }
+    let parents: Vec<&LocalNode> = all.iter().filter(is_parent).collect();
+    let default = parents.iter().find(|node| node.name == super::nodes::DEFAULT_NAME);
+    if parents.len() < 2 || default.is_some() {
+        return Ok(default.or(parents.first()).copied());
+    }
+    let names: Vec<&str> = parents.iter().map(|node| node.name.as_str()).collect();
+    let sentence = format!("several nodes belong to this subnet's parent: {}", names.join(", "));
+    Err(Failure::input(Code::JOIN_CONFLICT, sentence).with_hint("Select one with --node."))
+}
+
+/// Verifies the successor against the node's own ledger, and moves the node. Returns whether it was
+/// running, and so goes on in its own process.
+pub(super) fn switch(
+    global: &Global,
+    args: &JoinArgs,
+    node: &LocalNode,
+    (invitation, successor): (&Invitation, &Manifest),
+) -> Result<bool, Failure> {
+    let config = super::resolve(global, args)?;
+    let parent = Arc::new(crate::manifest::load(&config.manifest)?);
+    let request = Request { peers: invitation.bootnodes(), ..Request::default() };
+    let plan = Plan::check(&config, (&parent, successor), request, false)?;
+    let question = format!("Move the node {} to this successor, and leave the parent?", node.name);
+    if args.yes || !terminal::is_interactive(global) {
+        output::note(&plan.summary);
+    }
+    if !(args.yes
+        || (terminal::is_interactive(global) && terminal::agrees(&plan.summary, &question)))
+    {
+        let sentence = format!("the node {} was not moved to the successor", node.name);
+        return Err(Failure::check(Code::JOIN_UNCONFIRMED, sentence)
+            .with_hint("Add --yes to move it. It then never signs for the parent again."));
+    }
+    let is_running = plan.carry_out()?;
+    if is_running && global.json {
+        let subnet = successor.subnet_id().to_hex();
+        let moved =
+            serde_json::json!({"schema": "ganglion/switch/1", "subnet": subnet, "running": true});
+        output::print_json(&moved)?;
+    } else if is_running {
+        output::print(&format!("The running node {} now belongs to the successor.\n", node.name))?;
+    }
+    Ok(is_running)
+}

@@ -1,0 +1,128 @@
+//! What `ganglion join` shows of a subnet and of the node. Every value is escaped to one line.
+
+use std::cmp::Reverse;
+
+use ganglion_api::about::SubnetReport;
+use ganglion_base::text::line;
+use ganglion_types::{Hotkey, Manifest, Rao};
+use serde_json::json;
+
+use super::args::JoinArgs;
+use super::keys;
+use crate::api::Client;
+use crate::api::types::{Metagraph, Registration, Status};
+use crate::cli::common::api::{about, short, units};
+use crate::cli::exit::Failure;
+use crate::cli::wallet::operation::unless_busy;
+use crate::cli::{Global, output};
+use crate::config::Config;
+use crate::files::shell_word;
+use crate::snapshots::Checkpoint;
+use crate::units::{show_ms, show_time};
+
+/// Validators that are listed.
+const VALIDATORS_SHOWN: usize = 5;
+
+/// Names and values in two columns, without a final line break.
+pub(super) fn columns(rows: &[(&str, String)]) -> String {
+    let row = |(name, value): &(&str, String)| format!("{name:12} {}", line(value));
+    rows.iter().map(row).collect::<Vec<_>>().join("\n")
+}
+
+/// What the manifest says.
+pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
+    let mut rows = vec![
+        ("subnet", format!("{} ({})", manifest.name, manifest.subnet_id())),
+        ("task", manifest.task.task_type.clone()),
+        ("genesis", show_time(manifest.genesis_time)),
+    ];
+    if let Some(parent) = manifest.succession() {
+        rows.push(("relaunch of", format!("{} at epoch {}", parent.subnet, parent.epoch)));
+    }
+    match checkpoint {
+        Some(Checkpoint::Genesis) => {
+            rows.push(("history", "a snapshot, verified by the certificates since genesis".into()));
+        }
+        Some(cut) => {
+            rows.push(("history", format!("a snapshot; trusts the invitation's cut {cut}")))
+        }
+        None => {}
+    }
+    output::note(&columns(&rows));
+}
+
+/// What the synced ledger says.
+pub(super) fn ledger_rows(
+    client: &Client,
+    status: &Status,
+    registration: &Registration,
+) -> Result<Vec<(&'static str, String)>, Failure> {
+    let report: SubnetReport = unless_busy(|| client.get("/v1/subnet"))?;
+    let Metagraph { rows: mut members, .. } = unless_busy(|| client.get("/v1/metagraph"))?;
+    let miners = members.iter().filter(|row| row.role == "miner").count();
+    members.retain(|row| row.role == "validator" && row.permit && row.stake_rao.0 > 0);
+    members.sort_by_key(|row| Reverse(row.stake_rao.0));
+    let (epoch, emission) = (show_ms(status.epoch_ms), about(status.budget_rao));
+    let mut schedule =
+        format!("epoch {}; every {epoch}, {emission} units are emitted", status.epoch);
+    if !report.external_weights {
+        schedule += &format!("; answers are due after {}", show_ms(report.info.commit_deadline_ms));
+    }
+    let total = status.stake_total_rao;
+    let mut rows = vec![
+        ("schedule", schedule),
+        ("miners", format!("{miners}; {} uids are free", registration.free)),
+        ("validators", format!("{} with a stake of {} units", members.len(), about(total))),
+    ];
+    rows.extend(members.iter().take(VALIDATORS_SHOWN).map(|row| {
+        let percent = u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
+        ("", format!("uid {} {} {percent}%", row.uid, short(&row.hotkey)))
+    }));
+    let (hashes, price) = (registration.difficulty, units(registration.burn_price_rao));
+    let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
+    rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));
+    Ok(rows)
+}
+
+/// The flags that select this node in a suggested command, each after a space.
+pub(super) fn flags(global: &Global, args: &JoinArgs) -> String {
+    let inherited = std::env::var_os("GANGLION_HOME");
+    let home = global.home.iter().filter(|home| inherited.as_deref() != Some(home.as_os_str()));
+    let home = home.map(|home| format!(" --home {}", shell_word(&home.display().to_string())));
+    let node = (args.config.node != "default").then(|| format!(" --node {}", args.config.node));
+    node.into_iter().chain(home).collect()
+}
+
+/// The node that is about to run.
+pub(super) fn print_node(
+    global: &Global,
+    args: &JoinArgs,
+    config: &Config,
+    (manifest, hotkey): (&Manifest, &Hotkey),
+) -> Result<(), Failure> {
+    let coldkey = keys::chosen_coldkey(global, args, config)?.map(|coldkey| coldkey.to_string());
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/join/1",
+            "subnet": manifest.subnet_id().to_hex(),
+            "name": manifest.name,
+            "node": args.config.data_dir.is_none().then_some(&args.config.node),
+            "data_dir": config.data_dir.to_string_lossy(),
+            "hotkey": hotkey.to_string(),
+            "coldkey": coldkey,
+        }));
+    }
+    let mut rows =
+        vec![("data dir", config.data_dir.display().to_string()), ("hotkey", hotkey.to_string())];
+    rows.extend(coldkey.map(|coldkey| ("coldkey", coldkey)));
+    if args.config.data_dir.is_none() {
+        rows.push(("watch it", format!("ganglion status{}", flags(global, args))));
+    }
+    output::print(&format!("{}\n", columns(&rows)))
+}
+
+/// The command with which somebody funds a coldkey.
+pub(super) fn funding(amount: Option<Rao>, coldkey: &str) -> String {
+    let amount = amount.map_or_else(|| "AMOUNT".into(), |amount| amount.to_string());
+    format!("ganglion transfer {amount} --to {coldkey}")
+}

@@ -1,0 +1,32 @@
+//! Questions to the user while the node may be logging to the same terminal.
+
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _, StderrLock, Write as _};
+
+use crate::cli::{Global, output};
+
+const ANSWER_BYTES_MAX: u64 = 256;
+
+/// Whether there is a person to ask.
+pub(super) fn is_interactive(global: &Global) -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json
+}
+
+/// Holds the node's log back until the result is dropped. This thread can still write.
+pub(super) fn pause_log() -> StderrLock<'static> {
+    io::stderr().lock()
+}
+
+/// Shows `context`, asks `question`, and returns the answer in lower case.
+pub(super) fn ask(context: &str, question: &str) -> String {
+    let (mut terminal, mut answer) = (pause_log(), String::new());
+    output::note(context);
+    // No answer is no consent.
+    let _ = write!(terminal, "{question} ")
+        .and_then(|()| io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer));
+    answer.trim().to_lowercase()
+}
+
+/// Asks a question whose default answer is no.
+pub(super) fn agrees(context: &str, question: &str) -> bool {
+    matches!(ask(context, &format!("{question} [y/N]")).as_str(), "y" | "yes")
+}

@@ -1,0 +1,131 @@
+//! `ganglion subnet invite` and `ganglion join`. `scripts/joining/strangers.py` has the long runs.
+
+use std::fs::{self, File};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use ganglion::invitation::{Invitation, PeerAddress};
+use serde_json::Value;
+
+use crate::process::{Node, free_port, peer_of, subnet_of_two};
+use crate::run::{Ganglion, mode};
+
+/// Ports that the system chooses.
+const PORTS: [&str; 4] = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
+
+/// A subnet that does not run: its invitation, and the path of its manifest.
+fn offline_subnet(founder: &Ganglion) -> (String, String) {
+    subnet_of_two(founder, "2s");
+    let path = founder.path("s.toml");
+    let subnet = ganglion::manifest::load(&path).unwrap().subnet_id();
+    let address = PeerAddress::at(&format!("127.0.0.1:{}", free_port()), &peer_of(founder, "v"));
+    let invitation = Invitation::new(subnet, vec![address.unwrap()], None).unwrap();
+    (invitation.to_string(), path.display().to_string())
+}
+
+fn create<'a>((line, manifest): &'a (String, String), more: &[&'a str]) -> Vec<&'a str> {
+    [&["join", line, "--manifest", manifest, "--no-run"], more].concat()
+}
+
+fn refused(home: &Ganglion, args: &[&str], code: &str) {
+    let ended = home.run(args);
+    assert!(ended.code != 0 && ended.err.contains(&format!("error[{code}]")), "{ended:?}");
+}
+
+#[test]
+fn bad_input_creates_nothing() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    let subnet = offline_subnet(&founder);
+    let other = Ganglion::new();
+    refused(&home, &["join", &subnet.0.replace("127", "172")], "invitation-form");
+    refused(
+        &home,
+        &create(&(subnet.0.clone(), offline_subnet(&other).1), &[]),
+        "manifest-mismatch",
+    );
+    refused(&home, &create(&subnet, &["--name", "a\u{1b}[2J"]), "usage");
+    refused(&home, &create(&subnet, &["--allow-code", "yes"]), "usage");
+    refused(&home, &create(&subnet, &["--mine"]), "join-conflict");
+    refused(&home, &create(&subnet, &["--submit", &subnet.1]), "rule-no-competition");
+    assert!(!home.path("home").exists());
+}
+
+#[test]
+fn keys_are_made_once_and_no_secret_is_logged() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    let subnet = offline_subnet(&founder);
+    let worker = ["--worker-command", "true"];
+    refused(&home, &create(&subnet, &worker), "no-password");
+    let hotkey = fs::read(home.path("home/keys/hotkeys/default.json")).unwrap();
+    let ended = home.run(&create(&subnet, &[&worker[..], &["--no-password", "--json"]].concat()));
+    assert!(ended.code == 0 && !ended.err.contains("phrase"), "{ended:?}");
+    assert_eq!(mode(&home.path("home/keys/coldkeys/default.json")), 0o600);
+    let settings = home.path("home/nodes/default/node.toml");
+    let again = home.json(&create(&subnet, &["--worker-url", "http://127.0.0.1:1"]));
+    assert_eq!(again, ended.out.parse::<Value>().unwrap());
+    assert_eq!(fs::read(home.path("home/keys/hotkeys/default.json")).unwrap(), hotkey);
+    assert!(!fs::read_to_string(settings).unwrap().contains("\nworker_command"));
+}
+
+#[test]
+fn two_subnets_share_a_home_and_a_coldkey_but_no_hotkey_or_port() {
+    let (founders, home) = ([Ganglion::new(), Ganglion::new()], Ganglion::new());
+    let subnets = founders.each_ref().map(offline_subnet);
+    let join = |subnet| home.json(&create(subnet, &["--validate", "--no-password"]));
+    let [first, second] = subnets.each_ref().map(join);
+    assert_eq!((&first["node"], &first["coldkey"]), (&"default".into(), &second["coldkey"]));
+    assert_ne!(first["hotkey"], second["hotkey"]);
+    assert_eq!(join(&subnets[1]), second);
+    let [first, second] = [first, second].map(|node| {
+        fs::read_to_string(format!("{}/node.toml", node["data_dir"].as_str().unwrap())).unwrap()
+    });
+    for key in ["listen = ", "api = "] {
+        let line = |text: &str| text.lines().find(|line| line.starts_with(key)).unwrap().to_owned();
+        assert_ne!(line(&first), line(&second));
+    }
+    refused(
+        &home,
+        &create(&subnets[0], &["--node", "twin", "--hotkey", "default"]),
+        "join-conflict",
+    );
+}
+
+struct Joining(Child);
+
+impl Drop for Joining {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn a_line_is_enough_to_register_but_not_without_a_yes() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    subnet_of_two(&founder, "2s");
+    let (_, api) = Node::init(&founder, "v", "default", &[]);
+    let node = Node::run(&founder, "default", &api, &[]);
+    node.until_epoch(1);
+    let invited = founder.run(&["subnet", "invite"]);
+    assert!(invited.err.contains("works only on this machine"), "{invited:?}");
+    let public = founder.run(&["subnet", "invite", "--address", "node.example.org:7800"]);
+    assert!(public.err.is_empty() && public.out.contains("/dns/node.example.org/"), "{public:?}");
+
+    let miner = ["join", invited.out.trim(), "--worker", "digits-majority", "--no-password"];
+    let command = [&miner[..], &PORTS].concat();
+    refused(&home, &command, "join-unconfirmed");
+    let rows = || node.get("/v1/metagraph").unwrap()["rows"].as_array().unwrap().len();
+    assert_eq!(rows(), 2);
+    let child = Command::new(env!("CARGO_BIN_EXE_ganglion"))
+        .args(command.iter().chain(&["--yes", "--threads", "1"]))
+        .env("GANGLION_HOME", home.path("home"))
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(File::create(home.path("log")).unwrap())
+        .spawn();
+    let (_joining, end) = (Joining(child.unwrap()), Instant::now() + Duration::from_secs(120));
+    while rows() < 3 {
+        assert!(Instant::now() < end, "{}", fs::read_to_string(home.path("log")).unwrap());
+        std::thread::park_timeout(Duration::from_millis(100));
+    }
+}
