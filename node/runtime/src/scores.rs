@@ -97,10 +97,12 @@ async fn ask(
 /// What `validator` says it runs. Connects to it if necessary, with a request that every release knows.
 async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestError> {
     let known = || network.peers().into_iter().find(|peer| peer.hotkey == validator)?.agent;
-    if known().is_none() {
-        let request = Some(Request::Status(proto::StatusRequest::default()));
-        network.ask(validator, proto::Request { request }, TIME).await?;
+    if let Some(agent) = known() {
+        return Ok(agent);
     }
+    let request = Some(Request::Status(proto::StatusRequest::default()));
+    network.ask(validator, proto::Request { request }, TIME).await?;
+    // The peer identifies itself on a stream of its own, perhaps after its answer.
     loop {
         if let Some(agent) = known() {
             return Ok(agent);

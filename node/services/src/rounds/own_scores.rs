@@ -108,7 +108,7 @@ fn zero_text(round: &Round) -> Option<String> {
         |(uid, reason)| format!("validator uid {uid} says: \"{}\"", reason.text),
     );
     Some(format!(
-        "this miner scored 0 in epoch {epoch} at {} of the {all} validators that reported; {why}",
+        "this miner scored 0 in epoch {epoch} according to {} of {all} reporting validators; {why}",
         zeros.len()
     ))
 }
