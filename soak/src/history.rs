@@ -4,14 +4,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use ganglion::api::types::{EpochDetail, EpochSummary};
+use ganglion::api::about::NodeInfo;
+use ganglion::api::types::{EpochDetail, EpochSummary, Status};
 
 use crate::cluster::{Cluster, LOOK, pause};
 
+/// The default of `history_epochs`.
+const HISTORY_EPOCHS: u64 = 10_000;
 /// Epochs asked for at once.
 const PAGE: usize = 100;
 /// Epochs that a running node gets to answer in: it may be busy, or open its store again.
 const PATIENCE: u64 = 10;
+
+/// Whether an epoch is older than the history that a node keeps by default, and its result is gone.
+fn is_pruned(cluster: &Cluster, at: usize, epoch: u64) -> bool {
+    let Ok(client) = cluster.client(at) else { return false };
+    client.get::<NodeInfo>("/v1/node").is_ok_and(|node| epoch < node.first_epoch)
+        && client.get::<Status>("/v1/status").is_ok_and(|now| epoch + HISTORY_EPOCHS <= now.epoch)
+}
 
 /// One epoch, by what must be the same everywhere and for ever.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,7 +99,8 @@ impl History {
     fn offences(&self, cluster: &Cluster, at: usize) -> Vec<String> {
         let (name, last) = (&cluster.nodes[at].record.name, self.shown.get(&at).copied());
         let mut found = Vec::new();
-        for epoch in self.epochs.range(..=last.unwrap_or(0)).map(|(epoch, _)| epoch) {
+        // The newest come first, so that the loop can end where the node has pruned its results.
+        for epoch in self.epochs.range(..=last.unwrap_or(0)).rev().map(|(epoch, _)| epoch) {
             let detail = insist(cluster, || {
                 Ok(cluster.client(at)?.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"))?)
             });
@@ -100,6 +111,7 @@ impl History {
                         offence.offender, offence.kind, offence.epoch
                     )
                 })),
+                Err(_) if is_pruned(cluster, at, *epoch) => break,
                 Err(_) if self.mended.contains(&at) => {}
                 Err(error) => {
                     found.push(format!("{name} does not show epoch {epoch}: {error:#}"));
@@ -121,7 +133,7 @@ impl History {
             let Some(last) = epochs.last().map(|epoch| epoch.epoch) else { break };
             for epoch in epochs {
                 let begins_late = next == from && self.mended.contains(&at);
-                if epoch.epoch > next && !begins_late {
+                if epoch.epoch > next && !begins_late && !is_pruned(cluster, at, epoch.epoch - 1) {
                     let name = &cluster.nodes[at].record.name;
                     self.contradictions.push(format!("{name} lacks epoch {next}"));
                 }

@@ -67,7 +67,49 @@ impl RegistryReader {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?.height;
         let height = finalized / self.every * self.every.get();
-        self.at(height).await
+        match self.at(height).await {
+            Err(AnchorError::Refused(reason)) => {
+                Err(AnchorError::Refused(self.explain(reason, height, finalized).await?))
+            }
+            other => other,
+        }
+    }
+
+    /// Why the node's finalized block says nothing about the chain today, if it does not.
+    ///
+    /// # Errors
+    /// If the node does not answer.
+    pub async fn lag(&self) -> Result<Option<&'static str>, AnchorError> {
+        let chain = self.link.chain().await?;
+        // Some hosted endpoints do not offer this method.
+        if chain.rpc.system_health().await.is_ok_and(|health| health.is_syncing) {
+            return Ok(Some("the chain's node is still syncing"));
+        }
+        let has_none = chain.finalized().await?.height == 0;
+        Ok(has_none.then_some("the chain's node has finalized no block after genesis"))
+    }
+
+    /// A refusal at an old block may not hold today. The text does not name the finalized block, so
+    /// that a node logs it once. `ganglion registry show` recognizes "current registry is unknown".
+    async fn explain(
+        &self,
+        reason: Reason,
+        height: u64,
+        finalized: u64,
+    ) -> Result<Reason, AnchorError> {
+        if let Some(lag) = self.lag().await? {
+            return Ok(Reason::new(format!("{lag}, so the current registry is unknown")));
+        }
+        if height < finalized && self.at(finalized).await.is_ok() {
+            return Ok(Reason::new(format!(
+                "netuid {} can be read now, but not yet at block {height}, the latest finalized \
+                 multiple of {}; wait for block {}",
+                self.netuid,
+                self.every,
+                height.saturating_add(self.every.get())
+            )));
+        }
+        Ok(reason)
     }
 
     /// The registry at the canonical block of a height that is final.
@@ -148,7 +190,7 @@ pub(super) fn registry(
         return Err(mismatch(format!("{} bytes follow the metagraph", cursor.len())));
     }
     let metagraph = metagraph.ok_or_else(|| {
-        AnchorError::Refused(Reason::new(format!("the chain has no subnet {netuid}")))
+        AnchorError::Refused(Reason::new(format!("block {height} has no subnet {netuid}")))
     })?;
     if metagraph.netuid != netuid {
         return Err(mismatch(format!("the metagraph is for netuid {}", metagraph.netuid)));

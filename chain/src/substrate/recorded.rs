@@ -13,7 +13,10 @@ use super::golden;
 #[derive(Default)]
 pub(super) struct Node {
     pub(super) finalized: u64,
+    pub(super) is_syncing: bool,
     pub(super) metagraph: Vec<u8>,
+    /// The first block that has the subnet.
+    pub(super) subnet_from: u64,
     /// Arguments and blocks of the questions for a metagraph.
     pub(super) asked: Arc<Mutex<Vec<(String, String)>>>,
     /// The extrinsics of blocks; others have none.
@@ -37,6 +40,9 @@ pub(super) fn block(height: u64) -> [u8; 32] {
 }
 
 fn height(hash: &str) -> u64 {
+    if hash == quoted(&block(0)).trim_matches('"') {
+        return 0;
+    }
     u64::from_str_radix(&hash[hash.len() - 16..], 16).unwrap()
 }
 
@@ -87,7 +93,10 @@ impl Node {
             }
             ("state_call", "SubnetInfoRuntimeApi_get_metagraph") => {
                 self.asked.lock().unwrap().push((text(1).to_owned(), text(2).to_owned()));
-                quoted(&self.metagraph)
+                quoted(if height(text(2)) < self.subnet_from { &[0] } else { &self.metagraph })
+            }
+            ("system_health", _) => {
+                format!(r#"{{"peers":1,"isSyncing":{},"shouldHavePeers":true}}"#, self.is_syncing)
             }
             ("state_getStorage", key) if self.storage.is_some() => {
                 let mut stored = self.storage.iter().flatten();

@@ -224,3 +224,20 @@ async fn nodes_that_share_a_number_read_the_same_final_block_and_have_one_digest
     let error = Link::over(RpcClient::new(Node::default()), block(1)).await.unwrap_err();
     assert_eq!(error.kind(), "wrong_chain");
 }
+
+#[tokio::test]
+async fn a_subnet_that_an_old_block_lacks_is_not_called_missing() {
+    let every = NonZeroU64::new(100).unwrap();
+    for (finalized, is_syncing, expected) in [
+        (0, false, "has finalized no block"),
+        (20, true, "is still syncing"),
+        (70, false, "not yet at block 0, the latest finalized multiple of 100; wait for block 100"),
+        (20, false, "block 0 has no subnet 11"),
+    ] {
+        let metagraph = metagraph();
+        let node = Node { finalized, is_syncing, metagraph, subnet_from: 50, ..Node::default() };
+        let link = Link::over(RpcClient::new(node), block(0)).await.unwrap();
+        let error = RegistryReader::over(link, block(0), 11, every).newest().await.unwrap_err();
+        assert!(error.to_string().contains(expected), "{error}");
+    }
+}

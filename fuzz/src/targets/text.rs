@@ -66,6 +66,16 @@ pub(super) fn config_toml(bytes: &[u8]) {
     }
 }
 
+/// The paths of a project stay inside it.
+pub(super) fn package_toml(bytes: &[u8]) {
+    let Some(text) = text(bytes) else { return };
+    let Ok(project) = ganglion::package::Project::parse("ganglion.toml", text) else { return };
+    for path in project.requirements.iter().chain(&project.runner_paths) {
+        let mut parts = std::path::Path::new(path).components();
+        assert!(parts.all(|part| matches!(part, std::path::Component::Normal(_))), "{path}");
+    }
+}
+
 pub(super) fn testnet_toml(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
     match Spec::parse("testnet.toml", text, &Flags::default()) {
@@ -169,6 +179,7 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::RoundsWithScores>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::package::SubnetPackages>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::Records>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionReports>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionTerms>(bytes);

@@ -6,7 +6,7 @@ use ganglion_types::{Competition, PayoutRules};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::history::Payouts;
+use super::history::{EpochGaps, Payouts};
 use super::links::LinkedUid;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
@@ -284,7 +284,7 @@ pub struct Contender {
 
 /// Defines a released response together with its [`PayoutOutcome`].
 macro_rules! with_payout {
-    ($(#[$doc:meta])* $name:ident { $field:ident: $inner:ident }) => {
+    ($(#[$doc:meta])* $name:ident { $field:ident: $inner:ident $(, $gaps:ident: $kind:ident)? }) => {
         $(#[$doc])*
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[non_exhaustive]
@@ -295,13 +295,18 @@ macro_rules! with_payout {
             /// The fields of `[payout]`.
             #[serde(flatten)]
             pub payout: PayoutOutcome,
+            $(
+                /// What this node cannot tell.
+                #[serde(flatten)]
+                pub $gaps: $kind,
+            )?
         }
 
         impl $name {
             /// Joins the two parts.
             #[must_use]
-            pub const fn new($field: $inner, payout: PayoutOutcome) -> Self {
-                Self { $field, payout }
+            pub fn new($field: $inner, payout: PayoutOutcome) -> Self {
+                Self { $field, payout $(, $gaps: $kind::default())? }
             }
         }
     };
@@ -320,23 +325,36 @@ pub struct MetagraphReport {
     /// The uids that have a linked hotkey; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<LinkedUid>,
+    /// The uids that have a record `name`; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<DisplayName>,
+}
+
+/// A name that a participant chose for itself. Anyone can choose any name.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct DisplayName {
+    /// Its uid.
+    pub uid: u16,
+    /// The first 40 characters of its record `name`, with control characters escaped.
+    pub name: String,
 }
 
 impl MetagraphReport {
-    /// A metagraph without links.
+    /// A metagraph without links and names.
     #[must_use]
     pub const fn new(metagraph: Metagraph, payout: PayoutOutcome) -> Self {
-        Self { metagraph, payout, links: Vec::new() }
+        Self { metagraph, payout, links: Vec::new(), names: Vec::new() }
     }
 }
 
 with_payout! {
     /// `GET /v1/epochs/N`.
-    EpochReport { detail: EpochDetail }
+    EpochReport { detail: EpochDetail, gaps: EpochGaps }
 }
 with_payout! {
     /// One of `GET /v1/epochs`.
-    EpochListEntry { summary: EpochSummary }
+    EpochListEntry { summary: EpochSummary, gaps: EpochGaps }
 }
 with_payout! {
     /// `GET /v1/epochs/N/payouts`.

@@ -94,6 +94,39 @@ pub struct Payouts {
     pub slashed_rao: Amount,
 }
 
+/// `GET /v1/epochs/{epoch}/cut`: what a node still has of an epoch whose result it lacks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EpochCut {
+    /// The epoch.
+    pub epoch: u64,
+    /// Cut id.
+    pub cut: String,
+    /// Id of the previous cut.
+    pub prev: String,
+    /// Merkle root of the result.
+    pub result_root: String,
+    /// Merkle root of the state after it.
+    pub state_root: String,
+    /// Median time of the cited lists.
+    pub time: u64,
+    /// Hotkeys that signed the certificate stored on this node.
+    pub signed_by: Vec<String>,
+}
+
+/// What a node cannot tell about an epoch whose result it has. Both fields are usually omitted.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct EpochGaps {
+    /// Validators whose weights counted but are missing from `weights`: they were set over 64 epochs
+    /// earlier, or in an epoch whose items this node lacks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub weights_unknown: Vec<u16>,
+    /// Whether this node lacks the epoch's committee, so that `signed_rao` is the signers' stake today.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub signed_stake_is_todays: bool,
+}
+
 /// `GET /v1/epochs/{epoch}/signers`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Signers {

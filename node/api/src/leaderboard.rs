@@ -8,13 +8,24 @@ use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
 
 use crate::competition::{
-    ChallengerRow, CompetitionRule, Contender, LeaderRow, Leaderboard, PayoutOutcome, QueueRow,
-    Standings, ValidatorLead, VerdictRow, describe_payout,
+    ChallengerRow, CompetitionRule, Contender, DisplayName, LeaderRow, Leaderboard, PayoutOutcome,
+    QueueRow, Standings, ValidatorLead, VerdictRow, describe_payout,
 };
 use crate::types::Amount;
 
 /// Characters of a display name that are shown.
 const NAME_CHARS: usize = 40;
+
+impl DisplayName {
+    /// The name of a uid, if its record is text.
+    #[must_use]
+    pub fn of(state: &State, uid: Uid) -> Option<Self> {
+        let (_, record) = state.records(uid).find(|(name, _)| *name == "name")?;
+        let name = std::str::from_utf8(&record.value).ok()?.trim();
+        let short: String = name.chars().take(NAME_CHARS).collect();
+        (!short.is_empty()).then(|| Self { uid: uid.get(), name: text::line(&short).into() })
+    }
+}
 
 impl From<ResultExtensions> for PayoutOutcome {
     fn from(extensions: ResultExtensions) -> Self {
@@ -79,12 +90,8 @@ impl Board<'_> {
         self.state.participant(uid).map(|one| one.hotkey.to_string()).unwrap_or_default()
     }
 
-    /// The record `name`, shortened and without control characters.
     fn name(&self, uid: Uid) -> Option<String> {
-        let (_, record) = self.state.records(uid).find(|(name, _)| *name == "name")?;
-        let name = std::str::from_utf8(&record.value).ok()?.trim();
-        let short: String = name.chars().take(NAME_CHARS).collect();
-        (!short.is_empty()).then(|| text::line(&short).to_string())
+        DisplayName::of(self.state, uid).map(|shown| shown.name)
     }
 
     fn leaders(&self) -> (Option<LeaderRow>, Vec<LeaderRow>) {

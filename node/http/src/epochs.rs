@@ -21,8 +21,23 @@ pub(super) struct Decided {
     pub(super) id: CutId,
     /// None for genesis.
     pub(super) certificate: Option<Certificate>,
-    /// Empty for genesis, and for an epoch whose rows were pruned.
-    pub(super) result: EpochResult,
+    /// Empty for genesis; `None` if it was pruned, or if the epoch came with a snapshot.
+    pub(super) result: Option<EpochResult>,
+}
+
+impl Decided {
+    /// The result, or 410.
+    pub(super) fn take_result(&mut self) -> Result<EpochResult, ApiError> {
+        self.result.take().ok_or_else(|| not_kept(self.cut.epoch))
+    }
+}
+
+/// The error for a result that is not stored.
+pub(super) fn not_kept(epoch: Epoch) -> ApiError {
+    ApiError::gone(format!(
+        "the result of epoch {epoch} is no longer kept by this node, or is older than the \
+         snapshot from which it joined"
+    ))
 }
 
 /// A row of weights as Yuma took it.
@@ -52,19 +67,21 @@ pub(super) fn load_summary(
     epoch: Epoch,
 ) -> Result<Option<Decided>, ApiError> {
     load_with(reader, state, epoch, |reader, epoch| {
-        let Some(bytes) = StoredResult::read_header(reader, epoch)? else {
-            return result(reader, epoch);
-        };
-        let header = ResultHeader::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))?;
-        Ok(EpochResult { header, rows: Vec::new() })
+        Ok(header(reader, epoch)?.map(|header| EpochResult { header, rows: Vec::new() }))
     })
+}
+
+/// The header of a stored result.
+pub(super) fn header(reader: &Reader, epoch: Epoch) -> Result<Option<ResultHeader>, ApiError> {
+    let bytes = StoredResult::read_header(reader, epoch)?;
+    bytes.map(|bytes| ResultHeader::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))).transpose()
 }
 
 fn load_with(
     reader: &Reader,
     state: &State,
     epoch: Epoch,
-    result: fn(&Reader, Epoch) -> Result<EpochResult, ApiError>,
+    result: fn(&Reader, Epoch) -> Result<Option<EpochResult>, ApiError>,
 ) -> Result<Option<Decided>, ApiError> {
     let Some(cut) = cut(reader, epoch)? else {
         // Genesis follows from the manifest, even before it is stored.
@@ -80,7 +97,7 @@ fn load_with(
 }
 
 fn genesis(cut: Cut) -> Decided {
-    Decided { id: cut.id(), cut, certificate: None, result: EpochResult::default() }
+    Decided { id: cut.id(), cut, certificate: None, result: Some(EpochResult::default()) }
 }
 
 /// The cut of a stored epoch.
@@ -130,8 +147,8 @@ pub(super) fn first_stored(
     Ok(held)
 }
 
-/// The result of a decided epoch.
-pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
+/// The result of a decided epoch, if it is stored.
+pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<Option<EpochResult>, ApiError> {
     let StoredResult { header, rows, .. } = StoredResult::read(reader, epoch)?;
     let broken = || corrupt(epoch);
     let rows: Vec<ResultRow> = rows
@@ -140,10 +157,10 @@ pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiEr
         .collect::<Result<_, _>>()?;
     let header = match header {
         Some(bytes) => ResultHeader::from_bytes(&bytes).ok_or_else(broken)?,
-        None if rows.is_empty() => ResultHeader { epoch, ..ResultHeader::default() },
+        None if rows.is_empty() => return Ok(None),
         None => return Err(broken()),
     };
-    Ok(EpochResult { header, rows })
+    Ok(Some(EpochResult { header, rows }))
 }
 
 /// The bundle of a decided epoch; `None` for genesis and later ones.
@@ -254,7 +271,7 @@ impl Search {
 }
 
 /// Decodes what this node wrote itself.
-fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
+pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
     T::from_bytes(bytes, usize::MAX).map_err(|error| ApiError::internal(&error))
 }
 

@@ -106,6 +106,10 @@ impl RegistryWatcher {
 
     async fn observe(&mut self) {
         let read = tokio::time::timeout(READ_LIMIT, self.source.newest()).await;
+        // The subnet goes on adopting snapshots while this node cannot read the chain.
+        if let Some(external) = self.view.state().external() {
+            gauge!(HEIGHT, "of" => "taken").set(external.point.height as f64);
+        }
         let read = read.unwrap_or_else(|_| Err("the request to the chain's node timed out".into()));
         let registry = match read {
             Ok(registry) => registry,
@@ -125,15 +129,15 @@ impl RegistryWatcher {
             error: None,
         });
         let taken = state.external().map(|external| external.point);
-        if let Some(point) = taken {
-            gauge!(HEIGHT, "of" => "taken").set(point.height as f64);
-            if point.height == registry.height() && point.digest != digest {
-                counter!(DIFFERS).increment(1);
-                tracing::error!(
-                    target: LOG, height = point.height, taken = %point.digest, read = %digest,
-                    "the registry that the subnet adopted differs from what this node reads at that block"
-                );
-            }
+        if let Some(point) = taken
+            && point.height == registry.height()
+            && point.digest != digest
+        {
+            counter!(DIFFERS).increment(1);
+            tracing::error!(
+                target: LOG, height = point.height, taken = %point.digest, read = %digest,
+                "the registry that the subnet adopted differs from what this node reads at that block"
+            );
         }
         if taken.is_none_or(|point| registry.height() > point.height) {
             self.say(&state, registry, digest).await;
@@ -322,6 +326,10 @@ mod tests {
         }
         let commit = close(&state, said);
         assert_eq!(commit.state.registry_digest(), snapshot.digest());
+        let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+        let _recording = metrics::set_default_local_recorder(&recorder);
+        observer(1, &commit.state, vec![Err("connection refused".into())]).0.observe().await;
+        assert!(recorder.handle().render().contains(r#"height{of="taken"} 300"#));
         let later = vec![Ok(snapshot), Ok(registry(200, [1, 1])), Ok(registry(400, [1, 1]))];
         let (mut observer, taken) = observer(1, &commit.state, later);
         observer.observe().await;

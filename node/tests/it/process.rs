@@ -115,7 +115,7 @@ impl Node {
     }
 
     pub(crate) fn cut(&self, epoch: u64) -> Option<String> {
-        let shown = self.get(&format!("/v1/epochs/{epoch}"))?;
+        let shown = self.get(&format!("/v1/epochs/{epoch}/cut"))?;
         Some(shown["cut"].as_str()?.to_owned())
     }
 

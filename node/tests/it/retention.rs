@@ -35,11 +35,12 @@ fn only_nodes_that_opt_in_lose_old_results_and_none_loses_a_certificate() {
 
     for epoch in [1, 2, 64, 200] {
         let [whole, pruned] =
-            [&archive, &limited].map(|node| node.get(&format!("/v1/epochs/{epoch}")).unwrap());
-        for field in ["cut", "signed_by", "signed_rao", "time"] {
+            [&archive, &limited].map(|node| node.get(&format!("/v1/epochs/{epoch}/cut")).unwrap());
+        for field in ["cut", "signed_by", "time"] {
             assert_eq!(whole[field], pruned[field], "{field} of epoch {epoch}");
         }
-        assert!(whole["rows"][0].is_object() && pruned["rows"][0].is_null());
+        let status = |node: &Node| node.page(&format!("/v1/epochs/{epoch}")).unwrap().0;
+        assert_eq!([&archive, &limited].map(status), [200, 410]);
     }
     let proof = |epoch: u64| format!("/v1/epochs/{epoch}/proof/{}", hotkey(1));
     assert_eq!(limited.page(&proof(200)).unwrap().0, 410);

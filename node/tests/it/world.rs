@@ -376,6 +376,9 @@ impl World {
         let rows = rows.map(|((table, key), value)| StateChange { table, key, value: Some(value) });
         store.commit_genesis(state.genesis_cut().unwrap().to_bytes(), rows.collect()).unwrap();
         let view = View::new(hotkey(0), state);
+        let mut condition = view.condition();
+        condition.current = true;
+        view.set_condition(condition);
         let reader = store.reader().clone();
         let chain =
             Chain { store, view: view.clone(), pool: Vec::new(), eager: false, spoil: false };

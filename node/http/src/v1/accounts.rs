@@ -1,6 +1,7 @@
 //! `GET /v1/accounts/COLDKEY`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
@@ -50,26 +51,28 @@ pub(crate) async fn get(
     page: Result<Query<Page>, QueryRejection>,
 ) -> Result<Json<Account>, ApiError> {
     let (Path(text), Query(page)) = (path?, page?);
-    let coldkey: Coldkey = text
-        .parse()
-        .map_err(|error| ApiError::bad_request(format!("invalid coldkey address: {error}")))?;
+    let coldkey = coldkey_of(&text)?;
     let limit = page.limit.unwrap_or(LIMIT_DEFAULT);
     if !(1..=LIMIT_MAX).contains(&limit) {
         return Err(ApiError::bad_request("`limit` must be 1 to 1000"));
     }
     app.read(move |app| {
         let now = app.now();
-        let result = metagraph::last_result(app, &now)?;
         if !now.state.accounts().contains_key(&coldkey) {
-            return Err(ApiError::not_found(format!(
-                "{coldkey} has no account in this subnet: a transfer or a registration creates one"
-            )));
+            return Err(app.absent(&format!("{coldkey} has no account in this subnet")));
         }
+        let has_uid = now.state.participants().any(|(_, one)| one.coldkey == coldkey);
+        let result = if has_uid { metagraph::last_result(app, &now)? } else { Arc::default() };
         let mut account = account(&now.state, &result, coldkey, page.from, limit);
         account.next_nonce = app.submissions.free_nonce(&now, Sequence::Account(coldkey));
         Ok(Json(account))
     })
     .await
+}
+
+/// The coldkey in a path.
+pub(super) fn coldkey_of(text: &str) -> Result<Coldkey, ApiError> {
+    text.parse().map_err(|error| ApiError::bad_request(format!("invalid coldkey address: {error}")))
 }
 
 fn account(

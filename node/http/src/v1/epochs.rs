@@ -1,4 +1,4 @@
-//! `GET /v1/epochs` and `GET /v1/epochs/N`.
+//! `GET /v1/epochs`, `GET /v1/epochs/N` and `GET /v1/epochs/N/cut`.
 
 use std::collections::BTreeMap;
 
@@ -6,6 +6,7 @@ use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::competition::{EpochListEntry, EpochReport};
+use ganglion_api::history::{EpochCut, EpochGaps};
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
 };
@@ -17,8 +18,8 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
-use crate::epochs::{CountedRow, Decided, bundle, counted_rows, first_stored, load, load_summary};
-use crate::{ApiError, App, Shared};
+use crate::epochs::{CountedRow, Decided, bundle, counted_rows, first_result, load, load_summary};
+use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;
 const LIMIT_DEFAULT: u64 = 20;
@@ -34,8 +35,8 @@ pub(crate) struct Page {
     limit: Option<u64>,
 }
 
-/// Lists epochs, newest first. With `from`, lists them in ascending order from the first stored
-/// epoch at or after it.
+/// Lists epochs, newest first. With `from`, lists them in ascending order. Epochs whose result
+/// this node lacks are left out.
 #[utoipa::path(
     get, path = "/epochs", operation_id = "epochs", tag = "epochs",
     params(Page),
@@ -60,16 +61,20 @@ pub(crate) async fn list(
         let reader = app.reader()?;
         let epochs: Vec<u64> = match page.from {
             Some(from) => {
-                let first = first_stored(from, last, |epoch| Ok(reader.cut(epoch)?.is_some()))?;
-                (first..=last).take(usize::try_from(limit).unwrap_or(0)).collect()
+                let first = first_result(&reader, now.state.epoch())?.max(from);
+                let epochs = (from == 0).then_some(0).into_iter().chain(first..=last);
+                epochs.take(usize::try_from(limit).unwrap_or(0)).collect()
             }
             None => (last.saturating_sub(limit - 1)..=last).rev().collect(),
         };
         let mut summaries = Vec::new();
         for epoch in epochs {
-            if let Some(decided) = load_summary(&reader, &now.state, Epoch::new(epoch))? {
-                let payout = decided.result.header.extensions.into();
-                summaries.push(EpochListEntry::new(summary(&now, &decided), payout));
+            let decided = load_summary(&reader, &now.state, Epoch::new(epoch))?;
+            if let Some(decided @ Decided { result: Some(result), .. }) = &decided {
+                let (summary, gaps) = summary(app, &now, decided, result)?;
+                let mut entry = EpochListEntry::new(summary, result.header.extensions.into());
+                entry.gaps = gaps;
+                summaries.push(entry);
             }
         }
         Ok(Json(summaries))
@@ -77,7 +82,8 @@ pub(crate) async fn list(
     .await
 }
 
-/// One epoch with results, weights, operations, and the offences that its cut proves.
+/// One epoch with results, weights, operations, and the offences that its cut proves. The answer is
+/// 410 if this node lacks the result.
 #[utoipa::path(
     get, path = "/epochs/{epoch}", operation_id = "epoch", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
@@ -91,8 +97,37 @@ pub(crate) async fn show(
     app.read(move |app| {
         let now = app.now();
         let whole = whole(app, &now, epoch)?;
-        let detail = detail(&now, summary(&now, &whole.decided), &whole);
-        Ok(Json(EpochReport::new(detail, whole.result().header.extensions.into())))
+        let (summary, mut gaps) = summary(app, &now, &whole.decided, whole.result())?;
+        gaps.weights_unknown = whole.weights_unknown().map(|uid| uid.get()).collect();
+        let payout = whole.result().header.extensions.into();
+        let mut report = EpochReport::new(detail(&now, summary, &whole), payout);
+        report.gaps = gaps;
+        Ok(Json(report))
+    })
+    .await
+}
+
+/// An epoch's cut and signers, which a node keeps longer than the result.
+#[utoipa::path(
+    get, path = "/epochs/{epoch}/cut", operation_id = "epoch_cut", tag = "epochs",
+    params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
+    responses((status = 200, description = "The certified cut.", body = EpochCut))
+)]
+pub(crate) async fn cut(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<Json<EpochCut>, ApiError> {
+    let epoch = epoch_of(&path?.0)?;
+    app.read(move |app| {
+        let Decided { cut, id, certificate, .. } =
+            decided(&app.reader()?, &app.context.view.state(), epoch)?;
+        let mut shown = EpochCut::default();
+        (shown.epoch, shown.time) = (epoch.get(), cut.time);
+        (shown.cut, shown.prev) = (id.to_hex(), cut.prev.to_hex());
+        (shown.result_root, shown.state_root) = (cut.result_root.to_hex(), cut.state_root.to_hex());
+        let signatures = certificate.iter().flat_map(|one| &one.signatures);
+        shown.signed_by = signatures.map(|(signer, _)| signer.to_string()).collect();
+        Ok(Json(shown))
     })
     .await
 }
@@ -108,6 +143,7 @@ pub(crate) fn epoch_of(text: &str) -> Result<Epoch, ApiError> {
 #[derive(Debug)]
 pub(crate) struct CompleteEpoch {
     pub(crate) decided: Decided,
+    result: EpochResult,
     pub(crate) items: Vec<Item>,
     pub(crate) weights: BTreeMap<Uid, CountedRow>,
     /// Whether items and weights are known.
@@ -116,7 +152,13 @@ pub(crate) struct CompleteEpoch {
 
 impl CompleteEpoch {
     pub(crate) const fn result(&self) -> &EpochResult {
-        &self.decided.result
+        &self.result
+    }
+
+    /// Validators whose weights were not found, although their trust shows that they had some.
+    pub(crate) fn weights_unknown(&self) -> impl Iterator<Item = Uid> {
+        let weighed = self.result.rows.iter().filter(|row| row.active && row.validator_trust > 0);
+        weighed.map(|row| row.uid).filter(|uid| !self.weights.contains_key(uid))
     }
 }
 
@@ -124,31 +166,40 @@ impl CompleteEpoch {
 pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<Decided, ApiError> {
     load(reader, state, epoch)?.ok_or_else(|| {
         let last = state.epoch();
-        ApiError::not_found(format!(
-            "epoch {epoch} is not available on this node; its latest epoch is {last}"
-        ))
+        let cause = match epoch < last {
+            true => "it joined from a later snapshot".into(),
+            false => format!("its latest epoch is {last}"),
+        };
+        ApiError::not_found(format!("epoch {epoch} is not available on this node; {cause}"))
     })
 }
 
 /// All that is known of a decided epoch.
 pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteEpoch, ApiError> {
     let reader = &app.reader()?;
-    let decided = decided(reader, &now.state, epoch)?;
+    let mut decided = decided(reader, &now.state, epoch)?;
+    let result = decided.take_result()?;
     let Some(bundle) = bundle(reader, epoch)? else {
         let items_kept = epoch == Epoch::GENESIS;
         return Ok(CompleteEpoch {
             decided,
+            result,
             items: Vec::new(),
             weights: BTreeMap::new(),
             items_kept,
         });
     };
-    let weights = counted_rows(reader, &now.state, &decided.result, &bundle)?;
-    Ok(CompleteEpoch { decided, items: bundle.items, weights, items_kept: true })
+    let weights = counted_rows(reader, &now.state, &result, &bundle)?;
+    Ok(CompleteEpoch { decided, result, items: bundle.items, weights, items_kept: true })
 }
 
-fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
-    let Decided { cut, id, certificate, result } = decided;
+fn summary(
+    app: &App,
+    now: &Snapshot,
+    decided: &Decided,
+    result: &EpochResult,
+) -> Result<(EpochSummary, EpochGaps), ApiError> {
+    let Decided { cut, id, certificate, .. } = decided;
     let epoch = cut.epoch;
     let signers: Vec<_> =
         certificate.iter().flat_map(|one| one.signatures.iter().map(|signed| signed.0)).collect();
@@ -156,8 +207,15 @@ fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
         let uid = now.state.uid_of(hotkey)?;
         now.state.participant(uid).map(|one| one.stake.get())
     };
-    let signed = signers.iter().filter_map(stake_of).fold(0, u64::saturating_add);
-    EpochSummary {
+    let mut gaps = EpochGaps::default();
+    let signed = match committees::of_epoch(app, &app.reader()?, epoch)? {
+        Some(committee) => committee.stake_of_all(&signers),
+        None => {
+            gaps.signed_stake_is_todays = !signers.is_empty();
+            signers.iter().filter_map(stake_of).fold(0, u64::saturating_add)
+        }
+    };
+    let summary = EpochSummary {
         epoch: epoch.get(),
         cut: id.to_hex(),
         prev: cut.prev.to_hex(),
@@ -173,7 +231,8 @@ fn summary(now: &Snapshot, decided: &Decided) -> EpochSummary {
         slashed_rao: Amount(result.header.slashed.get()),
         latency_ms: now.latencies.get(&epoch).copied(),
         missed: now.missed.contains(&epoch),
-    }
+    };
+    Ok((summary, gaps))
 }
 
 fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> EpochDetail {

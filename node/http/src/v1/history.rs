@@ -63,7 +63,7 @@ pub(crate) async fn participant(
     }
     app.read(move |app| {
         let (reader, state) = (app.reader()?, app.context.view.state());
-        let (uid, holder) = find(&state, &id)?;
+        let (uid, holder) = find(app, &state, &id)?;
         let first = first_result(&reader, state.epoch())?.max(holder.registered_at.next().get());
         let from = range.from.unwrap_or(0).max(first);
         let to = range.to.unwrap_or(u64::MAX).min(state.epoch().get());
@@ -75,14 +75,18 @@ pub(crate) async fn participant(
     .await
 }
 
-pub(super) fn find<'a>(state: &'a Ledger, id: &str) -> Result<(Uid, &'a Participant), ApiError> {
+pub(super) fn find<'a>(
+    app: &App,
+    state: &'a Ledger,
+    id: &str,
+) -> Result<(Uid, &'a Participant), ApiError> {
     let uid = match (id.parse(), id.parse::<Hotkey>()) {
         (_, Ok(hotkey)) => state.uid_of(&hotkey),
         (Ok(uid), _) => Some(Uid::new(uid)),
         _ => return Err(ApiError::bad_request("invalid participant: expected a uid or a hotkey")),
     };
     let found = uid.and_then(|uid| Some((uid, state.participant(uid)?)));
-    found.ok_or_else(|| ApiError::not_found("no such participant is registered"))
+    found.ok_or_else(|| app.absent("no such participant is registered"))
 }
 
 /// The step, and at most `points` epochs: its multiples in the range, and the last epoch. Multiples

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::competition::MetagraphReport;
+use ganglion_api::competition::{DisplayName, MetagraphReport};
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger};
 use ganglion_services::view::Snapshot;
@@ -26,18 +26,25 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, Api
         let metagraph = Metagraph { epoch: epoch.get(), cut: cut.to_hex(), rows };
         let mut report = MetagraphReport::new(metagraph, result.header.extensions.into());
         report.links = super::links::linked_uids(&now.state);
+        let uids = now.state.participants().map(|(uid, _)| uid);
+        report.names = uids.filter_map(|uid| DisplayName::of(&now.state, uid)).collect();
         Ok(Json(report))
     })
     .await
 }
 
-/// The result of the last epoch; empty after genesis.
+/// The result of the last epoch; empty after genesis. A snapshot brings none, which gives 503.
 pub(crate) fn last_result(app: &App, now: &Snapshot) -> Result<Arc<EpochResult>, ApiError> {
     let epoch = now.state.epoch();
     match &now.result {
         Some(result) if result.header.epoch == epoch => Ok(Arc::clone(result)),
         _ if epoch == Epoch::GENESIS => Ok(Arc::default()),
-        _ => epochs::result(&app.reader()?, epoch).map(Arc::new),
+        _ => epochs::result(&app.reader()?, epoch)?.map(Arc::new).ok_or_else(|| {
+            ApiError::busy(format!(
+                "the rewards of epoch {epoch} are unknown, because this node has just started \
+                 from its snapshot; try again when the node has the next epoch"
+            ))
+        }),
     }
 }
 

@@ -9,6 +9,7 @@ use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::Epoch;
 
+use super::account_history::kept;
 use super::epochs::{decided, epoch_of};
 use crate::payments::Payments;
 use crate::{ApiError, Shared};
@@ -25,14 +26,8 @@ pub(crate) async fn get(
 ) -> Result<Json<PayoutsReport>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
-        let decided = decided(&app.reader()?, &app.context.view.state(), epoch)?;
-        if decided.result.rows.is_empty() && epoch != Epoch::GENESIS {
-            return Err(ApiError::gone(format!(
-                "the result of epoch {epoch} is no longer kept by this node"
-            )));
-        }
-        let outcome = decided.result.header.extensions.into();
-        Ok(Json(PayoutsReport::new(payouts(epoch, &decided.result), outcome)))
+        let result = decided(&app.reader()?, &app.context.view.state(), epoch)?.take_result()?;
+        Ok(Json(PayoutsReport::new(payouts(epoch, &result), result.header.extensions.into())))
     })
     .await
 }
@@ -55,9 +50,4 @@ fn payouts(epoch: Epoch, result: &EpochResult) -> Payouts {
         burned_rao: Amount(header.burned.get()),
         slashed_rao: Amount(header.slashed.get()),
     }
-}
-
-/// The payment less the delegators' part.
-const fn kept(row: &ResultRow) -> u64 {
-    row.paid.get().saturating_sub(row.delegated.get())
 }

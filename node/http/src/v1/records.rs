@@ -34,7 +34,7 @@ pub(crate) async fn get(
     selection: Result<Query<Selection>, QueryRejection>,
 ) -> Result<Json<Records>, ApiError> {
     let (Query(selection), state) = (selection?, app.context.view.state());
-    let only = selection.participant.map(|id| find(&state, &id)).transpose()?;
+    let only = selection.participant.map(|id| find(&app, &state, &id)).transpose()?;
     let mut page = Records::default();
     page.epoch = state.epoch().get();
     page.per_uid = state.hyperparameters().extensions.records_per_uid;

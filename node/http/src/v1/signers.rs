@@ -38,8 +38,8 @@ fn signers(app: &App, epoch: Epoch) -> Result<Signers, ApiError> {
     }
     let signatures = decided.certificate.iter().flat_map(|certificate| &certificate.signatures);
     let signed: BTreeSet<_> = signatures.map(|(signer, _)| signer).collect();
-    let uids: BTreeMap<_, _> =
-        decided.result.rows.iter().map(|row| (row.hotkey, row.uid)).collect();
+    let rows = decided.result.iter().flat_map(|result| &result.rows);
+    let uids: BTreeMap<_, _> = rows.map(|row| (row.hotkey, row.uid)).collect();
     let members = committee.iter().flat_map(Committee::members).map(|member| Signer {
         hotkey: member.hotkey.to_string(),
         uid: uids.get(&member.hotkey).map(|uid| uid.get()),

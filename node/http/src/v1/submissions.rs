@@ -34,13 +34,11 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
     let state = app.context.view.state();
     terms_of(&state)?;
     let uid = match id {
-        "leader" => {
-            state.leader_uid().ok_or_else(|| ApiError::not_found("there is no leader yet"))?
-        }
-        _ => find(&state, id)?.0,
+        "leader" => state.leader_uid().ok_or_else(|| app.absent("there is no leader yet"))?,
+        _ => find(app, &state, id)?.0,
     };
     let row = state.submissions().get(&uid);
-    let row = row.ok_or_else(|| ApiError::not_found(format!("uid {uid} has no submission")))?;
+    let row = row.ok_or_else(|| app.absent(&format!("uid {uid} has no submission")))?;
     Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
 }
 

@@ -13,6 +13,7 @@ use super::{absent, terms};
 use crate::api::types::Status;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
@@ -38,6 +39,7 @@ pub(crate) struct StatusArgs {
 
 pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    Freshness::of(&client).warn();
     terms(&client)?;
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {

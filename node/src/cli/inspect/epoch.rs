@@ -7,10 +7,13 @@ use comfy_table::{Cell, Color};
 
 use super::{audit, marking, payout};
 use crate::api::Explanation;
+use crate::api::about::NodeInfo;
 use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome, Standings};
+use crate::api::history::EpochCut;
 use crate::api::types::{Amount, EpochSummary, ResultRow, Status};
 use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash, units, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
@@ -86,10 +89,11 @@ pub(crate) fn run(global: &Global, command: EpochCommand) -> Result<(), Failure>
 
 fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    let freshness = Freshness::of(&client);
     let from = args.from.map_or_else(String::new, |from| format!("&from={from}"));
     let value = client.get_value(&format!("/v1/epochs?limit={}{from}", args.limit))?;
     if global.json {
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     let epochs: Vec<EpochListEntry> = client.typed(output::escaped(value))?;
     let mut rows = Rows::new(&[
@@ -124,30 +128,60 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
             missed,
         ]);
     }
-    output::print(&rows.render())
+    let last = epochs.iter().map(|entry| entry.summary.epoch).max();
+    let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
+    // Nodes of the first release have no such route, and keep every result.
+    let kept = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
+    let mut text = rows.render();
+    if oldest.max(1) < kept {
+        let _ = writeln!(text, "This node keeps no results before epoch {kept}, and lists none.");
+    }
+    freshness.print(&text)
 }
 
 fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    // A certified epoch never changes, but the latest one of a syncing node is old.
+    let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
     let epoch = match args.epoch {
         Some(epoch) => epoch,
         None => client.get::<Status>("/v1/status")?.epoch,
     };
     let (path, explain) = (format!("/v1/epochs/{epoch}"), args.explain);
     let path = if explain { format!("{path}/explain") } else { path };
-    let value = client.get_value(&path).map_err(|error| match error.status() {
+    let value = client.get_value(&path);
+    if !global.json && !explain && value.as_ref().is_err_and(|error| error.status() == Some(410)) {
+        let cut = client.get_value(&format!("{path}/cut"))?;
+        return freshness.print(&cut_text(&client.typed(output::escaped(cut))?));
+    }
+    let value = value.map_err(|error| match error.status() {
         Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
         _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
     })?;
     if global.json {
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     if explain {
         let explanation: Explanation = client.typed(output::escaped(value))?;
-        return output::print(&explanation_text(&explanation));
+        return freshness.print(&explanation_text(&explanation));
     }
     let report: EpochReport = client.typed(output::escaped(value))?;
-    output::print(&detail_text(&report))
+    freshness.print(&detail_text(&report))
+}
+
+/// An epoch whose result the node lacks.
+fn cut_text(cut: &EpochCut) -> String {
+    let lines = [
+        ("epoch", cut.epoch.to_string()),
+        ("cut", cut.cut.clone()),
+        ("after", cut.prev.clone()),
+        ("result root", cut.result_root.clone()),
+        ("state root", cut.state_root.clone()),
+        ("time", show_time(cut.time)),
+        ("certificate", format!("{} signers", cut.signed_by.len())),
+        ("paid out", "unknown: this node does not keep the result; ask an archive node".into()),
+    ];
+    lines.map(|(name, value)| format!("{name:12} {value}\n")).concat()
 }
 
 /// The emission without the pay that was burned.
@@ -201,7 +235,8 @@ fn detail_text(report: &EpochReport) -> String {
     let missed = if head.missed { ", MISSED: too late" } else { "" };
     line("decided", format!("in round {}{latency}{missed}", head.round));
     let signed = units(head.signed_rao);
-    line("certificate", format!("{} signers with {signed} units of stake", head.signers));
+    let when = if report.gaps.signed_stake_is_todays { " today" } else { "" };
+    line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));
     let kinds: Vec<String> =
         detail.item_kinds.iter().map(|(kind, many)| format!("{many} {kind}")).collect();
     let kinds = match kinds.is_empty() {

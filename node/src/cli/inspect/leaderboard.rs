@@ -11,6 +11,7 @@ use crate::api::competition::{
     ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_lead, show_percent,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, units, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
@@ -38,13 +39,14 @@ pub(crate) struct LeaderboardArgs {
 
 pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    let freshness = Freshness::of(&client);
     let hint = "That node runs an earlier release. Upgrade it, or ask another node.";
     let value = client.get_value("/v1/competition").map_err(|error| with_hint(error, 404, hint))?;
     if global.json {
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     let board: Leaderboard = client.typed(output::escaped(value))?;
-    output::print(&Page { board: &board, long: args.long }.text())
+    freshness.print(&Page { board: &board, long: args.long }.text())
 }
 
 /// A miner's uid, hotkey and name, and its submission's commitment and size.

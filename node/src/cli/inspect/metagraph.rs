@@ -7,9 +7,13 @@ use super::{marking, payout, registry};
 use crate::api::competition::MetagraphReport;
 use crate::api::types::MetagraphRow;
 use crate::cli::common::api::{ApiArgs, Rows, about, share, short, short_hash};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::describe::percent;
 use crate::cli::{Global, output};
+
+/// The column after the hotkey.
+const NAME_COLUMN: usize = 3;
 
 /// Show all participants and their rewards in the last epoch.
 #[derive(Debug, Args)]
@@ -19,6 +23,7 @@ A * after the permit marks a validator that set no weights within the activity c
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
 With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
 Under the leader rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`.
+A name is the record `name`: anyone can choose any, so only the hotkey identifies a participant.
 LINKED is the Bittensor hotkey that the key in HOTKEY acts for; see `ganglion link`.
 
 Examples:
@@ -34,17 +39,20 @@ pub(crate) struct MetagraphArgs {
 
 pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    let freshness = Freshness::of(&client);
     let value = client.get_value("/v1/metagraph")?;
     if global.json {
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     let graph: MetagraphReport = client.typed(output::escaped(value))?;
-    output::print(&(text(&graph, args.long) + registry::units_note(&client)))
+    freshness.print(&(text(&graph, args.long) + registry::units_note(&client)))
 }
 
 fn text(report: &MetagraphReport, long: bool) -> String {
     let (graph, standings) = (&report.metagraph, report.payout.standings);
     let mut heads = vec![">UID", "ROLE", "HOTKEY"];
+    let has_names = !report.names.is_empty();
+    heads.extend(has_names.then_some("SELF-DECLARED NAME"));
     if long {
         heads.push("COLDKEY");
     }
@@ -69,7 +77,11 @@ fn text(report: &MetagraphReport, long: bool) -> String {
                 Some(link) => Cell::new(short(&link.hotkey)),
                 None => Cell::new(""),
             });
-        let cells = cells(graph.epoch, row, long, has_factors);
+        let mut cells = cells(graph.epoch, row, long, has_factors);
+        if has_names {
+            let name = report.names.iter().find(|name| name.uid == row.uid);
+            cells.insert(NAME_COLUMN, Cell::new(name.map_or("", |shown| &shown.name)));
+        }
         rows.add(cells.into_iter().chain(standing).chain(linked));
     }
     let (cut, notes) = (short_hash(&graph.cut), marking::notes(&marked));

@@ -15,6 +15,7 @@ use crate::address::can_sign;
 use crate::api::Client;
 use crate::api::types::{RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::link;
 use crate::cli::wallet::operation::unless_busy;
@@ -77,16 +78,17 @@ pub(crate) fn run(global: &Global, command: &RegistryCommand) -> Result<(), Fail
 
 fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
+    let freshness = Freshness::of(&client);
     let value = client.get_value("/v1/registry")?;
     if global.json {
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     let mut text = standing(&client.typed(output::escaped(value))?);
     // A node of an earlier release has no such route.
     if let Some(links) = link::fetch(&client).ok().filter(|all| !all.links.is_empty()) {
         text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links.links)));
     }
-    output::print(&text)
+    freshness.print(&text)
 }
 
 /// The registry that the node's subnet follows, unless it keeps its own.
@@ -175,7 +177,13 @@ fn read(args: &ShowArgs, genesis: [u8; 32]) -> Result<ExternalRegistry, Failure>
     let registry = runtime.block_on(async {
         match args.height {
             Some(height) => reader.at(height).await,
-            None => reader.newest().await,
+            None => {
+                let newest = reader.newest().await?;
+                if let Some(lag) = reader.lag().await? {
+                    output::note(&format!("Not current: {lag}."));
+                }
+                Ok(newest)
+            }
         }
     });
     registry.map_err(|error| failed(&error))
@@ -190,6 +198,11 @@ fn failed(error: &AnchorError) -> Failure {
         AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, sentence),
         // `AnchorError` is released and has no variant for this.
         _ if sentence.contains("consensus mode") => Failure::check(Code::CHAIN_CONSENSUS, sentence),
+        _ if sentence.contains("current registry is unknown") => {
+            Failure::environment(Code::CHAIN_REFUSED, sentence).with_hint(
+                "Wait until the chain's node has synced and finalizes blocks, or use another.",
+            )
+        }
         _ => Failure::input(Code::CHAIN_REFUSED, sentence),
     }
 }

@@ -4,8 +4,10 @@ use clap::Args;
 use comfy_table::Cell;
 use serde_json::json;
 
-use crate::api::types::{EpochDetail, Status, WeightsRow};
+use crate::api::competition::EpochReport;
+use crate::api::types::{Status, WeightsRow};
 use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -29,29 +31,51 @@ pub(crate) struct WeightsArgs {
 
 pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    // A certified epoch never changes, but the latest one of a syncing node is old.
+    let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
     let epoch = match args.epoch {
         Some(epoch) => epoch,
         None => client.get::<Status>("/v1/status")?.epoch,
     };
-    let detail = client.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"));
-    let detail = detail
-        .map_err(|error| with_hint(error, 404, "List the epochs with `ganglion epoch list`."))?;
-    if !detail.items_kept {
+    let pruned = || {
         let sentence = format!("the weights of epoch {epoch} are no longer kept by this node");
-        return Err(Failure::input(Code::WEIGHTS_PRUNED, sentence));
+        Failure::input(Code::WEIGHTS_PRUNED, sentence)
+    };
+    let report = client.get::<EpochReport>(&format!("/v1/epochs/{epoch}"));
+    let EpochReport { detail, gaps, .. } = report.map_err(|error| match error.status() {
+        Some(410) => pruned(),
+        _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
+    })?;
+    if !detail.items_kept {
+        return Err(pruned());
     }
+    let mut unknown = gaps.weights_unknown;
+    unknown.retain(|unknown| args.uid.is_none_or(|uid| uid == *unknown));
     let wanted = |row: &&WeightsRow| args.uid.is_none_or(|uid| row.uid == uid);
     let rows: Vec<&WeightsRow> = detail.weights.iter().filter(wanted).collect();
     if global.json {
         let schema = "ganglion/weights/1";
-        return output::print_json(&json!({"schema": schema, "epoch": epoch, "weights": rows}));
+        let mut value = json!({"schema": schema, "epoch": epoch, "weights": rows});
+        if !unknown.is_empty() {
+            value["weights_unknown"] = json!(unknown);
+        }
+        return freshness.print_json(value);
     }
-    if rows.is_empty() {
+    if rows.is_empty() && unknown.is_empty() {
         let who = args.uid.map_or_else(String::new, |uid| format!(" of uid {uid}"));
+        freshness.warn();
         output::note(&format!("No weights{who} counted in epoch {epoch}."));
         return Ok(());
     }
-    output::print(&format!("Epoch {epoch}\n\n{}", table(&rows)))
+    let mut text = format!("Epoch {epoch}\n\n");
+    if !rows.is_empty() {
+        text += &table(&rows);
+    }
+    for uid in unknown {
+        text +=
+            &format!("Weights of uid {uid} counted too, but are too old for this node to find.\n");
+    }
+    freshness.print(&text)
 }
 
 /// A line per miner, a column per validator.

@@ -12,6 +12,7 @@ use super::operation::unless_busy;
 use super::signed::Signed;
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -54,6 +55,7 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
         return forget(global, &id, recorded.and_then(|(_, _, entry)| entry));
     }
     let client = args.api.client(global)?;
+    Freshness::of(&client).warn();
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let Some((journal, signed, entry)) = recorded else {
         let op = unless_busy(|| client.get(&format!("/v1/ops/{id}")))?;

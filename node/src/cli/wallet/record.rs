@@ -12,6 +12,7 @@ use super::operation::{SendArgs, Sender, unless_busy};
 use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -117,7 +118,9 @@ fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
 fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failure> {
     let only = only.map(|text| participant(global, text)).transpose()?;
     let filter = only.map_or_else(String::new, |id| format!("participant={id}&"));
-    let Records { epoch, per_uid, records, .. } = fetch(&api.client(global)?, &filter)?;
+    let client = api.client(global)?;
+    Freshness::of(&client).warn();
+    let Records { epoch, per_uid, records, .. } = fetch(&client, &filter)?;
     if global.json {
         let schema = "ganglion/records/1";
         return output::print_json(

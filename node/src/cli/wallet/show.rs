@@ -6,13 +6,16 @@ use serde_json::Value;
 
 use super::describe::percent;
 use super::receiver::hotkey_role;
+use crate::api::account_history::Earnings;
 use crate::api::types::{Account, Waiting};
-use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, units, with_hint};
+use crate::cli::common::api::{ApiArgs, Rows, about, coldkey, short, units, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::common::pace::Pace;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::units_note;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
+use crate::units::show_ms;
 
 /// Show a coldkey's balance, stake and pending amounts.
 #[derive(Debug, Args)]
@@ -41,6 +44,7 @@ pub(crate) struct WalletArgs {
 
 pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
+    let freshness = Freshness::of(&client);
     let coldkey = coldkey(global, &args.coldkey)?;
     let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
     let value = client.get_value(&path);
@@ -52,6 +56,9 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     }
     let mut value = value.map_err(|error| {
         let hint = match crate::address::can_sign(coldkey.as_bytes()) {
+            true if !freshness.is_current() => {
+                "Wait until `ganglion status` shows that the node is in sync."
+            }
             true => "Transfer units to this coldkey, or register a hotkey for it.",
             false => Code::ADDRESS_CANNOT_SIGN.hint(),
         };
@@ -61,10 +68,15 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         if let Value::Object(fields) = &mut value {
             fields.insert("schema".into(), "ganglion/wallet/1".into());
         }
-        return output::print_json(&value);
+        return freshness.print_json(value);
     }
     let account: Account = client.typed(output::escaped(value))?;
-    output::print(&(text(&account, Pace::now(&client)?, args.long) + units_note(&client)))
+    let mut text = text(&account, Pace::now(&client)?, args.long);
+    // Nodes of earlier releases have no such route.
+    if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
+        section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
+    }
+    freshness.print(&(text + units_note(&client)))
 }
 
 fn text(account: &Account, pace: Pace, long: bool) -> String {
@@ -114,6 +126,20 @@ fn participants(account: &Account, address: &dyn Fn(&str) -> String) -> Option<R
         ]);
     }
     (!account.participants.is_empty()).then_some(rows)
+}
+
+fn earned(earnings: &Earnings) -> Option<Rows> {
+    let mut rows = Rows::new(&[">UID", ">PER DAY", ">PAID", "MEASURED OVER"]);
+    for one in &earnings.sources {
+        let span = show_ms(one.span_ms / 1_000 * 1_000);
+        rows.add([
+            Cell::new(one.uid.map_or_else(|| "owner".into(), |uid| uid.to_string())),
+            Cell::new(about(one.per_day_rao)),
+            Cell::new(about(one.paid_rao)),
+            Cell::new(format!("epochs {} to {} ({span})", one.from, earnings.epoch)),
+        ]);
+    }
+    (!earnings.sources.is_empty()).then_some(rows)
 }
 
 fn delegations(account: &Account, address: &dyn Fn(&str) -> String) -> Option<Rows> {

@@ -63,9 +63,10 @@ fn pruned_history_serves_old_cuts_kept_results_and_new_anchors() {
     assert!(about["first_epoch"].as_u64().unwrap() > 64, "{about}");
     assert_eq!(about["items_from"], 321);
 
-    let first = node.get("/v1/epochs/1").unwrap();
+    let first = node.get("/v1/epochs/1/cut").unwrap();
     assert_eq!(first["prev"], node.get("/v1/subnet").unwrap()["genesis_cut"]);
-    assert!(first["signed_by"][0].is_string() && first["rows"][0].is_null(), "{first}");
+    assert!(first["signed_by"][0].is_string(), "{first}");
+    assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
     let payouts = |epoch: u64| node.page(&format!("/v1/epochs/{epoch}/payouts")).unwrap();
     assert_eq!(payouts(1).0, 410);
     // This epoch has lost its items and kept its results.

@@ -25,8 +25,8 @@ use utoipa::IntoParams;
 use self::marking::Factors;
 use self::payout::Contest;
 use super::epochs::{epoch_of, whole};
-use crate::epochs::{CountedRow, result};
-use crate::{ApiError, App, Shared};
+use crate::epochs::{CountedRow, not_kept, result};
+use crate::{ApiError, App, Shared, committees};
 
 /// Others named in one sentence.
 const NAMED_MAX: usize = 3;
@@ -86,17 +86,48 @@ fn explanation(app: &App, epoch: Epoch, only: Option<Uid>) -> Result<Explanation
             vec!["Epoch 0 is genesis: it follows from the manifest and pays nothing.".into()];
         return Ok(Explanation { epoch: 0, cut, summary, rows: Vec::new() });
     }
-    if whole.result().rows.is_empty() {
-        let message = format!("the result of epoch {epoch} is no longer kept by this node");
-        return Err(ApiError::gone(message));
-    }
     if !whole.items_kept {
         let message = format!("the weights of epoch {epoch} are no longer kept by this node");
         return Err(ApiError::gone(message));
     }
-    let before = result(&app.reader()?, epoch.previous())?;
-    let facts = Facts::new(&now.state, whole.result(), &before, &whole.weights);
-    Ok(Explanation { epoch: epoch.get(), cut, summary: facts.summary(), rows: facts.rows(only) })
+    let permits = permits(app, &now.state, whole.result())?;
+    let facts = Facts::new(&now.state, whole.result(), permits, &whole.weights);
+    let (mut summary, mut rows) = (facts.summary(), facts.rows(only));
+    let unknown: Vec<Uid> = whole.weights_unknown().collect();
+    if !unknown.is_empty() {
+        let names = unknown.iter().take(NAMED_MAX).map(|uid| format!("uid {uid}"));
+        let caveat = format!(
+            "This text leaves out the weights of {}, which counted but are too old for this node \
+             to find.",
+            list(names, unknown.len())
+        );
+        rows.iter_mut().for_each(|row| row.text = format!("{} {caveat}", row.text));
+        summary.push(caveat);
+    }
+    Ok(Explanation { epoch: epoch.get(), cut, summary, rows })
+}
+
+/// The uids that could set weights in an epoch: by the previous result, or else by the committee.
+fn permits(app: &App, state: &Ledger, of: &EpochResult) -> Result<BTreeSet<Uid>, ApiError> {
+    let (reader, epoch) = (app.reader()?, of.header.epoch);
+    let select = |is_permitted: &dyn Fn(&ResultRow) -> bool| {
+        of.rows.iter().filter(|row| is_permitted(row)).map(|row| row.uid).collect()
+    };
+    if epoch.previous() == Epoch::GENESIS {
+        return Ok(select(&|row| role_of(state, row) == Some(Role::Validator)));
+    }
+    if let Some(before) = result(&reader, epoch.previous())? {
+        return Ok(select(&|row| {
+            before.row(row.uid).is_some_and(|old| old.hotkey == row.hotkey && old.validator_permit)
+        }));
+    }
+    let committee = committees::of_epoch(app, &reader, epoch)?;
+    let committee = committee.ok_or_else(|| not_kept(epoch.previous()))?;
+    Ok(select(&|row| committee.stake_of(&row.hotkey).is_some()))
+}
+
+fn role_of(state: &Ledger, row: &ResultRow) -> Option<Role> {
+    Some(state.participant(state.uid_of(&row.hotkey)?)?.role)
 }
 
 /// What the sentences are made from.
@@ -117,22 +148,11 @@ impl<'a> Facts<'a> {
     fn new(
         state: &'a Ledger,
         result: &'a EpochResult,
-        before: &EpochResult,
+        permits: BTreeSet<Uid>,
         weights: &'a BTreeMap<Uid, CountedRow>,
     ) -> Self {
-        let member = |row: &ResultRow| {
-            let uid = state.uid_of(&row.hotkey)?;
-            Some((row.uid, state.participant(uid)?.role))
-        };
+        let member = |row: &ResultRow| Some((row.uid, role_of(state, row)?));
         let roles: BTreeMap<Uid, Role> = result.rows.iter().filter_map(member).collect();
-        let permitted = |row: &&ResultRow| match result.header.epoch.previous() {
-            Epoch::GENESIS => roles.get(&row.uid) == Some(&Role::Validator),
-            _ => before
-                .row(row.uid)
-                .is_some_and(|before| before.hotkey == row.hotkey && before.validator_permit),
-        };
-        let permits: BTreeSet<Uid> =
-            result.rows.iter().filter(permitted).map(|row| row.uid).collect();
         let counts = |row: &&ResultRow| row.active && permits.contains(&row.uid);
         let stakes = result.rows.iter().filter(counts);
         let stakes = stakes.map(|row| (row.uid, u64::from(row.stake_weight)));

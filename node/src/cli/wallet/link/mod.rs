@@ -25,6 +25,7 @@ use crate::api::Client;
 use crate::api::links::{LinkRow, Links};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::followed;
 use crate::cli::keys::PasswordArgs;
@@ -115,7 +116,9 @@ impl LinkArgs {
 
 pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     let Some(name) = args.wallet.as_ref().filter(|_| !args.list) else {
-        return report::list(global, &fetch(&args.api.client(global)?)?);
+        let client = args.api.client(global)?;
+        Freshness::of(&client).warn();
+        return report::list(global, &fetch(&client)?);
     };
     let sending = args.sending();
     let sender = Sender::new(global, &sending)?;

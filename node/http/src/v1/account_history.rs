@@ -1,0 +1,209 @@
+//! `GET /v1/accounts/COLDKEY/earnings` and `GET /v1/accounts/COLDKEY/history`.
+//!
+//! The store has no index by account, so both read a bounded range of epochs.
+
+use axum::Json;
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use ganglion_api::account_history::{
+    AccountHistory, AccountOperation, AccountPayment, Earnings, EarningsSource,
+};
+use ganglion_api::types::Amount;
+use ganglion_consensus::ledger::{ResultRow, State as Ledger};
+use ganglion_services::view::Snapshot;
+use ganglion_storage::Reader;
+use ganglion_types::{Coldkey, Epoch, EpochBundle, Item, Operation, Uid};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use super::accounts::coldkey_of;
+use super::outcomes::outcome_of;
+use crate::epochs::{cut, decode, first_result, header, not_kept, result, result_row};
+use crate::submissions::operation_of;
+use crate::{ApiError, Shared};
+
+const DAY_MS: u64 = 86_400_000;
+/// Epochs that one request reads.
+const EPOCHS_MAX: u64 = 1_000;
+/// Result rows that one request reads.
+const ROWS_MAX: u64 = 16_384;
+/// A page ends with the epoch whose items reach this many bytes, or this many operations.
+const PAGE_ITEM_BYTES: usize = 16 << 20;
+const PAGE_OPERATIONS: usize = 500;
+
+/// What a coldkey's uids earned in the latest epochs, also per day.
+#[utoipa::path(
+    get, path = "/accounts/{coldkey}/earnings", operation_id = "account_earnings", tag = "subnet",
+    params(("coldkey" = String, Path, description = "SS58 address or 64 hexadecimal digits.")),
+    responses((status = 200, description = "Measured over at most 1,000 epochs.", body = Earnings))
+)]
+pub(crate) async fn earnings(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<Json<Earnings>, ApiError> {
+    let coldkey = coldkey_of(&path?.0)?;
+    app.read(move |app| measure(&app.reader()?, &app.context.view.state(), coldkey).map(Json)).await
+}
+
+fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings, ApiError> {
+    let own = state.participants().filter(|(_, one)| one.coldkey == coldkey);
+    let mut sources: Vec<_> = own.map(|(uid, one)| (Some(uid), one.registered_at)).collect();
+    sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
+    let last = state.epoch().get();
+    let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EPOCHS_MAX);
+    let first = first_result(reader, state.epoch())?.max(last.saturating_sub(count - 1));
+    let mut earnings = Earnings::default();
+    earnings.epoch = last;
+    for (uid, registered) in sources {
+        let from = first.max(registered.next().get());
+        if from > last {
+            continue;
+        }
+        let mut paid = 0_u64;
+        for epoch in (from..=last).map(Epoch::new) {
+            let Some(amount) = paid_for(reader, epoch, uid)? else {
+                return Err(ApiError::busy("old results are being removed; try again"));
+            };
+            paid = paid.saturating_add(amount);
+        }
+        let Some(before) = cut(reader, Epoch::new(from - 1))? else { continue };
+        let mut source = EarningsSource::default();
+        (source.uid, source.from, source.paid_rao) = (uid.map(|uid| uid.get()), from, Amount(paid));
+        source.span_ms = state.chain().time.saturating_sub(before.time);
+        let per_day = u128::from(paid) * u128::from(DAY_MS) / u128::from(source.span_ms.max(1));
+        source.per_day_rao = Amount(u64::try_from(per_day).unwrap_or(u64::MAX));
+        earnings.sources.push(source);
+    }
+    Ok(earnings)
+}
+
+/// What an epoch paid to the holder of a uid, or else to the owner; `None` if it is not stored.
+fn paid_for(reader: &Reader, epoch: Epoch, uid: Option<Uid>) -> Result<Option<u64>, ApiError> {
+    Ok(match uid {
+        Some(uid) => result_row(reader, epoch, uid)?.as_ref().map(kept),
+        None => header(reader, epoch)?.map(|header| header.owner_part.get()),
+    })
+}
+
+/// The payment less the delegators' part.
+pub(super) const fn kept(row: &ResultRow) -> u64 {
+    row.paid.get().saturating_sub(row.delegated.get())
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct Page {
+    /// Last epoch; by default the latest.
+    to: Option<u64>,
+}
+
+/// A coldkey's rewards and operations, from one epoch backwards.
+#[utoipa::path(
+    get, path = "/accounts/{coldkey}/history", operation_id = "account_history", tag = "subnet",
+    params(
+        ("coldkey" = String, Path, description = "SS58 address or 64 hexadecimal digits."),
+        Page,
+    ),
+    responses((status = 200, description = "At most 1,000 epochs.", body = AccountHistory))
+)]
+pub(crate) async fn history(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+    page: Result<Query<Page>, QueryRejection>,
+) -> Result<Json<AccountHistory>, ApiError> {
+    let (coldkey, Query(Page { to })) = (coldkey_of(&path?.0)?, page?);
+    app.read(move |app| read_page(&app.reader()?, &app.now(), coldkey, to).map(Json)).await
+}
+
+fn read_page(
+    reader: &Reader,
+    now: &Snapshot,
+    coldkey: Coldkey,
+    to: Option<u64>,
+) -> Result<AccountHistory, ApiError> {
+    let last = now.state.epoch();
+    let mut page = AccountHistory::default();
+    page.to = to.unwrap_or(u64::MAX).min(last.get());
+    page.from = page.to + 1;
+    page.results_from = first_result(reader, last)?;
+    page.operations_from = reader.complete_from().unwrap_or(1).max(page.results_from);
+    if to.is_some() && (1..page.results_from).contains(&page.to) {
+        return Err(not_kept(Epoch::new(page.to)));
+    }
+    let count = (ROWS_MAX / u64::from(now.state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);
+    let first = page.results_from.max(page.to.saturating_sub(count - 1));
+    let mut item_bytes = 0;
+    for epoch in (first..=page.to).rev().map(Epoch::new) {
+        page.payments.extend(payment(reader, &now.state, epoch, coldkey)?);
+        let bytes = reader.bundle(epoch.get())?.unwrap_or_default();
+        // Most bundles do not name the key, and decoding them would cost far more than this search.
+        if bytes.windows(32).any(|window| window.first_chunk() == Some(coldkey.as_bytes())) {
+            let bundle: EpochBundle = decode(&bytes)?;
+            let own = bundle.items.iter().filter_map(|item| operation(now, &bundle, item, coldkey));
+            page.operations.extend(own);
+        }
+        (page.from, item_bytes) = (epoch.get(), item_bytes + bytes.len());
+        if item_bytes >= PAGE_ITEM_BYTES || page.operations.len() >= PAGE_OPERATIONS {
+            break;
+        }
+    }
+    page.next = (page.from > page.results_from).then(|| page.from - 1);
+    Ok(page)
+}
+
+fn payment(
+    reader: &Reader,
+    state: &Ledger,
+    epoch: Epoch,
+    coldkey: Coldkey,
+) -> Result<Option<AccountPayment>, ApiError> {
+    let result = result(reader, epoch)?.ok_or_else(|| not_kept(epoch))?;
+    let is_owner = state.manifest().owner == Some(coldkey);
+    let owner_part = if is_owner { result.header.owner_part.get() } else { 0 };
+    let own = result.rows.iter().filter(|row| row.coldkey == coldkey && kept(row) > 0);
+    let amount = own.clone().map(kept).fold(owner_part, u64::saturating_add);
+    if amount == 0 {
+        return Ok(None);
+    }
+    let mut payment = AccountPayment::default();
+    (payment.epoch, payment.amount_rao) = (epoch.get(), Amount(amount));
+    payment.time = cut(reader, epoch)?.ok_or_else(|| not_kept(epoch))?.time;
+    payment.uids = own.map(|row| row.uid.get()).collect();
+    Ok(Some(payment))
+}
+
+fn operation(
+    now: &Snapshot,
+    bundle: &EpochBundle,
+    item: &Item,
+    coldkey: Coldkey,
+) -> Option<AccountOperation> {
+    let op = operation_of(item)?;
+    let signer = Coldkey::new(op.signer);
+    let (target, amount) = match op.operation {
+        Operation::Transfer { to, amount } => (Some(to), Some(amount)),
+        Operation::Register { coldkey, .. } => (Some(coldkey), None),
+        Operation::Stake { hotkey, amount }
+        | Operation::Unstake { hotkey, amount }
+        | Operation::Delegate { hotkey, amount }
+        | Operation::Undelegate { hotkey, amount } => {
+            (Some(Coldkey::new(*hotkey.as_bytes())), Some(amount))
+        }
+        Operation::BurnRegister { hotkey, .. }
+        | Operation::SetTake { hotkey, .. }
+        | Operation::RotateHotkey { to: hotkey, .. } => {
+            (Some(Coldkey::new(*hotkey.as_bytes())), None)
+        }
+        _ => (None, None),
+    };
+    (signer == coldkey || target == Some(coldkey)).then(|| {
+        let mut shown = AccountOperation::default();
+        (shown.epoch, shown.time) = (bundle.cut.epoch.get(), bundle.cut.time);
+        (shown.id, shown.operation) = (item.id().to_hex(), op.operation.name().into());
+        (shown.signer, shown.target) = (signer.to_string(), target.map(|key| key.to_string()));
+        shown.amount_rao = amount.map(|amount| Amount(amount.get()));
+        shown.outcome = outcome_of(now, bundle.cut.epoch, item);
+        shown
+    })
+}

@@ -1,0 +1,92 @@
+//! Marks figures that come from a node which is not up to date.
+
+use serde_json::Value;
+
+use crate::api::Client;
+use crate::cli::exit::Failure;
+use crate::cli::output;
+
+/// Whether a node's ledger is the subnet's current one. Ask before reading the figures: a node may
+/// finish syncing in between.
+#[derive(Debug, Default)]
+pub(crate) struct Freshness {
+    warning: Option<String>,
+}
+
+impl Freshness {
+    /// A node that does not answer gives no figures either, so that error is left to their request.
+    pub(crate) fn of(client: &Client) -> Self {
+        client.get_value("/v1/status").map(|status| Self::from_status(&status)).unwrap_or_default()
+    }
+
+    pub(crate) fn from_status(status: &Value) -> Self {
+        Self { warning: warning(status) }
+    }
+
+    pub(crate) const fn is_current(&self) -> bool {
+        self.warning.is_none()
+    }
+
+    /// Writes the warning, if there is one, to standard error.
+    pub(crate) fn warn(&self) {
+        self.warning.iter().for_each(|warning| output::note(warning));
+    }
+
+    /// Prints figures, after the warning.
+    pub(crate) fn print(&self, text: &str) -> Result<(), Failure> {
+        match &self.warning {
+            Some(warning) => output::print(&format!("{warning}\n\n{text}")),
+            None => output::print(text),
+        }
+    }
+
+    /// Prints figures as JSON. An object gains `"current": false` if there is a warning.
+    pub(crate) fn print_json(&self, mut value: Value) -> Result<(), Failure> {
+        self.warn();
+        if let (Some(fields), Some(_)) = (value.as_object_mut(), &self.warning) {
+            fields.insert("current".into(), false.into());
+        }
+        output::print_json(&value)
+    }
+}
+
+fn warning(status: &Value) -> Option<String> {
+    // Nodes of earlier releases lack this field.
+    if status["current"] == true {
+        return None;
+    }
+    let is_joining = status["phase"] == "joining" || status["joining"].is_object();
+    let cause = match status["behind"].as_u64() {
+        _ if is_joining => "is still joining from a snapshot".into(),
+        Some(best) => format!("is still syncing, up to epoch {best}"),
+        None if status["phase"] == "catching_up" => "is still syncing".into(),
+        None if status["current"] == false => "is out of contact with its subnet".to_owned(),
+        None => return None,
+    };
+    Some(format!(
+        "Not current: this node {cause}.\nIts figures are as of epoch {}; see `ganglion status`.",
+        status["epoch"].as_u64()?
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_a_node_that_is_in_step_gives_no_warning() {
+        assert_eq!(warning(&json!({"epoch": 7, "phase": "window", "behind": null})), None);
+        assert_eq!(warning(&json!({"epoch": 7, "current": true, "behind": 8})), None);
+        for (status, cause) in [
+            (json!({"epoch": 7, "behind": 90}), "up to epoch 90"),
+            (json!({"epoch": 7, "phase": "catching_up"}), "syncing"),
+            (json!({"epoch": 7, "phase": "joining", "behind": 90}), "snapshot"),
+            (json!({"epoch": 7, "current": false}), "out of contact"),
+        ] {
+            let text = warning(&status).unwrap();
+            assert!(text.contains(cause) && text.contains("as of epoch 7"), "{text}");
+        }
+    }
+}
