@@ -83,7 +83,7 @@ pub struct Contents {
 }
 
 /// What a name in the data directory stands for; `None` for a stray.
-fn kind_of(name: &str) -> Option<&'static str> {
+pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
     let name = signer::plain(name);
     let exact = match name {
         "lock" => "lock",

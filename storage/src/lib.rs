@@ -73,6 +73,7 @@ mod migrate;
 mod open;
 mod partial;
 mod reader;
+mod relocate;
 mod repair;
 mod schema;
 mod signer;
@@ -102,6 +103,7 @@ pub use crate::{
     look::look,
     partial::{Partial, Piece},
     reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow},
+    relocate::relocate_store,
     repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine},
     schema::SCHEMA,
     signing::{AdoptError, SigningHistory},

@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::receipt::ExtensionRefusal;
 use super::stake::sum;
@@ -124,12 +124,8 @@ impl State {
     /// Whether a uid is still held by a validator that had stake at genesis.
     #[must_use]
     pub fn is_founder(&self, uid: Uid) -> bool {
-        let founded = |one: &Participant| {
-            let entry = self.manifest.participants.get(uid.index());
-            one.registered_at == Epoch::GENESIS
-                && entry.is_some_and(|entry| entry.role == Role::Validator)
-        };
-        self.participant(uid).is_some_and(founded)
+        let is_of_genesis = |one: &Participant| one.registered_at == Epoch::GENESIS;
+        self.participant(uid).is_some_and(is_of_genesis) && self.manifest.has_founder(uid)
     }
 
     /// Whether a uid may receive stake. One that has stake needs no approval.

@@ -12,6 +12,8 @@ mod marking;
 mod participation;
 #[path = "../reference/mod.rs"]
 mod reference;
+mod relaunch;
+mod seats;
 #[path = "../fixture/sheets.rs"]
 mod sheets;
 mod sizes;

@@ -42,8 +42,7 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
 
 /// The power at genesis; of a running node its own warnings say it better.
 pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
-    let seats = manifest.hyperparameters.max_validators;
-    let committee = Committee::of(&manifest.participants, seats);
+    let committee = Committee::at_genesis(manifest);
     if let [(uid, most), _, ..] = committee.members[..]
         && most >= committee.to_halt()
     {

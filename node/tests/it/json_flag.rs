@@ -33,6 +33,9 @@ const OFFLINE: &str = "
     subnet id s.toml
     init --manifest s.toml --hotkey v --node v --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0
     ! join ganglion:mistyped
+    package pack project --save
+    package allow --all --node v
+    package withdraw --all --node v
     config show --node v
     ! config show --api nowhere
     doctor --node v --offline
@@ -87,6 +90,8 @@ const LEDGER: &str = "
     ! record set name value --hotkey h0
     ! record delete name --hotkey h0
     ! submit transfer.json
+    ! package show
+    ! package download
     ! submission status
     ! submission download --output leader
     ! registry status";

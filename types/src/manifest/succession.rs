@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{GenesisParticipant, Manifest};
+use super::{GenesisParticipant, Manifest, Role};
 use crate::codec::{self, DecodeError};
 use crate::ids::{Coldkey, Epoch, Hotkey, SubnetId, Uid};
 use crate::{Rao, limits, proto};
@@ -34,6 +34,8 @@ pub struct Succession {
     pub rows: Vec<CarriedRow>,
     /// The uids whose submissions wait for a trial, in order.
     pub queue: Vec<Uid>,
+    /// The epochs of the parent and of all its ancestors, from which halvings are counted.
+    pub age: u64,
 }
 
 /// What a participant keeps besides its keys, role and stake.
@@ -46,6 +48,8 @@ pub struct CarriedMember {
     pub permit: bool,
     /// The owner's share of what delegated stake earns, /65535.
     pub take: u16,
+    /// Whether it is exempt from the entry limit and from approval, as a genesis validator is.
+    pub founder: bool,
 }
 
 /// The form that a [`CarriedAmount`] is in.
@@ -91,8 +95,8 @@ pub struct CarriedRow {
 impl CarriedMember {
     /// Takes the fields in their order.
     #[must_use]
-    pub const fn new(uid: Uid, permit: bool, take: u16) -> Self {
-        Self { uid, permit, take }
+    pub const fn new(uid: Uid, permit: bool, take: u16, founder: bool) -> Self {
+        Self { uid, permit, take, founder }
     }
 }
 
@@ -143,6 +147,7 @@ impl Succession {
             uid: one.uid.get().into(),
             permit: one.permit,
             take: one.take.into(),
+            founder: one.founder,
         });
         let amounts = self.amounts.iter().map(|one| {
             let (kind, release) = match one.kind {
@@ -172,13 +177,15 @@ impl Succession {
             amounts: amounts.collect(),
             rows: rows.collect(),
             queue: self.queue.iter().map(|uid| uid.get().into()).collect(),
+            age: self.age,
         }
     }
 
     fn from_proto(proto: proto::Succession) -> Result<Self, DecodeError> {
         let uid = |number| codec::u16_field("uid", number).map(Uid::new);
         let members = proto.members.into_iter().map(|one| {
-            Ok(CarriedMember::new(uid(one.uid)?, one.permit, codec::u16_field("take", one.take)?))
+            let take = codec::u16_field("take", one.take)?;
+            Ok(CarriedMember::new(uid(one.uid)?, one.permit, take, one.founder))
         });
         let amounts = proto.amounts.into_iter().map(|one| {
             let kind = match one.kind {
@@ -204,6 +211,7 @@ impl Succession {
             amounts: amounts.collect::<Result<_, _>>()?,
             rows: rows.collect::<Result<_, _>>()?,
             queue: proto.queue.into_iter().map(uid).collect::<Result<_, _>>()?,
+            age: proto.age,
         })
     }
 }
@@ -239,6 +247,25 @@ impl Manifest {
         (0..=u16::MAX).zip(&self.participants).map(move |(place, one)| {
             (members.get(usize::from(place)).map_or(Uid::new(place), |member| member.uid), one)
         })
+    }
+
+    /// Whether the participant that has `uid` at genesis is a founder. Except in a successor, every validator is.
+    #[must_use]
+    pub fn has_founder(&self, uid: Uid) -> bool {
+        let Some(Succession { members, .. }) = self.succession() else {
+            return self
+                .participants
+                .get(uid.index())
+                .is_some_and(|one| one.role == Role::Validator);
+        };
+        let place = members.binary_search_by_key(&uid, |one| one.uid).ok();
+        place.and_then(|place| members.get(place)).is_some_and(|one| one.founder)
+    }
+
+    /// The number that `epoch` would have if no ancestor of this subnet had been relaunched.
+    #[must_use]
+    pub fn age_at(&self, epoch: Epoch) -> u64 {
+        epoch.get().saturating_add(self.succession().map_or(0, |succession| succession.age))
     }
 
     /// The stakes, balances and amounts in transit at genesis, in rao.

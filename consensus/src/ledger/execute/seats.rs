@@ -40,7 +40,7 @@ impl Execution {
     pub(super) fn halve_emission(&mut self) {
         let rules = &mut self.state.parameters.hyperparameters;
         let period = rules.extensions.rewards.halving_epochs.into();
-        if self.epoch.get().checked_rem(period) == Some(0) {
+        if self.state.manifest.age_at(self.epoch).checked_rem(period) == Some(0) {
             rules.emission = Rao::new(rules.emission.get() / 2);
         }
     }

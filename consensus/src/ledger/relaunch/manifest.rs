@@ -37,13 +37,16 @@ impl State {
         if state.committee().is_empty() {
             return Err(RelaunchError::NoCommittee);
         }
-        let members = state.participants();
-        let members = members.map(|(uid, one)| CarriedMember::new(uid, one.permit, one.take));
+        let members = state.participants().map(|(uid, one)| {
+            let founder = self.is_founder(uid) && !without.contains(&one.hotkey);
+            CarriedMember::new(uid, one.permit, one.take, founder)
+        });
         let mut succession = Succession::default();
         (succession.subnet, succession.epoch) = (self.subnet, self.epoch());
         succession.without = without.iter().copied().collect();
         succession.members = members.collect();
         succession.amounts = state.carried_amounts();
+        succession.age = self.manifest.age_at(self.epoch());
         succession.queue = state.queue();
         state.restart_epochs();
         succession.rows = state.carried_rows();
@@ -85,6 +88,7 @@ impl State {
         if let Some(one) = self.participant_mut(uid) {
             (one.stake, one.permit) = (Rao::ZERO, false);
         }
+        self.change_seat(uid, |seat| (seat.admitted, seat.approvals) = (false, BTreeSet::new()));
     }
 
     /// The next elements of the parent's seed chains may be public. No chain leads to the zero tail, so
@@ -135,6 +139,10 @@ impl State {
             }
             (one.submitted_at, one.starts) = (Epoch::GENESIS, None);
             one.decided_at = one.decided_at.map(|_| FIRST);
+        }
+        // A member gets a whole period, and a validator without a permit needs a heartbeat.
+        for uid in self.seats.keys().copied().collect::<Vec<_>>() {
+            self.change_seat(uid, |seat| seat.heard = None);
         }
         self.records.values_mut().for_each(|record| record.epoch = Epoch::GENESIS);
         self.links.retain(|_, link| link.key.is_some());

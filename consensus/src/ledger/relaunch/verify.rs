@@ -85,6 +85,8 @@ impl State {
 
 fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
     let queue = |manifest: &Manifest| manifest.succession().map(|one| one.queue.clone());
+    let age = |manifest: &Manifest| manifest.age_at(Epoch::GENESIS);
+    let is_founder_alike = |(uid, _)| given.has_founder(uid) == expected.has_founder(uid);
     let (ours, theirs) = (Parameters::of(expected), Parameters::of(given));
     let parameters = Parameter::ALL.iter().filter_map(|one| {
         let (ours, theirs) = (ours.get(one.number)?, theirs.get(one.number)?);
@@ -97,6 +99,8 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
         ("[task]", given.task == expected.task),
         ("[registry]", given.registry == expected.registry),
         ("the order of the queued submissions", queue(given) == queue(expected)),
+        ("the age, from which halvings are counted,", age(given) == age(expected)),
+        ("the list of the founders", given.participants_by_uid().all(is_founder_alike)),
     ];
     let fields = fields.into_iter().filter(|(_, is_equal)| !is_equal);
     fields.map(|(field, _)| format!("{field} differs")).chain(parameters).collect()

@@ -5,6 +5,7 @@ pub(crate) mod frozen;
 mod live;
 mod properties;
 mod records;
+mod relaunch;
 mod submissions;
 
 use std::collections::BTreeMap;

@@ -18,6 +18,7 @@ const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> F
 const AS_WRITTEN: &str = "as `ganglion subnet relaunch` wrote it";
 const SUBNET: Field = field("subnet", "the parent's id", "64 hexadecimal digits");
 const EPOCH: Field = field("epoch", "the parent's last epoch", "0 or more");
+const AGE: Field = field("age", "the epochs of all ancestors", "0 or more");
 const WITHOUT: Field = field("without", "a list of hotkeys", AS_WRITTEN);
 const QUEUE: Field = field("queue", "a list of uids", AS_WRITTEN);
 const KIND: Field = field("kind", "a word", "delegated, entering, leaving or unbonding");
@@ -28,6 +29,7 @@ const KEY: Field = field("key", "hexadecimal bytes", AS_WRITTEN);
 const VALUE: Field = field("value", "hexadecimal bytes", AS_WRITTEN);
 const UID: Field = field("uid", "a uid", "below max_allowed_uids");
 const PERMIT: Field = field("permit", "true or false", "whether it has a validator permit");
+const FOUNDER: Field = field("founder", "true or false", "whether it is still a founder");
 const TAKE: Field = field("take", "a u16 fraction", "0 to 11796");
 
 const EPOCH_MAX: u64 = i64::MAX.unsigned_abs();
@@ -42,6 +44,7 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Successi
     all.subnet = SubnetId::new(table.require(notes, &SUBNET, take::bytes).unwrap_or_default());
     let epoch = table.require(notes, &EPOCH, take::number("epochs", 0, EPOCH_MAX));
     all.epoch = Epoch::new(epoch.unwrap_or_default());
+    all.age = table.require(notes, &AGE, take::number("epochs", 0, EPOCH_MAX)).unwrap_or_default();
     all.without = table.require(notes, &WITHOUT, hotkeys).unwrap_or_default();
     all.queue = table.require(notes, &QUEUE, uids).unwrap_or_default();
     let amounts = table.tables(notes, "amount").into_iter();
@@ -70,7 +73,13 @@ pub(super) fn read_member(notes: &mut Notes, table: &mut Section<'_>) -> Carried
     let uid = table.require(notes, &UID, take::number("uids", 0, 4_095));
     let permit = table.require(notes, &PERMIT, take::boolean);
     let share = table.require(notes, &TAKE, take::number(TAKE.unit, 0, 11_796));
-    CarriedMember::new(Uid::new(uid.unwrap_or(0)), permit.unwrap_or(true), share.unwrap_or(0))
+    let founder = table.require(notes, &FOUNDER, take::boolean).unwrap_or(false);
+    CarriedMember::new(
+        Uid::new(uid.unwrap_or(0)),
+        permit.unwrap_or(true),
+        share.unwrap_or(0),
+        founder,
+    )
 }
 
 fn read_amount(notes: &mut Notes, mut table: Section<'_>) -> Option<CarriedAmount> {
@@ -125,8 +134,8 @@ fn bytes(found: &Found<'_>) -> Result<Vec<u8>, String> {
 }
 
 pub(super) fn render_member(text: &mut String, member: &CarriedMember) {
-    let CarriedMember { uid, permit, take, .. } = member;
-    let _ = writeln!(text, "uid = {uid}\npermit = {permit}\ntake = {take}");
+    let CarriedMember { uid, permit, take, founder, .. } = member;
+    let _ = writeln!(text, "uid = {uid}\npermit = {permit}\ntake = {take}\nfounder = {founder}");
 }
 
 pub(super) fn render(text: &mut String, succession: &Succession) {
@@ -139,6 +148,8 @@ pub(super) fn render(text: &mut String, succession: &Succession) {
     let without: Vec<String> = succession.without.iter().map(|key| format!("\"{key}\"")).collect();
     let queue: Vec<String> = succession.queue.iter().map(Uid::to_string).collect();
     let _ = writeln!(text, "subnet = \"{}\"\nepoch = {}", succession.subnet, succession.epoch);
+    comment(text, "Epochs of the parent and its ancestors. Halvings are counted from there.");
+    let _ = writeln!(text, "age = {}", succession.age);
     comment(text, "Validators whose stake, own and delegated, began to unbond with the relaunch.");
     let _ = writeln!(text, "without = [{}]", without.join(", "));
     comment(text, "Uids whose submissions wait for a trial, in order.");

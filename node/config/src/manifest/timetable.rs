@@ -70,6 +70,21 @@ pub struct Committee {
 }
 
 impl Committee {
+    /// The first committee of a subnet. A successor inherits its permits and uids.
+    #[must_use]
+    pub fn at_genesis(manifest: &Manifest) -> Self {
+        let Some(succession) = manifest.succession() else {
+            return Self::of(&manifest.participants, manifest.hyperparameters.max_validators);
+        };
+        let staked = Self::of(&manifest.participants, u16::MAX).members.into_iter();
+        let seated = staked.filter_map(|(place, stake)| {
+            let member = succession.members.get(place).filter(|member| member.permit)?;
+            Some((member.uid.index(), stake))
+        });
+        let members: Vec<(usize, Rao)> = seated.collect();
+        Self { total: members.iter().map(|(_, stake)| u128::from(stake.get())).sum(), members }
+    }
+
     /// The validators with stake, at most `max_validators`, most stake and then lower uid first.
     #[must_use]
     pub fn of(participants: &[GenesisParticipant], max_validators: u16) -> Self {

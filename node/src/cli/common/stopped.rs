@@ -30,7 +30,7 @@ impl NodeArgs {
         Ok((config, Arc::new(manifest)))
     }
 
-    fn settings(&self) -> ConfigArgs {
+    pub(crate) fn settings(&self) -> ConfigArgs {
         let (node, data_dir) = (self.node.clone(), self.data_dir.clone());
         ConfigArgs { node, data_dir, ..ConfigArgs::default() }
     }

@@ -57,7 +57,10 @@ pub(crate) fn resolve_with(
         (false, _) => Some("trace"),
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
-    Ok(config::resolve_with(&args, competition, &global.home(), &|name| std::env::var(name).ok())?)
+    let env = |name: &str| std::env::var(name).ok();
+    let mut config = config::resolve_with(&args, competition, &global.home(), &env)?;
+    config.follow_relaunch();
+    Ok(config)
 }
 
 fn show(global: &Global, config: &Config) -> Result<(), Failure> {

@@ -1,0 +1,22 @@
+//! Tells the operator of a successor what the subnet waits for.
+
+use ganglion_services::notices::Level;
+use ganglion_services::view::View;
+use ganglion_types::Epoch;
+
+/// Shows the notice `relaunched` until a successor has certified its first epoch.
+pub(super) async fn announce(view: View) {
+    let mut certified = view.certified();
+    let state = view.state();
+    let succession = state.manifest().succession().filter(|_| state.epoch() == Epoch::GENESIS);
+    let Some(succession) = succession else { return };
+    let text = format!(
+        "This subnet continues epoch {} of the halted subnet {}. It starts once validators with over \
+         2/3 of its stake have moved to it, with `ganglion subnet switch` or `ganglion join`.",
+        succession.epoch, succession.subnet
+    );
+    view.notices().set("relaunched", Level::Info, text);
+    if certified.wait_for(|epoch| *epoch > Epoch::GENESIS).await.is_ok() {
+        view.notices().clear("relaunched");
+    }
+}

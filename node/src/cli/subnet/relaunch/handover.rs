@@ -1,0 +1,247 @@
+//! Turns a parent's data directory into its successor's. Every step can be repeated after an interruption.
+//!
+//! ```text
+//! request    successor.json, then successor.toml     a running node stops when it sees them
+//! verify     against the stopped node's own state    if it fails: successor.rejected
+//! retire     the parent's slashing-protection data   parent-ID.moving/relaunched-as
+//! relocate   the store into parent-ID.moving/        renamed to parent-ID/ once complete
+//! begin      a new store, relaunched.json            successor.toml becomes subnet.toml
+//! ```
+//! Settings, the API token and keys, the worker's files, submissions and packages stay where they are.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fs, io};
+
+use ganglion_consensus::ledger::{State, SuccessorError};
+use ganglion_storage::{OpenError, SigningHistory, Store, relocate_store};
+use ganglion_types::{Manifest, SubnetId};
+use serde::{Deserialize, Serialize};
+
+use super::parent::Parent;
+use crate::cli::exit::Failure;
+use crate::cli::keys::history;
+use crate::cli::output;
+use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Relaunched};
+use crate::diagnostics::Code;
+use crate::files::{self, Access, FileError};
+use crate::node::NodeError;
+use crate::{manifest, units};
+
+const SUCCESSOR: &str = "successor.toml";
+const REQUEST: &str = "successor.json";
+const REJECTED: &str = "successor.rejected";
+/// In the parent's directory; contains the successor's id.
+const MARK: &str = "relaunched-as";
+const SMALL_BYTES_MAX: u64 = 64 * 1024;
+const POLL: Duration = Duration::from_millis(500);
+
+/// An operator's decision to move a node.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Request {
+    /// The successor's id. A manifest without a request for it is ignored.
+    pub(crate) subnet: String,
+    /// Whether to move even if the node's last cut is not the one that the successor continues.
+    pub(crate) unverified: bool,
+    /// Addresses to dial before those of the parent's peers.
+    pub(crate) peers: Vec<String>,
+}
+
+impl Request {
+    fn read(dir: &Path) -> Option<Self> {
+        let text = files::read_text(&dir.join(REQUEST), SMALL_BYTES_MAX).ok()?;
+        serde_json::from_str(&text).ok().filter(|_| dir.join(SUCCESSOR).exists())
+    }
+
+    pub(super) fn write(&self, dir: &Path, successor: &Manifest) -> Result<(), Failure> {
+        remove(&dir.join(REJECTED))?;
+        write(&dir.join(SUCCESSOR), &manifest::render(successor))?;
+        write(&dir.join(REQUEST), &serde_json::json!(self).to_string())
+    }
+
+    /// Compares a successor with the parent's state, as far as this request demands.
+    pub(super) fn verify(&self, parent: &State, successor: &Manifest) -> Result<bool, Failure> {
+        match parent.check_successor(successor) {
+            Ok(()) => Ok(true),
+            Err(SuccessorError::OtherEpoch { .. } | SuccessorError::OtherCut { .. })
+                if self.unverified =>
+            {
+                // The parent must not be given up for a subnet that cannot start.
+                let broken =
+                    State::genesis(Arc::new(successor.clone())).err().into_iter().flatten();
+                let broken: Vec<_> =
+                    broken.map(|one| format!("{} {}", one.field, one.rule)).collect();
+                match broken.is_empty() {
+                    true => Ok(false),
+                    false => Err(super::mismatch(&SuccessorError::Differs(broken))),
+                }
+            }
+            Err(error) => Err(super::mismatch(&error)),
+        }
+    }
+}
+
+fn is_requested(dir: &Path) -> bool {
+    Request::read(dir).is_some()
+}
+
+/// Completes once a move is requested.
+pub(crate) async fn requested(dir: &Path) {
+    while !is_requested(dir) {
+        tokio::time::sleep(POLL).await;
+    }
+}
+
+fn withdraw(dir: &Path) -> Result<(), Failure> {
+    remove(&dir.join(REQUEST))
+}
+
+/// Why the last request was rejected, if it was.
+pub(super) fn rejection(dir: &Path) -> Option<String> {
+    files::read_text(&dir.join(REJECTED), SMALL_BYTES_MAX).ok()
+}
+
+/// Where the data of a parent is kept.
+pub(super) fn parent_dir(dir: &Path, parent: &SubnetId) -> PathBuf {
+    dir.join(format!("parent-{parent:.12}", parent = parent.to_hex()))
+}
+
+/// Refuses to run the directory that a move has left the parent's data in.
+pub(super) fn refuse_parent(dir: &Path) -> Result<(), Failure> {
+    let Ok(successor) = files::read_text(&dir.join(MARK), SMALL_BYTES_MAX) else { return Ok(()) };
+    let sentence =
+        format!("cannot start: this node has moved to the successor {}", successor.trim());
+    Err(Failure::environment(Code::RELAUNCHED, sentence))
+}
+
+/// Completes a requested move, and returns the settings of the node that is to run.
+pub(crate) fn before_run(resolve: impl Fn() -> Result<Config, Failure>) -> Result<Config, Failure> {
+    let config = resolve()?;
+    refuse_parent(&config.data_dir)?;
+    if !is_requested(&config.data_dir) {
+        return Ok(config);
+    }
+    match complete(&config) {
+        // The request was rejected, so the node goes on with the parent.
+        Err(failure) if !is_requested(&config.data_dir) => output::note(&failure.render()),
+        moved => moved?,
+    }
+    resolve()
+}
+
+/// Carries out the request in a stopped node's directory, if there is one. A request that does not pass
+/// the check is withdrawn, and the directory stays the parent's.
+pub(super) fn complete(config: &Config) -> Result<(), Failure> {
+    let dir = &config.data_dir;
+    let Some(request) = Request::read(dir) else { return Ok(()) };
+    let successor = super::load(&dir.join(SUCCESSOR))?;
+    let parent = successor.succession().map(|one| one.subnet).unwrap_or_default();
+    let kept = parent_dir(dir, &parent);
+    let moving = kept.with_extension("moving");
+    if !kept.exists() {
+        if !moving.join(MARK).exists() {
+            leave(config, &request, &successor, &moving)?;
+        }
+        relocate_store(dir, &moving).map_err(NodeError::from)?;
+        rename(&moving, &kept)?;
+    }
+    match Store::init(dir, *successor.subnet_id().as_bytes()) {
+        Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
+        Err(error) => return Err(NodeError::from(error).into()),
+    }
+    rename(&dir.join(SUCCESSOR), &dir.join(MANIFEST_NAME))?;
+    withdraw(dir)
+}
+
+/// Checks the successor, ends signing for the parent, and prepares the directory for its data.
+fn leave(
+    config: &Config,
+    request: &Request,
+    successor: &Manifest,
+    moving: &Path,
+) -> Result<(), Failure> {
+    let dir = &config.data_dir;
+    let manifest = Arc::new(manifest::load(&config.manifest)?);
+    let parent = Parent::open(dir, &manifest)?;
+    let checked = match request.subnet == successor.subnet_id().to_hex() {
+        true => request.verify(&parent.state, successor),
+        false => Err(Failure::check(Code::SUCCESSOR_MOVE, format!("{SUCCESSOR} was replaced"))),
+    };
+    if let Err(failure) = checked {
+        write(&dir.join(REJECTED), &failure.render())?;
+        withdraw(dir)?;
+        return Err(failure);
+    }
+    let (subnet, hotkey) = (manifest.subnet_id(), history::hotkey(config)?);
+    files::create_private_dir(moving)?;
+    write(&moving.join(MANIFEST_NAME), &manifest::render(&manifest))?;
+    write(&moving.join(FILE_NAME), "# The data of a subnet that was relaunched.\n")?;
+    SigningHistory::open(dir, *subnet.as_bytes(), hotkey.as_bytes())
+        .and_then(|mut history| history.retire())
+        .map_err(NodeError::from)?;
+    let mut record = Relaunched::read(dir).unwrap_or_default();
+    record.at_ms = units::now_ms();
+    record.parents.push(subnet.to_hex());
+    record.checkpoints.extend(config.checkpoint.map(|checkpoint| checkpoint.to_string()));
+    record.peers = request.peers.iter().cloned().chain(addresses(parent, successor)).collect();
+    // From here on the settings name the successor's place, which has the parent until the last step.
+    write(&dir.join(MANIFEST_NAME), &manifest::render(&manifest))?;
+    record.write(dir)?;
+    write(&moving.join(MARK), &format!("{}\n", successor.subnet_id()))
+}
+
+/// Records are signed for the parent, so only their addresses can be used. The first address of every
+/// peer comes before any second one, and peers with more stake come first.
+fn addresses(parent: Parent, successor: &Manifest) -> Vec<String> {
+    let without = successor.succession().map_or(&[][..], |succession| &succession.without);
+    let Parent { state, mut peers, .. } = parent;
+    peers.retain(|peer| !without.contains(&peer.signer));
+    peers.sort_by_key(|peer| {
+        let member = state.uid_of(&peer.signer).and_then(|uid| state.participant(uid));
+        std::cmp::Reverse(member.map(|one| one.stake))
+    });
+    let mut all = Vec::new();
+    for peer in &peers {
+        let Some(id) = ganglion_p2p::peer_id(&peer.signer) else { continue };
+        let with_id = |address: &String| match address.ends_with(&id) {
+            true => address.clone(),
+            false => format!("{address}/p2p/{id}"),
+        };
+        all.extend(peer.addresses.iter().map(with_id).enumerate());
+    }
+    all.sort_by_key(|(place, _)| *place);
+    all.into_iter().map(|(_, address)| address).collect()
+}
+
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    Ok(files::write_atomic(path, text.as_bytes(), Access::Shared, true)?)
+}
+
+fn rename(from: &Path, to: &Path) -> Result<(), Failure> {
+    let sync = || to.parent().map_or(Ok(()), |dir| fs::File::open(dir)?.sync_all());
+    let failed = |source| FileError::Io { verb: "move", path: from.into(), source };
+    Ok(fs::rename(from, to).and_then(|()| sync()).map_err(failed)?)
+}
+
+fn remove(path: &Path) -> Result<(), Failure> {
+    match fs::remove_file(path) {
+        Err(source) if source.kind() != io::ErrorKind::NotFound => {
+            Err(FileError::Io { verb: "remove", path: path.into(), source }.into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Replaces this process with a new run of the same command, which completes the move.
+pub(crate) fn restart() -> Failure {
+    use std::os::unix::process::CommandExt as _;
+    let mut words = std::env::args_os();
+    let name = words.next().unwrap_or_default();
+    // The file may have been replaced since this process started.
+    let program = std::env::current_exe().ok().filter(|path| path.exists());
+    let program = program.unwrap_or_else(|| name.clone().into());
+    let error = std::process::Command::new(program).arg0(name).args(words).exec();
+    let sentence = format!("cannot restart the node to move it to the successor: {error}");
+    Failure::environment(Code::SUCCESSOR_MOVE, sentence)
+}

@@ -1,0 +1,214 @@
+//! `ganglion subnet relaunch`, `verify-successor` and `switch`: continue a halted subnet as a new one
+//! (`docs/spec/relaunch.md`).
+
+pub(crate) mod handover;
+mod parent;
+mod report;
+pub(crate) mod switch;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_consensus::ledger::{RelaunchError, State, SuccessorError};
+use ganglion_types::{Hotkey, Manifest, Uid};
+use serde_json::json;
+
+use self::parent::Parent;
+pub(super) use self::report::{show, show_json};
+use crate::cli::common::address;
+use crate::cli::common::stopped::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::files::{self, Access, shell_word};
+use crate::{manifest, units};
+
+/// Differences that an error lists.
+const DIFFERENCES_SHOWN: usize = 8;
+
+/// Write the manifest of a halted subnet's successor
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Reads the last certified state of a running or stopped node, and changes nothing. The successor is
+a new subnet with the same balances, stakes, delegations, registrations and parameters. The stake on
+the validators named with --without starts unbonding. The same arguments give the same subnet id on
+every node. Each operator then moves with `ganglion subnet switch` or `ganglion join`.
+
+Examples:
+  ganglion subnet relaunch --node v1 --without 2 --without 3
+  ganglion subnet relaunch --node v1 --without v4 --out successor.toml")]
+pub(crate) struct RelaunchArgs {
+    /// A validator that is gone: its uid, its hotkey's address, or a local key name; may be repeated
+    #[arg(long, value_name = "VALIDATOR", num_args = 1..)]
+    without: Vec<String>,
+    /// Output file
+    #[arg(long, value_name = "FILE", default_value = "successor.toml")]
+    out: PathBuf,
+    /// When the first epoch may begin [default: as soon as enough validators have moved]
+    #[arg(long, value_name = "TIME", value_parser = units::parse_time)]
+    genesis_time: Option<u64>,
+    /// Write it even if the subnet does not look halted, or no validator is named
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+/// Check a successor's manifest against this node's copy of the parent
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Works on a running or stopped node, and changes nothing. Exits with 1 and names the differences if
+the manifest is not what `ganglion subnet relaunch` writes from this node's last certified state.
+Its author chooses only the genesis time and the validators that are left out: check those.
+
+Examples:
+  ganglion subnet verify-successor successor.toml --node v1")]
+pub(crate) struct VerifyArgs {
+    /// The successor's manifest
+    file: PathBuf,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    if manifest.registry.is_some() {
+        return Err(refused(&RelaunchError::Registry));
+    }
+    let parent = Parent::read(&config, &manifest)?;
+    let state = &parent.state;
+    let without = args.without.iter().map(|text| validator(global, state, text));
+    let without: BTreeSet<Hotkey> = without.collect::<Result<_, _>>()?;
+    if !args.force {
+        parent.require_halted()?;
+        if without.is_empty() {
+            return Err(nobody_named(&parent));
+        }
+    }
+    let genesis_time = args.genesis_time.unwrap_or(state.chain().time);
+    let successor = state.successor(&without, genesis_time).map_err(|error| refused(&error))?;
+    let (text, shown) = (manifest::render(&successor), args.out.display().to_string());
+    // Everybody else gets the successor through this file.
+    let successor = manifest::parse(&shown, &text)?;
+    verify(state, &successor)?;
+    if u64::try_from(text.len()).is_ok_and(|bytes| bytes > manifest::BYTES_MAX) {
+        let sentence = format!("the successor's manifest would have {} bytes", text.len());
+        return Err(Failure::check(Code::NO_SUCCESSOR, sentence)
+            .with_hint("Nodes read at most 64 MiB: this ledger is too large to be relaunched."));
+    }
+    // Repeating the command is harmless.
+    if !files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|there| there == text) {
+        files::write_atomic(&args.out, text.as_bytes(), Access::Shared, false).map_err(
+            |error| {
+                Failure::from(error)
+                    .with_hint("Remove that file, or choose another one with --out.")
+            },
+        )?;
+    }
+    let warnings = parent.warnings(&successor);
+    let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());
+    let next = format!(
+        "\nWrote {shown}. Next, move this node, which prints an invitation to post:\n  {switch}\n\
+         The other operators run `ganglion join` with that invitation, or the two commands that you ran.\n"
+    );
+    let report = report::Report { parent: state, successor: &successor, warnings };
+    report.print(global, "ganglion/relaunch/1", &args.out, &next)
+}
+
+pub(super) fn verify_successor(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
+    let successor = load(&args.file)?;
+    let (config, manifest) = args.node.resolve(global)?;
+    let parent = Parent::read(&config, &manifest)?;
+    verify(&parent.state, &successor)?;
+    let mut warnings = parent.warnings(&successor);
+    warnings.extend(parent.doubt().map(|doubt| format!("{doubt}.")));
+    let report = report::Report { parent: &parent.state, successor: &successor, warnings };
+    let verdict = "\nThe manifest continues this node's last certified state.\n";
+    report.print(global, "ganglion/successor-check/1", &args.file, verdict)
+}
+
+/// Reads a manifest that must be a successor.
+fn load(file: &Path) -> Result<Manifest, Failure> {
+    let manifest = manifest::load(file)?;
+    match manifest.succession() {
+        Some(_) => Ok(manifest),
+        None => Err(mismatch(&SuccessorError::NotSuccessor)),
+    }
+}
+
+fn verify(parent: &State, successor: &Manifest) -> Result<(), Failure> {
+    parent.check_successor(successor).map_err(|error| mismatch(&error))
+}
+
+fn mismatch(error: &SuccessorError) -> Failure {
+    let failure = Failure::check(Code::SUCCESSOR_MISMATCH, error.to_string());
+    match error {
+        SuccessorError::Differs(all) => {
+            let mut shown = all.iter().take(DIFFERENCES_SHOWN).cloned().collect::<Vec<_>>();
+            if all.len() > DIFFERENCES_SHOWN {
+                shown.push(format!("and {} more", all.len() - DIFFERENCES_SHOWN));
+            }
+            Failure::check(Code::SUCCESSOR_MISMATCH, format!("{error}: {}", shown.join("; ")))
+        }
+        SuccessorError::NotSuccessor => {
+            failure.with_hint("Give the file that `ganglion subnet relaunch` wrote.")
+        }
+        SuccessorError::OtherParent { .. } => {
+            failure.with_hint("Choose the parent's node with --node or --data-dir.")
+        }
+        SuccessorError::OtherEpoch { named, ours } if ours < named => failure.with_hint(
+            "Run this node until it has caught up. If the parent has no peers left, and you trust the \
+             manifest's author, run `ganglion subnet switch` with --unverified.",
+        ),
+        _ => failure,
+    }
+}
+
+fn refused(error: &RelaunchError) -> Failure {
+    let failure = Failure::input(Code::NO_SUCCESSOR, error.to_string());
+    match error {
+        RelaunchError::Registry => failure.with_hint(
+            "Start a new subnet for the same registry with `ganglion subnet new`. Registrations and \
+             stake return with its first snapshot; balances do not.",
+        ),
+        _ => failure,
+    }
+}
+
+fn nobody_named(parent: &Parent) -> Failure {
+    let failure = Failure::input(Code::NO_SUCCESSOR, "no validator is named with --without");
+    let members = parent.state.participants().filter(|(_, one)| one.is_member());
+    let listed = |uids: Vec<String>| uids.join(" ");
+    match parent.missing().filter(|missing| !missing.is_empty()) {
+        Some(missing) => failure.with_hint(format!(
+            "This node does not hear from {}. If they will not return, add: --without {}",
+            missing.iter().map(|one| format!("uid {}", one.uid)).collect::<Vec<_>>().join(", "),
+            listed(missing.iter().map(|one| one.hotkey.clone()).collect()),
+        )),
+        None => failure.with_hint(format!(
+            "Name those that are gone among the committee's uids: {}. `ganglion status` on a running \
+             node lists the missing ones.",
+            listed(members.map(|(uid, _)| uid.to_string()).collect()),
+        )),
+    }
+}
+
+fn validator(global: &Global, state: &State, text: &str) -> Result<Hotkey, Failure> {
+    let Ok(uid) = text.parse().map(Uid::new) else {
+        return Ok(state.acting_key(&address::hotkey(global, text)?));
+    };
+    let vacant = || Failure::input(Code::NO_SUCCESSOR, format!("no participant has uid {uid}"));
+    state.participant(uid).map(|one| one.hotkey).ok_or_else(vacant)
+}
+
+/// Prints a value for scripts, or text for people.
+fn print(
+    global: &Global,
+    schema: &str,
+    mut value: serde_json::Value,
+    text: &str,
+) -> Result<(), Failure> {
+    value["schema"] = json!(schema);
+    if global.json { output::print_json(&value) } else { output::print(text) }
+}

@@ -1,0 +1,175 @@
+//! Reads the parent's last certified state from a running or stopped node.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_consensus::ledger::{RowKey, State, Table};
+use ganglion_persist::restart;
+use ganglion_storage::{DirectoryLock, Holder, Store};
+use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, limits};
+
+use crate::api::condition::{MissingValidator, StatusReport};
+use crate::api::types::StageRows;
+use crate::api::{Client, Ledger, reachable};
+use crate::cli::exit::Failure;
+use crate::config::Config;
+use crate::diagnostics::Code;
+use crate::node::NodeError;
+use crate::{http, units};
+
+/// Epoch lengths without a certified cut after which a subnet counts as halted.
+const HALTED_AFTER: u64 = 3;
+/// The node may have to execute epochs again for a page of rows.
+const PAGE_WAIT: Duration = Duration::from_secs(65);
+
+/// A node's copy of the subnet that is relaunched.
+pub(super) struct Parent {
+    pub(super) state: State,
+    /// `None` for a stopped node.
+    status: Option<StatusReport>,
+    /// The peers that a stopped node has stored.
+    pub(super) peers: Vec<PeerRecord>,
+}
+
+/// Whether a process uses the data directory.
+pub(super) fn is_running(dir: &Path) -> bool {
+    matches!(DirectoryLock::holder(dir), Ok(Holder::Process(_)))
+}
+
+/// The API of the node that runs in this data directory, once it has announced its address.
+pub(super) fn client(dir: &Path) -> Result<Client, Failure> {
+    let address = http::announced(dir).ok_or_else(|| {
+        let sentence = format!("{} is in use, but no node serves an API there", dir.display());
+        Failure::environment(Code::NODE_NOT_STARTED, sentence)
+    })?;
+    Ok(Client::new(&reachable(address).to_string())?)
+}
+
+impl Parent {
+    pub(super) fn read(config: &Config, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
+        if is_running(&config.data_dir) {
+            Self::query(&client(&config.data_dir)?, manifest)
+        } else {
+            Self::open(&config.data_dir, manifest)
+        }
+    }
+
+    pub(super) fn open(dir: &Path, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
+        let subnet = *manifest.subnet_id().as_bytes();
+        let (mut store, found) = Store::open(dir, subnet).map_err(NodeError::from)?;
+        let state = restart::recover(&mut store, &found, manifest).map_err(NodeError::from)?;
+        let rows = store.reader().peers().map_err(NodeError::from)?;
+        let peers = rows.iter().filter_map(|row| {
+            match Item::from_bytes(&row.record, limits::ITEM_BYTES).ok()?.body() {
+                Body::PeerRecord(record) => Some(record.clone()),
+                _ => None,
+            }
+        });
+        Ok(Self { state, status: None, peers: peers.collect() })
+    }
+
+    fn query(client: &Client, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
+        let status: StatusReport = client.get("/v1/status")?;
+        let ledger: Ledger = client.get("/v1/ledger")?;
+        let state = if ledger.epoch == 0 {
+            // Genesis has no stages.
+            State::genesis(manifest.clone()).ok()
+        } else {
+            let mut rows = BTreeMap::new();
+            for table in Table::ALL {
+                if ledger.tables.get(table.name()).is_some_and(|rows| *rows > 0) {
+                    read_table(client, ledger.epoch, table, &mut rows)?;
+                }
+            }
+            let head = hex::decode(&ledger.cut).ok().and_then(|bytes| CutId::from_slice(&bytes));
+            head.and_then(|head| State::from_rows(manifest.clone(), head, &rows).ok())
+        };
+        let state = state.filter(|state| {
+            state.root().to_hex() == ledger.state_root
+                && state.subnet().to_hex() == status.status.subnet
+        });
+        let state = state.ok_or_else(|| unusable(client))?;
+        Ok(Self { state, status: Some(status), peers: Vec::new() })
+    }
+
+    /// The validators that a running node does not hear from.
+    pub(super) fn missing(&self) -> Option<&[MissingValidator]> {
+        Some(&self.status.as_ref()?.presence.as_ref()?.missing)
+    }
+
+    /// A reason to think that this is not the subnet's last state.
+    pub(super) fn doubt(&self) -> Option<String> {
+        let (epoch, length) = (self.state.epoch(), self.state.timing().epoch_ms);
+        if let Some(ahead) = self.status.as_ref().and_then(|report| report.status.behind) {
+            return Some(format!(
+                "this node is at epoch {epoch}, but a peer reports epoch {ahead}"
+            ));
+        }
+        let age = units::now_ms().saturating_sub(self.state.chain().time);
+        (age < length.saturating_mul(HALTED_AFTER)).then(|| {
+            let age = units::show_ms(age / 1_000 * 1_000);
+            format!("the subnet does not look halted: epoch {epoch} was certified {age} ago")
+        })
+    }
+
+    pub(super) fn require_halted(&self) -> Result<(), Failure> {
+        self.doubt().map_or(Ok(()), |doubt| Err(Failure::check(Code::NOT_HALTED, doubt)))
+    }
+
+    /// What this node's view of the network says against a successor.
+    pub(super) fn warnings(&self, successor: &Manifest) -> Vec<String> {
+        if self.status.as_ref().is_none_or(|report| report.status.peers == 0) {
+            let epoch = self.state.epoch();
+            return vec![format!(
+                "this node is stopped or has no peers, so it cannot tell whether epoch {epoch} is \
+                 the subnet's last. Compare it with another operator's."
+            )];
+        }
+        let (Some(missing), Some(succession)) = (self.missing(), successor.succession()) else {
+            return Vec::new();
+        };
+        let members = self.state.participants().filter(|(_, one)| one.is_member());
+        let warnings = members.filter_map(|(uid, one)| {
+            let is_missing = missing.iter().any(|absent| absent.uid == uid.get());
+            match (succession.without.contains(&one.hotkey), is_missing) {
+                (true, false) => Some(format!("uid {uid} is left out, although it is online.")),
+                (false, true) => Some(format!(
+                    "uid {uid} keeps its stake, but this node does not hear from it. It may have moved already."
+                )),
+                _ => None,
+            }
+        });
+        warnings.collect()
+    }
+}
+
+fn read_table(
+    client: &Client,
+    epoch: u64,
+    table: Table,
+    rows: &mut BTreeMap<RowKey, Vec<u8>>,
+) -> Result<(), Failure> {
+    let mut after = String::new();
+    loop {
+        let path = format!("/v1/epochs/{epoch}/stages/{}?limit=1000{after}", table.name());
+        let page: StageRows = client.typed(client.get_value_within(&path, PAGE_WAIT)?)?;
+        let before = rows.len();
+        for row in &page.rows {
+            let decoded = hex::decode(&row.key).ok().zip(hex::decode(&row.value).ok());
+            let (key, value) = decoded.ok_or_else(|| unusable(client))?;
+            rows.insert((table.number(), key), value);
+        }
+        match page.rows.last().filter(|_| page.more && rows.len() > before) {
+            Some(last) => after = format!("&after={}", last.key),
+            None => return Ok(()),
+        }
+    }
+}
+
+fn unusable(client: &Client) -> Failure {
+    let sentence = format!("the node at {} did not send a state of this manifest", client.base());
+    Failure::environment(Code::OTHER_SUBNET, sentence)
+        .with_hint("Stop the node, and run the command again: it then reads the node's files.")
+}

@@ -1,0 +1,213 @@
+//! `ganglion subnet switch`: moves a node from a halted subnet to its successor.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+use ganglion_types::Manifest;
+use serde_json::json;
+
+use super::handover::{self, Request};
+use super::parent::{self, Parent};
+use super::report::Report;
+use crate::api::types::Status;
+use crate::cli::common::stopped::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::operate::run;
+use crate::cli::{Global, output};
+use crate::config::{Config, Relaunched};
+use crate::diagnostics::Code;
+
+/// Time for a node to stop, check the successor and start again.
+const RESTART_WAIT: Duration = Duration::from_secs(120);
+/// Time for a node that runs to learn its addresses.
+const INVITATION_WAIT: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Move a node from a halted subnet to its successor, and run it
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Checks the manifest as `ganglion subnet verify-successor` does. The node keeps its name, settings,
+keys, worker, API keys, submissions and packages. The parent's data moves to parent-ID/ in the data
+directory, and the node never signs for the parent again.
+
+A running node restarts itself as the successor's, and this command returns. A stopped node is run
+in the foreground. Either way the command prints an invitation for the other operators.
+
+Examples:
+  ganglion subnet switch successor.toml --node v1
+  ganglion subnet switch successor.toml --node m1 --no-run")]
+pub(crate) struct SwitchArgs {
+    /// The successor's manifest
+    file: PathBuf,
+    /// Move a stopped node without running it
+    #[arg(long)]
+    no_run: bool,
+    /// Move even if the parent does not look halted
+    #[arg(long)]
+    force: bool,
+    /// Move even if this node's last cut is not the one that the successor continues
+    #[arg(long)]
+    unverified: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+/// A move that has passed its checks, and has changed nothing yet.
+pub(crate) struct Plan<'a> {
+    config: &'a Config,
+    successor: &'a Manifest,
+    request: Request,
+    /// What the operator should read before it happens.
+    pub(crate) summary: String,
+}
+
+impl<'a> Plan<'a> {
+    /// Checks `successor` against the node of `config`, whose manifest is `parent`.
+    pub(crate) fn check(
+        config: &'a Config,
+        (parent, successor): (&Arc<Manifest>, &'a Manifest),
+        mut request: Request,
+        force: bool,
+    ) -> Result<Self, Failure> {
+        handover::refuse_parent(&config.data_dir)?;
+        request.subnet = successor.subnet_id().to_hex();
+        let parent = Parent::read(config, parent)?;
+        let summary = if request.verify(&parent.state, successor)? {
+            if !force {
+                parent.require_halted()?;
+            }
+            Report { parent: &parent.state, successor, warnings: parent.warnings(successor) }.text()
+        } else {
+            "WARNING: the successor's ledger was not checked: this node has another last cut.\n"
+                .into()
+        };
+        Ok(Self { config, successor, request, summary })
+    }
+
+    /// Moves the node. Returns whether it is running, as it was before.
+    pub(crate) fn carry_out(&self) -> Result<bool, Failure> {
+        let dir = &self.config.data_dir;
+        self.request.write(dir, self.successor)?;
+        if !parent::is_running(dir) {
+            return handover::complete(self.config).map(|()| false);
+        }
+        output::note("The running node is restarting as the successor's.");
+        wait_until_running(dir, &self.request.subnet).map(|()| true)
+    }
+}
+
+pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<(), Failure> {
+    let mut successor = super::load(&args.file)?;
+    let (config, _) = args.node.resolve(global)?;
+    let (dir, mut id) = (config.data_dir.clone(), successor.subnet_id().to_hex());
+    let mut is_running = parent::is_running(&dir);
+    if !is_running {
+        // An interrupted move has passed its checks, or fails them again now.
+        handover::complete(&config)?;
+    }
+    let (config, current) = args.node.resolve(global)?;
+    // A node that this command runs repeats the command when it moves to a later successor.
+    if Relaunched::read(&dir).is_some_and(|record| record.parents.contains(&id)) {
+        successor = Manifest::clone(&current);
+        id = successor.subnet_id().to_hex();
+    }
+    if *current != successor {
+        let request = Request { unverified: args.unverified, ..Request::default() };
+        let plan = Plan::check(&config, (&current, &successor), request, args.force)?;
+        output::note(&plan.summary);
+        is_running = plan.carry_out()?;
+    }
+    let parent = successor.succession().map(|one| handover::parent_dir(&dir, &one.subnet));
+    let moved =
+        Moved { id, parent: parent.filter(|dir| dir.exists()), flag: args.node.flag(), dir };
+    if is_running || args.no_run {
+        return moved.print(global, is_running);
+    }
+    std::thread::scope(|scope| {
+        let (ended, is_over) = std::sync::mpsc::sync_channel::<()>(0);
+        scope.spawn(move || {
+            while is_over.recv_timeout(PAUSE) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
+                if runs(&moved.dir, &moved.id) {
+                    // The node goes on even if nobody reads this.
+                    let _ = moved.print(global, true);
+                    return;
+                }
+            }
+        });
+        let result = run::run(global, &run::RunArgs::of(args.node.settings()));
+        drop(ended);
+        result
+    })
+}
+
+/// A node that is the successor's.
+struct Moved {
+    dir: PathBuf,
+    id: String,
+    parent: Option<PathBuf>,
+    flag: String,
+}
+
+impl Moved {
+    fn print(&self, global: &Global, is_running: bool) -> Result<(), Failure> {
+        let invitation = is_running.then(|| invitation(&self.dir)).flatten();
+        let mut text = format!("This node now belongs to the successor {}.\n", self.id);
+        if let Some(parent) = &self.parent {
+            text += &format!("The parent's data is in {}.\n", parent.display());
+        }
+        let flag = &self.flag;
+        text += &match &invitation {
+            Some(line) => format!("Post this for the other operators:\n  ganglion join {line}\n"),
+            None if is_running => {
+                format!("Get an invitation with `ganglion subnet invite {flag}`.\n")
+            }
+            None => format!("Start it with `ganglion run {flag}`.\n"),
+        };
+        let value = json!({
+            "subnet": self.id,
+            "parent_data_dir": self.parent.as_ref().map(|dir| dir.to_string_lossy()),
+            "running": is_running,
+            "invitation": invitation,
+        });
+        super::print(global, "ganglion/switch/1", value, &text)
+    }
+}
+
+/// Whether a node of `subnet` answers in this data directory.
+fn runs(dir: &Path, subnet: &str) -> bool {
+    let status = || parent::client(dir).ok()?.get::<Status>("/v1/status").ok();
+    status().is_some_and(|status| status.subnet == subnet)
+}
+
+fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
+    let began = Instant::now();
+    while !runs(dir, subnet) {
+        if let Some(reason) = handover::rejection(dir) {
+            let reason = reason.lines().next().unwrap_or_default().to_owned();
+            let sentence = format!("the node stays with the parent: {reason}");
+            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, sentence));
+        }
+        if began.elapsed() > RESTART_WAIT {
+            let sentence = "the node has not restarted as the successor's within two minutes";
+            return Err(Failure::environment(Code::SUCCESSOR_MOVE, sentence).with_hint(
+                "Read the node's log, and restart it with this release: it then completes the move.",
+            ));
+        }
+        std::thread::park_timeout(PAUSE);
+    }
+    Ok(())
+}
+
+fn invitation(dir: &Path) -> Option<String> {
+    let began = Instant::now();
+    loop {
+        let answer = parent::client(dir).ok()?.get_value("/v1/invitation").ok();
+        let line = answer.and_then(|answer| Some(answer.get("line")?.as_str()?.to_owned()));
+        if line.is_some() || began.elapsed() > INVITATION_WAIT {
+            return line;
+        }
+        std::thread::park_timeout(PAUSE);
+    }
+}

@@ -1,0 +1,196 @@
+//! `subnet relaunch`, `verify-successor` and `switch` on stopped nodes. `scripts/relaunch.py` covers running ones.
+
+use std::fs;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ganglion::manifest;
+use ganglion_consensus::ledger::State;
+use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
+use ganglion_types::{Digest, Epoch, Hyperparameters, Manifest, Rao, RegistrySource, Role, Uid};
+
+use crate::run::Ganglion;
+use crate::world::{self, coldkey, hot, hotkey, lived_on_disk, secret};
+
+fn parent() -> Manifest {
+    let manifest = world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
+    Manifest { genesis_time: 1_700_000_000_000, ..manifest }
+}
+
+/// A stopped node of validator 0 that has certified some epochs.
+fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBuf {
+    let file = home.file("parent.toml", &manifest::render(manifest), 0o600);
+    let seed = home.file("seed", &secret(&hot(0)), 0o600);
+    let import = ["keys", "import", "--name", "h0", "--mnemonic-file", &seed];
+    home.ok(&[&import[..], &["--no-password", "--force"]].concat());
+    let ports = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
+    let init = ["init", "--manifest", &file, "--hotkey", "h0", "--node", name];
+    home.ok(&[&init[..], &ports].concat());
+    let dir = home.path(&format!("home/nodes/{name}"));
+    lived_on_disk(&dir, manifest, epochs, false);
+    dir
+}
+
+/// Writes the successor without uid 1, and returns its path and id.
+fn relaunch(home: &Ganglion, name: &str) -> (String, String) {
+    let file = home.path(&format!("{name}.toml")).display().to_string();
+    let written =
+        home.json(&["subnet", "relaunch", "--without", "1", "--node", name, "--out", &file]);
+    (file, written["subnet"].as_str().unwrap().to_owned())
+}
+
+fn assert_fails(home: &Ganglion, args: &[&str], code: i32, parts: &[&str]) {
+    let ended = home.run(args);
+    assert!(ended.code == code && parts.iter().all(|part| ended.err.contains(part)), "{ended:?}");
+}
+
+#[test]
+fn two_operators_write_the_same_successor_and_bad_arguments_are_refused() {
+    let home = Ganglion::new();
+    node(&home, "a", &parent(), 3);
+    node(&home, "b", &parent(), 3);
+    let ((file, id), (_, other)) = (relaunch(&home, "a"), relaunch(&home, "b"));
+    assert_eq!((&id, &id), (&other, &relaunch(&home, "a").1));
+    let shown = home.json(&["subnet", "show", &file]);
+    assert_eq!((&shown["subnet"], &shown["relaunch"]["epoch"]), (&id.into(), &3.into()));
+    assert_eq!(shown["relaunch"]["unbonding_rao"], 30 * Rao::PER_UNIT);
+    assert_eq!(shown["committee"]["stake_rao"], 70 * Rao::PER_UNIT);
+
+    let command = ["subnet", "relaunch", "--node", "a", "--out", &file];
+    for (more, code, part) in [
+        (&[][..], 2, "among the committee's uids: 0 1 2"),
+        (&["--without", "9"], 2, "no participant has uid 9"),
+        (&["--without", "3"], 2, "has no stake"),
+        (&["--without", "0", "1", "2"], 2, "no validator with a permit and stake would remain"),
+        (&["--without", "2"], 2, "choose another one with --out"),
+    ] {
+        assert_fails(&home, &[&command[..], more].concat(), code, &[part]);
+    }
+}
+
+#[test]
+fn a_subnet_that_is_not_halted_or_has_a_registry_is_not_relaunched() {
+    let home = Ganglion::new();
+    let out = home.path("out.toml").display().to_string();
+    let command = |name| ["subnet", "relaunch", "--without", "1", "--node", name, "--out", &out];
+    node(&home, "young", &Manifest { genesis_time: 7_000_000_000_000, ..parent() }, 0);
+    assert_fails(&home, &command("young"), 1, &["error[not-halted]", "--force"]);
+    let registry = Some(RegistrySource { genesis: Digest::ZERO, netuid: 1, every: 100 });
+    node(&home, "follows", &Manifest { registry, ..parent() }, 0);
+    assert_fails(&home, &command("follows"), 2, &["[registry] cannot be relaunched", "subnet new"]);
+}
+
+#[test]
+fn a_successor_that_differs_is_named_and_moves_nothing() {
+    let home = Ganglion::new();
+    let dir = node(&home, "a", &parent(), 3);
+    node(&home, "behind", &parent(), 2);
+    let (file, id) = relaunch(&home, "a");
+    let checked = home.ok(&["subnet", "verify-successor", &file, "--node", "a"]);
+    assert!(checked.contains("its 30 units of stake unbond for 100 epochs"), "{checked}");
+
+    let mut richer = manifest::load(file.as_ref()).unwrap();
+    richer.accounts[0].1 = Rao::new(999 * Rao::PER_UNIT);
+    let named = format!("account {} owns", richer.accounts[0].0);
+    let richer = home.file("richer.toml", &manifest::render(&richer), 0o600);
+    let plain = home.path("parent.toml").display().to_string();
+    for (file, name, part) in [
+        (&richer, "a", named.as_str()),
+        (&plain, "a", "is not a successor"),
+        (&file, "behind", "continues epoch 3, but the last certified epoch here is 2"),
+    ] {
+        for command in [&["verify-successor"][..], &["switch", "--no-run"]] {
+            let args = [&["subnet"][..], command, &[file.as_str(), "--node", name]].concat();
+            assert_fails(&home, &args, 1, &["error[successor-mismatch]", part]);
+        }
+    }
+    let waived = ["subnet", "switch", "--no-run", "--unverified", "--node"];
+    assert_fails(&home, &[&waived[..], &["a", &richer]].concat(), 1, &[&named]);
+    assert_eq!(manifest::load(&dir.join("subnet.toml")).unwrap(), parent());
+    home.ok(&["run", "--node", "a", "--exit-with-stdin"]);
+    assert_eq!(home.json(&[&waived[..], &["behind", &file]].concat())["subnet"], id);
+}
+
+#[test]
+fn a_moved_node_keeps_its_files_and_never_signs_for_the_parent() {
+    let home = Ganglion::new();
+    let dir = node(&home, "a", &parent(), 3);
+    home.ok(&["api-key", "create", "app", "--node", "a"]);
+    fs::create_dir(dir.join("submissions")).unwrap();
+    fs::write(dir.join("submissions/one"), "bytes").unwrap();
+    let own = || {
+        ["node.toml", "api-keys.json", "submissions/one"]
+            .map(|name| fs::read(dir.join(name)).unwrap())
+    };
+    let (before, (file, id)) = (own(), relaunch(&home, "a"));
+    let switch = ["subnet", "switch", &file, "--node", "a", "--no-run"];
+    let moved = home.json(&switch);
+    assert_eq!((home.json(&switch), own()), (moved.clone(), before));
+
+    // A service may still name the parent's manifest.
+    let old = home.path("parent.toml").display().to_string();
+    let run = ["run", "--node", "a", "--exit-with-stdin", "--manifest", &old];
+    assert_eq!(home.json(&run)["subnet"], id);
+
+    let kept = moved["parent_data_dir"].as_str().unwrap();
+    assert_eq!(home.json(&["db", "verify", "--data-dir", kept])["epochs"], 3);
+    let ports = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
+    let run =
+        [&["run", "--data-dir", kept, "--hotkey", "h0", "--exit-with-stdin"][..], &ports].concat();
+    assert_fails(&home, &run, 3, &["error[relaunched]", &id]);
+    // A release that does not know the mark refuses as well.
+    fs::remove_file(PathBuf::from(kept).join("relaunched-as")).unwrap();
+    assert_fails(&home, &run, 3, &["error[retired]"]);
+}
+
+#[test]
+fn an_interrupted_move_is_completed_by_the_next_start() {
+    let home = Ganglion::new();
+    let dir = node(&home, "a", &parent(), 3);
+    let (file, id) = relaunch(&home, "a");
+    let parent_id = parent().subnet_id().to_hex();
+    // A directory in the way of one file stops the move among the store's files.
+    let obstacle = dir.join(format!("parent-{parent_id:.12}.moving/watermark"));
+    fs::create_dir_all(&obstacle).unwrap();
+    assert_eq!(home.run(&["subnet", "switch", &file, "--node", "a", "--no-run"]).code, 3);
+    fs::remove_dir(obstacle).unwrap();
+    assert_eq!(home.json(&["run", "--node", "a", "--exit-with-stdin"])["subnet"], id);
+    let kept = dir.join(format!("parent-{parent_id:.12}")).display().to_string();
+    assert_eq!(home.json(&["db", "verify", "--data-dir", &kept])["epochs"], 3);
+}
+
+#[test]
+fn every_part_of_a_successor_survives_its_file() {
+    let state = State::genesis(Arc::new(parent())).unwrap();
+    let mut manifest = state.successor(&[hotkey(1)].into(), 1_700_000_000_123).unwrap();
+    (manifest.participants[2].role, manifest.participants[2].seed_tail) = (Role::Miner, None);
+    let all = Arc::make_mut(manifest.extensions.succession.as_mut().unwrap());
+    (all.members[4].uid, all.members[0].take, all.age) = (Uid::new(9), 7, 12);
+    all.queue = vec![Uid::new(9), Uid::new(3)];
+    all.rows.push(CarriedRow::new(11, hotkey(8).as_bytes().to_vec(), Vec::new()));
+    let kinds = [
+        AmountKind::Delegated,
+        AmountKind::Entering,
+        AmountKind::Leaving,
+        AmountKind::Unbonding(Epoch::new(4)),
+    ];
+    all.amounts
+        .extend(kinds.map(|kind| CarriedAmount::new(kind, hotkey(0), coldkey(4), Rao::new(1))));
+    all.amounts.sort_unstable();
+    let text = manifest::render(&manifest);
+    assert_eq!(manifest::parse("s.toml", &text).as_ref(), Ok(&manifest));
+    assert!(State::genesis(Arc::new(manifest)).unwrap().was_slashed(&hotkey(8)));
+    for (from, to, part) in [
+        (
+            "kind = \"leaving\"",
+            "kind = \"gone\"",
+            "must be delegated, entering, leaving or unbonding",
+        ),
+        ("value = \"\"", "value = \"0g\"", "pairs of hexadecimal digits"),
+        ("uid = 9", "uid = 2", "ascending uids"),
+        ("table = 11", "table = 2", "only optional rows"),
+    ] {
+        let problems = manifest::parse("s.toml", &text.replace(from, to)).unwrap_err().list;
+        assert!(problems.iter().any(|one| one.to_string().contains(part)), "{problems:?}");
+    }
+}

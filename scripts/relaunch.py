@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""Halts a subnet of real processes, relaunches it, and compares the books.
+
+Two of four validators stop for good. The other operators take a different way each: `relaunch`
+and `switch` on a running node, `join` on a running node, and `switch` on a stopped one.
+
+Usage: relaunch.py PATH-OF-ganglion
+"""
+
+import contextlib
+import json
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+VALIDATORS = ("v1", "v2", "v3", "v4")
+UNIT = 10**9
+WAIT_SECONDS = 120
+LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def until(what: str, holds: Callable[[], object]) -> None:
+    deadline = time.monotonic() + WAIT_SECONDS
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            if holds():
+                print(f"ok: {what}", flush=True)
+                return
+        time.sleep(0.2)
+    raise TimeoutError(what)
+
+
+def expect(what: str, found: object, expected: object) -> None:
+    if found != expected:
+        raise AssertionError(f"{what}: {found!r} instead of {expected!r}")
+    print(f"ok: {what}", flush=True)
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+class Operator:
+    """One home with a hotkey, a coldkey and a node."""
+
+    def __init__(self, binary: Path, root: Path, name: str) -> None:
+        self.home = root / name
+        self.home.mkdir()
+        self.command = [str(binary), "--home", str(self.home)]
+        self.process: subprocess.Popen[bytes] | None = None
+        self.listen = f"/ip4/127.0.0.1/tcp/{free_port()}"
+        for role in ("hotkey", "coldkey"):
+            self.call("keys", "new", "--role", role, "--name", role[0], "--no-password")
+        shown = [self.json("keys", "show", key)["keys"][0] for key in "hc"]
+        self.hotkey, self.coldkey = (key["address"] for key in shown)
+
+    def attempt(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            [*self.command, *words],
+            cwd=self.home,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=2 * WAIT_SECONDS,
+            check=False,
+        )
+
+    def call(self, *words: str) -> str:
+        ended = self.attempt(*words)
+        if ended.returncode != 0:
+            raise AssertionError(f"ganglion {' '.join(words)}: {ended.stdout}{ended.stderr}")
+        return ended.stdout
+
+    def json(self, *words: str) -> Any:
+        return json.loads(self.call(*words, "--json"))
+
+    def start(self, *words: str) -> None:
+        with (self.home / "log").open("ab") as log:
+            self.process = subprocess.Popen(
+                [*self.command, *words], stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
+
+    def stop(self) -> None:
+        if self.process:
+            self.process.terminate()
+            self.process.wait()
+
+    def get(self, path: str) -> Any:
+        address = (self.home / "nodes/default/api.addr").read_text().strip()
+        with LOCAL.open(f"http://{address}/v1/{path}", timeout=10) as answer:
+            return json.load(answer)
+
+    def books(self, operators: dict[str, "Operator"]) -> dict[str, int]:
+        """Each operator's total, as this node has it."""
+        paths = {name: f"accounts/{one.coldkey}" for name, one in operators.items()}
+        return {name: self.get(path)["total_rao"] for name, path in paths.items()}
+
+
+def launch(root: Path, operators: dict[str, Operator]) -> None:
+    v1, tables = operators["v1"], ""
+    for name, one in operators.items():
+        role = ("validator", "--stake", "1000") if name in VALIDATORS else ("miner",)
+        tables += one.call("subnet", "entry", "--hotkey", "h", "--coldkey", "c", "--role", *role)
+        tables += f'[[account]]\ncoldkey = "{one.coldkey}"\nbalance = 100\n'
+    (root / "entries.toml").write_text(tables)
+    manifest = str(root / "parent.toml")
+    v1.call(
+        *("subnet", "new", "--name", "halts", "--participants", str(root / "entries.toml")),
+        *("--epoch-length", "3s", "--genesis-in", "5s", "--out", manifest),
+    )
+    bootnodes: list[str] = []
+    for one in operators.values():
+        settings = ("--hotkey", "h", "--listen", one.listen, "--api", "127.0.0.1:0", *bootnodes)
+        worker = ("--worker", "digits-knn") if one is operators["miner"] else ()
+        one.call("init", "--manifest", manifest, *settings, *worker)
+        one.start("run")
+        if one is v1:
+            until("the first node runs", lambda: v1.get("status")["listen"])
+            bootnodes = ["--bootnode", v1.get("status")["listen"][0]]
+
+
+def halt(operators: dict[str, Operator]) -> None:
+    """Leaves delegations and unbonding stake in the books, and stops two validators."""
+    v1, v2, v3, v4, miner = operators.values()
+    until("the parent runs", lambda: all(one.get("status")["epoch"] for one in operators.values()))
+    for to, amount in ((v1, "7"), (v3, "11")):
+        miner.call("delegate", amount, "--hotkey", to.hotkey, "--coldkey", "c")
+    v2.call("unstake", "5", "--hotkey", "h", "--coldkey", "c")
+    until("stake unbonds", lambda: v1.get("ledger")["unbonding_rao"] == 5 * UNIT)
+    until("the miner earns in the parent", lambda: is_paid(v1, miner))
+    early = v1.attempt("subnet", "relaunch", "--without", "2", "3")
+    expect("a running subnet is not relaunched", "error[not-halted]" in early.stderr, True)
+    v3.stop()
+    v4.stop()
+
+    def suggests_both() -> bool:
+        hint = v1.attempt("subnet", "relaunch").stderr
+        return v3.hotkey in hint and v4.hotkey in hint and v2.hotkey not in hint
+
+    until("`relaunch` suggests the missing validators", suggests_both)
+
+
+def is_paid(node: Operator, miner: Operator) -> bool:
+    rows = node.get("metagraph")["rows"]
+    return any(row["hotkey"] == miner.hotkey and row["incentive"] > 0 for row in rows)
+
+
+def scenario(root: Path, operators: dict[str, Operator]) -> None:
+    v1, v2, v3, v4, miner = operators.values()
+    launch(root, operators)
+    halt(operators)
+    books, supply = v1.books(operators), v1.get("ledger")["supply_rao"]
+    expect("the parent's accounts add up to its supply", sum(books.values()), supply)
+
+    relaunch = ("subnet", "relaunch", "--without", v3.hotkey, v4.hotkey)
+    successor = v1.json(*relaunch)["subnet"]
+    miner.stop()
+    expect("a stopped node writes the same successor", miner.json(*relaunch)["subnet"], successor)
+    invitation = v1.json("subnet", "switch", "successor.toml")["invitation"]
+    notices = [notice["code"] for notice in v1.get("status")["notices"]]
+    expect("the first node says what it waits for", "relaunched" in notices, True)
+    expect(f"all {len(books)} accounts have their totals", v1.books(operators), books)
+    expect(f"the supply is {supply} rao", v1.get("ledger")["supply_rao"], supply)
+    expect("the named stake unbonds", v1.get("ledger")["unbonding_rao"], 2016 * UNIT)
+
+    again = v1.json("subnet", "relaunch", "--without", v2.hotkey, "--out", "again.toml")["parent"]
+    expect("a successor that has not started can be relaunched", again["supply_rao"], supply)
+
+    v2.call("join", invitation, "--yes")
+    miner.start("subnet", "switch", str(miner.home / "successor.toml"))
+
+    def is_running(one: Operator) -> bool:
+        status = one.get("status")
+        return bool(status["subnet"] == successor and status["epoch"] > 0)
+
+    until("the successor certifies epochs", lambda: all(map(is_running, (v1, v2, miner))))
+    until("the miner earns again", lambda: is_paid(v2, miner))
+    miner.call("transfer", "3", "--to", v4.coldkey, "--coldkey", "c")
+    miner.call("undelegate", "7", "--hotkey", v1.hotkey, "--coldkey", "c")
+    now = v2.get("ledger")
+    change = now["emitted_rao"] - now["burned_rao"] - now["slashed_rao"]
+    expect(
+        "the supply is conserved", (now["genesis_rao"], now["supply_rao"] - change), (supply,) * 2
+    )
+    expect("the first epoch replays", v2.json("epoch", "replay", "1")["holds"], True)
+    (root / "proof.json").write_text(v2.call("epoch", "prove", str(now["epoch"]), miner.hotkey))
+    v1.call("verify", str(root / "proof.json"), "--manifest", "successor.toml")
+
+    kept = next((v2.home / "nodes/default").glob("parent-*"))
+    old = v2.attempt("run", "--data-dir", str(kept), "--listen", v3.listen, "--api", "127.0.0.1:0")
+    expect("the parent's directory does not start", "error[relaunched]" in old.stderr, True)
+
+    # One of the missing operators returns late, and joins the successor without a seat.
+    v3.start("join", invitation, "--yes", "--hotkey", "h")
+    until("a late operator follows the successor", lambda: is_running(v3))
+    miner.stop()
+    expect("the successor's store is intact", miner.json("db", "verify")["holds"], True)
+
+
+def main() -> None:
+    binary = Path(sys.argv[1]).resolve()
+    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
+        root = Path(directory)
+        operators = {name: Operator(binary, root, name) for name in (*VALIDATORS, "miner")}
+        for one in operators.values():
+            stack.callback(one.stop)
+        try:
+            scenario(root, operators)
+        except BaseException:
+            for log in sorted(root.glob("*/log")):
+                tail = log.read_text().splitlines()[-12:]
+                print(f"--- {log.parent.name}", *tail, sep="\n", file=sys.stderr)
+            raise
+
+
+if __name__ == "__main__":
+    main()
