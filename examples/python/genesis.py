@@ -201,6 +201,8 @@ def extensions(manifest):
         competition(manifest["competition"]) if is_competition else b"",
         int(manifest.get("weights", {}).get("external", False)),
         int(manifest.get("links", {}).get("enabled", False)),
+        encode(*(int(manifest.get("committee", {}).get(key, 0)) for key in ("absence_epochs", "entry_limit", "approval"))),
+        encode(*(int(manifest.get("rewards", {}).get(key, 0)) for key in ("halving_epochs", "restaking"))),
     )
     return varint(34 << 3 | 2) + varint(len(body)) + body if body else b""
 
@@ -218,6 +220,8 @@ def derive(text):
     """The id of the synthetic cut of a manifest."""
     try:
         manifest = tomllib.loads(text, parse_float=Decimal)
+        if "relaunch" in manifest:
+            raise NoManifest("it is a relaunched subnet's successor, which this script does not support")
         members = participants(text, manifest)
         rules = hyperparameters(manifest["hyperparameters"])
         named = dict(zip((name for name, _ in HYPERPARAMETERS), rules))

@@ -176,8 +176,18 @@ impl Operation {
     /// Whether the hotkey it is about signs it, with the nonces of its tenancy.
     #[must_use]
     pub const fn is_of_hotkey(&self) -> bool {
-        matches!(self, Self::Deregister | Self::Serve { .. } | Self::Extension(_))
-            && self.as_link().is_none()
+        matches!(
+            self,
+            Self::Deregister
+                | Self::Serve { .. }
+                | Self::Extension(ExtensionOp::SetRecord { .. } | ExtensionOp::Submit { .. })
+        )
+    }
+
+    /// Whether it is a heartbeat, which a hotkey signs without a nonce.
+    #[must_use]
+    pub const fn is_heartbeat(&self) -> bool {
+        matches!(self, Self::Extension(ExtensionOp::Heartbeat))
     }
 
     /// The link that it makes or revokes, if any.

@@ -27,6 +27,14 @@ impl State {
         Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(one.stake.get())))
     }
 
+    /// The [room](Self::entry_room) that entering amounts leave.
+    #[must_use]
+    pub fn unclaimed_entry_room(&self, uid: Uid) -> Option<Rao> {
+        let queued = self.entering.range(of_hotkey(self.participant(uid)?.hotkey));
+        let queued = sum(queued.map(|(_, amount)| *amount));
+        Some(Rao::new(self.entry_room(uid)?.get().saturating_sub(queued.get())))
+    }
+
     /// Refunds the entering amounts that exceed the limit. The owner's amount has precedence, so that
     /// a delegator cannot displace it, and the delegators share the rest.
     pub(super) fn refund_excess(&mut self) {

@@ -38,6 +38,9 @@ fn competition() -> World {
         (rules.max_allowed_uids, rules.max_validators, rules.revision_delay) = (7, 3, 2);
         rules.commit_reveal_weights_enabled = true;
         rules.extensions.records_per_uid = 2;
+        let (committee, rewards) = (&mut rules.extensions.committee, &mut rules.extensions.rewards);
+        (committee.absence_epochs, committee.entry_limit, committee.approval) = (8, true, true);
+        (rewards.halving_epochs, rewards.restaking) = (7, true);
         (rules.extensions.payout, rules.extensions.competition) = (Some(payout), Some(competition));
     });
     let mut state = State::genesis(Arc::clone(&subnet.manifest)).expect("a sound manifest");
@@ -120,7 +123,7 @@ fn role(u: &mut Unstructured<'_>) -> Result<(Role, Option<Digest>)> {
 fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<Operation> {
     let other = who(u)?;
     let hot_key = hotkey(other);
-    Ok(match u.int_in_range(0..=14)? {
+    Ok(match u.int_in_range(0..=17)? {
         0 => {
             let (role, seed_tail) = role(u)?;
             let prev = CutId::new([u.int_in_range(0..=4)?; 32]);
@@ -157,6 +160,9 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
             size: amount(u)?.get().max(1),
             pow_nonce: u.arbitrary()?,
         }),
+        15 => Operation::Extension(ExtensionOp::Heartbeat),
+        16 => Operation::Extension(ExtensionOp::Admit { hotkey: hot_key }),
+        17 => Operation::Extension(ExtensionOp::Restake { hotkey: hot_key, on: u.arbitrary()? }),
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
     })
 }
@@ -219,7 +225,8 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
             let operation = operation(u, subnet, number)?;
             let nonce = u.int_in_range(0..=8)?;
             let valid_until = Epoch::new(u.int_in_range(closing.saturating_sub(1)..=closing + 50)?);
-            let of_hotkey = operation.is_of_hotkey() != u.ratio(1_u8, 16)?;
+            let of_hotkey =
+                (operation.is_of_hotkey() || operation.is_heartbeat()) != u.ratio(1_u8, 16)?;
             let key = if of_hotkey { hot(number) } else { cold(number) };
             let signer = key.verifying_key().to_bytes();
             subnet

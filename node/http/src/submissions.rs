@@ -25,7 +25,7 @@ const BYTES_MAX: usize = 16 << 20;
 pub(crate) enum Sequence {
     Account(Coldkey),
     Membership(Hotkey),
-    /// Proof-of-work registrations and links, whose nonce is always 0.
+    /// Proof-of-work registrations, links and heartbeats, whose nonce is always 0.
     Registration(Hotkey),
 }
 
@@ -34,6 +34,7 @@ impl Sequence {
         match &op.operation {
             Operation::Register { .. } => Self::Registration(Hotkey::new(op.signer)),
             Operation::Extension(ExtensionOp::Link(link)) => Self::Registration(link.hotkey),
+            operation if operation.is_heartbeat() => Self::Registration(Hotkey::new(op.signer)),
             operation if operation.is_of_hotkey() => Self::Membership(Hotkey::new(op.signer)),
             _ => Self::Account(Coldkey::new(op.signer)),
         }

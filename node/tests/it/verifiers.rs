@@ -208,6 +208,7 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
     (plain.epoch_ms, plain.hyperparameters) = (120_000, Hyperparameters::default());
     for tables in [
         "[records]",
+        "[committee]\nabsence_epochs = 9\napproval = true\n[rewards]\nrestaking = true",
         "[payout]\nburn = 0.25\n[records]\nper_uid = 2",
         "[payout]\nshares = [0.57, \"0.29\"]\nmargin_decay = 300",
         "[payout]\nburn_uid = 0\n[weights]\nexternal = true\n[links]\nenabled = true",

@@ -191,7 +191,7 @@ impl Participant {
             Body::RegistryOp(op) if op.operation.is_of_registry() => {
                 self.committee.stake_of(&Hotkey::new(op.signer)).is_some()
             }
-            Body::RegistryOp(op) if op.operation.is_of_hotkey() => {
+            Body::RegistryOp(op) if op.operation.is_of_hotkey() || op.operation.is_heartbeat() => {
                 member(&Hotkey::new(op.signer)).is_some()
             }
             // Whether an operation may be done is its meaning; anybody may register, or show an

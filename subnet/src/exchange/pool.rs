@@ -1,7 +1,7 @@
 //! The pool of authenticated items that can still be included in a cut.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::ledger::{Priority, State, admissible};
 use ganglion_types::{
@@ -58,6 +58,7 @@ impl Part {
                 operation if operation.is_of_hotkey() || operation.as_link().is_some() => {
                     Self::Tenancies
                 }
+                operation if operation.is_heartbeat() => Self::Tenancies,
                 _ => Self::Operations,
             },
             _ => Self::Weights,
@@ -248,9 +249,10 @@ struct Holdings {
     accounts: BTreeMap<Coldkey, Rao>,
     at_stake: BTreeMap<Hotkey, Rao>,
     standings: BTreeMap<Hotkey, Priority>,
+    members: BTreeSet<Hotkey>,
 }
 
-/// Whether it slashes, then what stands behind its signer or offender, and that one's place among equals.
+/// Whether it slashes or keeps a member's seat, then what stands behind its signer or offender, and that one's place among equals.
 type Rank = (bool, Priority);
 
 impl Holdings {
@@ -261,7 +263,8 @@ impl Holdings {
             let standing = standings.get(&state.acting_key(hotkey)).copied();
             standings.extend(standing.map(|standing| (*hotkey, standing)));
         }
-        Self { accounts: state.holdings(), at_stake, standings }
+        let members = state.committee().into_iter().map(|one| one.hotkey).collect();
+        Self { accounts: state.holdings(), at_stake, standings, members }
     }
 
     fn rank(&self, item: &Item) -> Rank {
@@ -277,8 +280,12 @@ impl Holdings {
             }
             _ => by_key(self.at_stake.get(&hotkey)),
         };
-        let slashes = matches!(item.body(), Body::Evidence(evidence) if evidence.slashes());
-        (slashes, standing)
+        let is_urgent = match item.body() {
+            Body::Evidence(evidence) => evidence.slashes(),
+            Body::RegistryOp(op) => op.operation.is_heartbeat() && self.members.contains(&hotkey),
+            _ => false,
+        };
+        (is_urgent, standing)
     }
 }
 

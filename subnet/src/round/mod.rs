@@ -7,6 +7,7 @@
 pub mod commit_reveal;
 mod evaluation;
 pub mod event;
+mod heartbeat;
 pub(crate) mod marking;
 mod miner;
 pub mod scores;
@@ -29,13 +30,15 @@ impl Participant {
     /// Sets the window's timers for our role and, as a validator, has tasks made.
     pub(crate) fn start_round(&mut self) {
         self.report_round(RoundEvent::Opened { epoch: self.closing(), at: self.window });
-        let Some((_, member)) = self.own_entry() else { return };
+        let Some((uid, member)) = self.own_entry() else { return };
+        let is_unseated = !member.stake.is_zero() && self.state.is_unseated(uid);
         let (role, permit) = (member.role, member.permit);
         let at = |part: u64| self.window.saturating_add(part);
         let (commit, batches) = (at(self.schedule.commit), at(self.schedule.batches));
         let (score, weights) = (at(self.schedule.score), at(self.schedule.weights));
         // Without a permit there is no round whose seed must stay secret.
         self.maintain_seed_chain(!permit);
+        self.send_heartbeat();
         let rules = self.state.hyperparameters().extensions;
         match role {
             Role::Miner if !rules.has_live_rounds() => {}
@@ -63,6 +66,11 @@ impl Participant {
             }
             Role::Validator if permit => {
                 self.report_round(RoundEvent::NoTasks("the node was not yet allowed to sign"));
+            }
+            Role::Validator if is_unseated => {
+                self.report_round(RoundEvent::NoTasks(
+                    "the node has no seat until a cut contains its heartbeat",
+                ));
             }
             Role::Validator => {
                 self.report_round(RoundEvent::NoTasks(

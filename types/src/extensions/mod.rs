@@ -1,13 +1,16 @@
 //! Optional rules of a subnet, and their operations: `[payout]`, `[records]` and `[competition]`
-//! (`docs/spec/competitions.md`), `[weights]` (`docs/spec/weights.md`) and `[links]` (`docs/spec/links.md`).
+//! (`docs/spec/competitions.md`), `[weights]` (`docs/spec/weights.md`), `[links]` (`docs/spec/links.md`),
+//! and `[committee]` and `[rewards]` (`docs/spec/seats.md`).
 //!
 //! Later rules are added here, so that the released types need no further fields or variants.
 
 mod competition;
+mod lifecycle;
 mod operation;
 mod payout;
 
 pub use competition::Competition;
+pub use lifecycle::{CommitteeRules, RewardRules};
 pub use operation::{ExtensionOp, RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_record_name};
 pub use payout::{MILLION, PayoutRules};
 
@@ -28,6 +31,10 @@ pub struct Extensions {
     pub external_weights: bool,
     /// Whether sr25519 hotkeys may be linked to the keys of nodes.
     pub links: bool,
+    /// The table `[committee]`.
+    pub committee: CommitteeRules,
+    /// The table `[rewards]`.
+    pub rewards: RewardRules,
 }
 
 impl Extensions {
@@ -65,6 +72,8 @@ impl Extensions {
             competition: self.competition.as_ref().map(Competition::to_proto),
             external_weights: self.external_weights,
             links: self.links,
+            committee: self.committee.to_proto(),
+            rewards: self.rewards.to_proto(),
         })
     }
 
@@ -75,6 +84,8 @@ impl Extensions {
             competition: proto.competition.map(Competition::from_proto).transpose()?,
             external_weights: proto.external_weights,
             links: proto.links,
+            committee: CommitteeRules::from_proto(proto.committee),
+            rewards: RewardRules::from_proto(proto.rewards),
         })
     }
 }

@@ -1,7 +1,7 @@
-//! The operations that publish records, submissions and links.
+//! The operations of the optional rules.
 
 use crate::codec::{self, Canonical, DecodeError};
-use crate::ids::Digest;
+use crate::ids::{Digest, Hotkey};
 use crate::link::LinkOp;
 use crate::proto;
 use crate::proto::extension_op::Op;
@@ -11,8 +11,8 @@ pub const RECORD_NAME_BYTES: usize = 32;
 /// The largest value of a record.
 pub const RECORD_VALUE_BYTES: usize = 512;
 
-/// An operation of the optional rules. Except for a link, a participant's hotkey signs it with the
-/// nonces of its membership.
+/// An operation of the optional rules. Unless the variant says otherwise, a participant's hotkey signs
+/// it with the nonces of its membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ExtensionOp {
@@ -34,6 +34,20 @@ pub enum ExtensionOp {
     },
     /// Makes, replaces or revokes a link. Its nonce is 0.
     Link(LinkOp),
+    /// Shows that a validator's node is running. Its nonce is 0.
+    Heartbeat,
+    /// Approves a validator's admission. A member's coldkey signs it.
+    Admit {
+        /// The validator.
+        hotkey: Hotkey,
+    },
+    /// Switches the automatic staking of a validator's pay. Its coldkey signs it.
+    Restake {
+        /// The validator.
+        hotkey: Hotkey,
+        /// Whether the pay is staked.
+        on: bool,
+    },
 }
 
 /// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
@@ -52,6 +66,9 @@ impl ExtensionOp {
             Self::Submit { .. } => "submit",
             Self::Link(LinkOp { revoke: false, .. }) => "link",
             Self::Link(_) => "unlink",
+            Self::Heartbeat => "heartbeat",
+            Self::Admit { .. } => "admit",
+            Self::Restake { .. } => "restake",
         }
     }
 }
@@ -70,6 +87,13 @@ impl Canonical for ExtensionOp {
                 pow_nonce: *pow_nonce,
             }),
             Self::Link(link) => Op::Link(link.to_proto()),
+            Self::Heartbeat => Op::Heartbeat(proto::Heartbeat {}),
+            Self::Admit { hotkey } => {
+                Op::Admit(proto::Admit { hotkey: hotkey.as_bytes().to_vec() })
+            }
+            Self::Restake { hotkey, on } => {
+                Op::Restake(proto::Restake { hotkey: hotkey.as_bytes().to_vec(), on: *on })
+            }
         };
         proto::ExtensionOp { op: Some(op) }
     }
@@ -90,6 +114,14 @@ impl Canonical for ExtensionOp {
                 pow_nonce: op.pow_nonce,
             }),
             Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
+            Op::Heartbeat(_) => Ok(Self::Heartbeat),
+            Op::Admit(op) => {
+                Ok(Self::Admit { hotkey: codec::hash32("hotkey", &op.hotkey, Hotkey::new)? })
+            }
+            Op::Restake(op) => Ok(Self::Restake {
+                hotkey: codec::hash32("hotkey", &op.hotkey, Hotkey::new)?,
+                on: op.on,
+            }),
         }
     }
 }

@@ -152,6 +152,7 @@ fn lines() -> Vec<Line> {
     lines.extend(marking());
     lines.extend(crate::contest::frozen::lines());
     lines.extend(crate::links::frozen());
+    lines.extend(crate::seats::frozen());
     lines
 }
 

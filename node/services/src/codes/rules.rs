@@ -111,6 +111,11 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::KeyInUse => Code::RULE_KEY_IN_USE,
         ExtensionRefusal::LinkSlashed => Code::RULE_LINK_SLASHED,
         ExtensionRefusal::LastLink => Code::RULE_LAST_LINK,
+        ExtensionRefusal::NoHeartbeat => Code::RULE_NO_HEARTBEAT,
+        ExtensionRefusal::NoApproval => Code::RULE_NO_APPROVAL,
+        ExtensionRefusal::NotAdmitted => Code::RULE_NOT_ADMITTED,
+        ExtensionRefusal::AlreadyAdmitted => Code::RULE_ALREADY_ADMITTED,
+        ExtensionRefusal::NoRestaking => Code::RULE_NO_RESTAKING,
         _ => Code::RULE_RULES,
     }
 }

@@ -29,6 +29,7 @@ mod links;
 mod marking;
 mod proofs;
 mod rpc;
+mod seats;
 mod submissions;
 mod workloads;
 
@@ -333,6 +334,7 @@ fn lines() -> Vec<Line> {
     lines.extend(marking::lines());
     lines.extend(competitions::lines());
     lines.extend(links::lines());
+    lines.extend(seats::lines());
     lines
 }
 

@@ -192,6 +192,16 @@ area! { RULES "Ledger rules"
         "Wait for unbonding_epochs, then link a new key.";
     RULE_LAST_LINK "rule-last-link" "Revoking the link would leave no validator."
         "Run `ganglion link` with another key instead.";
+    RULE_NO_HEARTBEAT "rule-no-heartbeat" "No heartbeat is due from the hotkey."
+        "Leave heartbeats to the validator's node, which sends them when they are due.";
+    RULE_NO_APPROVAL "rule-no-approval" "The subnet admits validators without approval."
+        "Run `ganglion stake` for the validator.";
+    RULE_NOT_ADMITTED "rule-not-admitted" "The committee has not admitted the validator."
+        "Ask validators with over 2/3 of the stake to run `ganglion admit` for it.";
+    RULE_ALREADY_ADMITTED "rule-already-admitted" "The validator is already admitted."
+        "Run `ganglion stake` for it.";
+    RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
+        "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."

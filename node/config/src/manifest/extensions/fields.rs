@@ -112,11 +112,39 @@ pub(super) const ENABLED: Field = field(
     "Whether a node's key may be linked to the sr25519 hotkey of a Bittensor wallet.",
 );
 
+pub(super) const ABSENCE_EPOCHS: Field = field(
+    ("absence_epochs", "epochs"),
+    ("0, or 8 to 1000000", "0"),
+    "Time without a heartbeat after which a validator loses its seat until it returns; 0 is never.",
+);
+pub(super) const ENTRY_LIMIT: Field = field(
+    ("entry_limit", "true or false"),
+    ("true or false", "false"),
+    "Whether stake that would lift a validator to a third is refunded. Genesis validators are exempt.",
+);
+pub(super) const APPROVAL: Field = field(
+    ("approval", "true or false"),
+    ("true or false", "false"),
+    "Whether a new validator can receive stake only if over 2/3 of the committee's stake approves.",
+);
+pub(super) const HALVING_EPOCHS: Field = field(
+    ("halving_epochs", "epochs"),
+    ("0 to 2^32 - 1", "0"),
+    "Time from one halving of the emission to the next; 0 is never.",
+);
+pub(super) const RESTAKING: Field = field(
+    ("restaking", "true or false"),
+    ("true or false", "false"),
+    "Whether a validator's owner may have its pay staked automatically.",
+);
+
 /// The name and the fields of each table.
-pub const TABLES: [(&str, &[Field]); 5] = [
+pub const TABLES: [(&str, &[Field]); 7] = [
     ("payout", &PAYOUT),
     ("records", &RECORDS),
     ("competition", &COMPETITION),
     ("weights", &[EXTERNAL]),
     ("links", &[ENABLED]),
+    ("committee", &[ABSENCE_EPOCHS, ENTRY_LIMIT, APPROVAL]),
+    ("rewards", &[HALVING_EPOCHS, RESTAKING]),
 ];

@@ -1,9 +1,11 @@
-//! The optional tables `[payout]`, `[records]`, `[competition]`, `[weights]` and `[links]`.
+//! The optional tables `[payout]`, `[records]`, `[competition]`, `[weights]`, `[links]`,
+//! `[committee]` and `[rewards]`.
 //!
 //! Their fields may be omitted. The defaults are therefore part of the id of such a file, and must
 //! never change.
 
 pub mod fields;
+mod lifecycle;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::{show_millionths, show_ms, show_size};
@@ -22,6 +24,7 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
     records.finish(notes);
     extensions.external_weights = switch(notes, root, "weights", &fields::EXTERNAL);
     extensions.links = switch(notes, root, "links", &fields::ENABLED);
+    lifecycle::read(notes, root, &mut extensions);
     extensions
 }
 
@@ -116,6 +119,8 @@ pub fn values(extensions: &Extensions) -> Vec<(&'static str, Vec<(Field, String)
         extensions.competition.map(|rules| ("competition", competition_values(&rules))),
         extensions.external_weights.then(|| ("weights", vec![(fields::EXTERNAL, "true".into())])),
         extensions.links.then(|| ("links", vec![(fields::ENABLED, "true".into())])),
+        lifecycle::committee_values(extensions.committee).map(|values| ("committee", values)),
+        lifecycle::reward_values(extensions.rewards).map(|values| ("rewards", values)),
     ];
     tables.into_iter().flatten().collect()
 }

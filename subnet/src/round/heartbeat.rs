@@ -1,0 +1,33 @@
+//! Sends the heartbeats that keep a validator's seat (`docs/spec/seats.md`).
+//!
+//! The ledger says when one is due, so a restart or a lost heartbeat needs no handling of its own.
+
+use ganglion_consensus::ledger::HEARTBEAT_EPOCHS;
+use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, RegistryOp};
+
+use crate::input::Channel;
+use crate::participant::Participant;
+
+impl Participant {
+    /// Signs a heartbeat if one is due and none is waiting. A node that may not vote sends none.
+    pub(crate) fn send_heartbeat(&mut self) {
+        let Some((uid, member)) = self.own_entry() else { return };
+        let signer = *member.hotkey.as_bytes();
+        let is_due = self.state.heartbeat_due(uid).is_some_and(|due| due <= self.closing());
+        let is_own = |item: &Item| matches!(item.body(), Body::RegistryOp(op) if op.signer == signer && op.operation.is_heartbeat());
+        if !is_due || !self.may_sign() || self.pool.iter().any(is_own) {
+            return;
+        }
+        // One epoch is left, so that a peer that has not yet decided the last epoch accepts it.
+        let ahead = HEARTBEAT_EPOCHS.saturating_sub(1);
+        let op = RegistryOp {
+            signer,
+            nonce: 0,
+            valid_until: Epoch::new(self.closing().get().saturating_add(ahead)),
+            operation: Operation::Extension(ExtensionOp::Heartbeat),
+        };
+        if let Some(item) = self.publish(Channel::Ops, Body::RegistryOp(op)) {
+            self.pool_own(item, "heartbeat");
+        }
+    }
+}

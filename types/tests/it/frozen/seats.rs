@@ -1,0 +1,21 @@
+//! `[committee]`, `[rewards]` and their operations.
+
+use ganglion_types::extensions::{CommitteeRules, RewardRules};
+use ganglion_types::{Digest, ExtensionOp};
+
+use super::{hotkey, line, manifest};
+use crate::vectors::Line;
+
+pub(super) fn lines() -> Vec<Line> {
+    let mut manifest = manifest();
+    let extensions = &mut manifest.hyperparameters.extensions;
+    (extensions.committee, extensions.rewards) = (CommitteeRules::NEW, RewardRules::NEW);
+    (extensions.committee.approval, extensions.rewards.halving_epochs) = (true, 1_000);
+    let id = Digest::new(*manifest.subnet_id().as_bytes());
+    vec![
+        line("manifest/seats", &manifest, Some(id)),
+        line("extension/heartbeat", &ExtensionOp::Heartbeat, None),
+        line("extension/admit", &ExtensionOp::Admit { hotkey: hotkey(2) }, None),
+        line("extension/restake", &ExtensionOp::Restake { hotkey: hotkey(2), on: true }, None),
+    ]
+}
