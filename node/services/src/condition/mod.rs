@@ -26,6 +26,8 @@ use crate::view::{Snapshot, View};
 
 /// Least and most time that lists get to arrive after the deadline; a quarter of the epoch in between.
 const PATIENCE_MS: (u64, u64) = (5_000, 60_000);
+/// If no signatures are lacking, an epoch is merely slow for this long, or for two epoch lengths.
+const SLOW_MS: u64 = 30_000;
 /// Missing validators that a text names.
 const NAMED: usize = 5;
 /// A clock is wrong if it differs from the committee's by this much ...
@@ -140,7 +142,7 @@ impl Monitor {
             // A validator without peers waits for them before it signs.
             let exempt = (!in_contact).then_some(&self.me);
             presence = self.attendance.presence(now.mono, unreachable, exempt);
-            if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2)) {
+            if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
                 let text = halt_text(&self.state, presence.as_ref(), in_contact || decides_alone);
                 halt = Some((Level::Problem, text));
             }

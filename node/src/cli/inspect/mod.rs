@@ -10,6 +10,7 @@ mod payout;
 pub(crate) mod peers;
 pub(crate) mod registry;
 pub(crate) mod rounds;
+pub(crate) mod seats;
 pub(crate) mod status;
 pub(crate) mod verify;
 pub(crate) mod weights;

@@ -13,16 +13,21 @@ pub(super) fn manifest_json(
     committee: &Committee,
     current: &Current,
 ) -> Value {
-    let warnings =
-        [warnings(manifest, committee), marking::warnings(current), payout::warnings(current)]
-            .concat();
+    let warnings = [
+        warnings(manifest, committee),
+        marking::warnings(current),
+        payout::warnings(current),
+        super::lifecycle::warnings(current),
+    ]
+    .concat();
     let extensions = current.manifest.hyperparameters.extensions;
+    let [committee_rules, rewards] = super::lifecycle::json(current);
     let [payout, records, competition] = payout::json(current);
     let times: Vec<Value> = timetable(manifest)
         .iter()
         .map(|moment| json!({"name": moment.name, "at_ms": moment.at_ms, "what": moment.what}))
         .collect();
-    let participants = manifest.participants.iter().enumerate();
+    let participants = manifest.participants_by_uid();
     let accounts = manifest.accounts.iter().map(|(coldkey, balance)| {
         json!({"coldkey": coldkey.to_string(), "balance_rao": output::rao_json(*balance)})
     });
@@ -43,12 +48,15 @@ pub(super) fn manifest_json(
         "competition": competition,
         "weights": {"external": extensions.external_weights},
         "links": {"enabled": extensions.links},
+        "committee_rules": committee_rules,
+        "rewards": rewards,
         "participants": participants
-            .map(|(uid, one)| participant_json(Some(uid), one))
+            .map(|(uid, one)| participant_json(Some(uid.index()), one))
             .collect::<Vec<_>>(),
         "accounts": accounts.collect::<Vec<_>>(),
         "owner": manifest.owner.map(|owner| owner.to_string()),
         "parent": manifest.parent.map(|parent| parent.to_hex()),
+        "relaunch": super::relaunch::show_json(manifest),
         "registry": manifest.registry.map(|source| json!({
             "genesis": source.genesis.to_hex(),
             "netuid": source.netuid,

@@ -15,7 +15,7 @@ use crate::cli::output;
 use crate::diagnostics::Code;
 use crate::{manifest, parameters, units};
 
-/// `records.per_uid` of a new subnet whose miners may publish a name or an address.
+/// `records.per_uid` of a new subnet, so that participants may publish a name or an address.
 const NEW_RECORDS_PER_UID: u16 = 4;
 /// `payout.hold` of a new subnet with external weights. Bittensor validators evaluate about once an hour,
 /// and the miners' pay is burned until there is a leader.
@@ -79,8 +79,7 @@ impl PayoutFlags {
         let mut extensions = Extensions::default();
         extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
         (extensions.external_weights, extensions.links) = (self.external_weights, self.links);
-        extensions.records_per_uid =
-            if payout.leader || self.external_weights { NEW_RECORDS_PER_UID } else { 0 };
+        extensions.records_per_uid = NEW_RECORDS_PER_UID;
         extensions.competition = self.competition.then_some(competition);
         extensions
     }
@@ -240,7 +239,7 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
     }
     if lacks_extensions(now) {
         output::note(
-            "Warning: this adds [payout], [records] or [links] to the subnet. Every node must be upgraded \
+            "Warning: this adds a table, such as [payout], to the subnet. Every node must be upgraded \
              before it is proposed: an earlier release stops at the cut that contains the proposal.",
         );
     }
@@ -268,7 +267,17 @@ fn is_extension(name: &str) -> bool {
 
 /// The API shows a subnet without the tables as one that has their defaults.
 fn lacks_extensions(now: &InForce) -> bool {
-    let switches = ["payout.leader", "payout.burn", "records.per_uid", "links.enabled"];
+    let switches = [
+        "payout.leader",
+        "payout.burn",
+        "records.per_uid",
+        "links.enabled",
+        "committee.absence_epochs",
+        "committee.entry_limit",
+        "committee.approval",
+        "rewards.halving_epochs",
+        "rewards.restaking",
+    ];
     let is_off = |row: &ParameterRow| row.value.0 == 0 && row.text == row.genesis;
     switches.into_iter().filter_map(|name| row(now, name)).all(is_off)
 }

@@ -46,6 +46,12 @@ pub(crate) fn sentence(operation: &Operation) -> String {
         Operation::Extension(ExtensionOp::Link(link)) => {
             format!("link {} to the signer", link.hotkey)
         }
+        Operation::Extension(ExtensionOp::Admit { hotkey }) => {
+            format!("approve the admission of {hotkey}")
+        }
+        Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
+            format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
+        }
         Operation::Extension(other) => other.name().replace('_', " "),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {

@@ -27,6 +27,7 @@ pub(crate) struct StakeMove {
 #[command(after_help = "\
 The amount leaves the balance immediately and becomes stake at the end of an epoch. If more than a
 tenth of the committee's stake is queued, each epoch moves a proportional part of every request.
+With committee.entry_limit, what would lift a new validator to a third returns to the balance.
 
 Examples:
   ganglion stake 12.5 --hotkey v1 --coldkey treasury
@@ -92,7 +93,9 @@ impl StakeMove {
         let hotkey = hotkey(global, &self.hotkey)?;
         let sender = Sender::new(global, &self.sign.send)?;
         let signer = sender.coldkey(&self.sign.coldkey)?;
-        sender.send(&signer, operation(hotkey, self.amount), |sender| {
+        let operation = operation(hotkey, self.amount);
+        super::seats::warn_of_refund(&sender.client, &operation);
+        sender.send(&signer, operation, |sender| {
             balances::of(&sender.client, &signer.coldkey, Some(&hotkey.to_string()))
         })
     }

@@ -20,5 +20,6 @@ pub(crate) mod register;
 pub(crate) mod retry;
 pub(crate) mod role;
 pub(crate) mod rotate;
+pub(crate) mod seats;
 pub(crate) mod show;
 pub(crate) mod signed;

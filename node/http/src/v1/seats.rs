@@ -1,0 +1,42 @@
+//! `GET /v1/seats`.
+
+use axum::Json;
+use axum::extract::State;
+use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_api::types::Amount;
+use ganglion_consensus::ledger::{Participant, State as Ledger};
+use ganglion_types::{Epoch, Role, Uid};
+
+use crate::Shared;
+
+/// The validators with their heartbeats, admission and limit on entering stake.
+#[utoipa::path(
+    get, path = "/seats", operation_id = "seats", tag = "subnet",
+    responses((status = 200, description = "One entry per validator.", body = Seats))
+)]
+pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
+    let state = app.context.view.state();
+    let rules = state.hyperparameters().extensions.committee;
+    let mut all = Seats::default();
+    (all.epoch, all.absence_epochs) = (state.epoch().get(), rules.absence_epochs);
+    (all.approval, all.entry_limit) = (rules.approval, rules.entry_limit && !state.follows());
+    all.committee_rao = Amount(state.committee_stake().get());
+    let validators = state.participants().filter(|(_, one)| one.role == Role::Validator);
+    all.seats = validators.map(|(uid, one)| row(&state, uid, one)).collect();
+    Json(all)
+}
+
+fn row(state: &Ledger, uid: Uid, one: &Participant) -> SeatRow {
+    let seat = state.seat_of(uid).cloned().unwrap_or_default();
+    let mut row = SeatRow::default();
+    (row.uid, row.hotkey) = (uid.get(), one.hotkey.to_string());
+    (row.stake_rao, row.seated) = (Amount(one.stake.get()), one.is_member());
+    row.absent = !one.stake.is_zero() && state.is_unseated(uid);
+    row.last_heard = seat.heard.map(Epoch::get);
+    row.loses_seat_in_epoch = state.absent_from(uid).filter(|_| row.seated).map(Epoch::get);
+    row.admitted = state.is_admitted(uid);
+    row.approvals_rao = Amount(state.admission_support(uid).get());
+    row.room_rao = state.unclaimed_entry_room(uid).map(|room| Amount(room.get()));
+    row.restakes = state.restakes(uid);
+    row
+}

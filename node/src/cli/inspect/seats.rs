@@ -1,0 +1,73 @@
+//! `ganglion seats`: shows which validators are on the committee, and why others are not.
+
+use clap::Args;
+use comfy_table::Cell;
+use ganglion_api::seats::{SeatRow, Seats};
+use serde_json::json;
+
+use crate::cli::Global;
+use crate::cli::common::api::{ApiArgs, Rows, about, short};
+use crate::cli::common::freshness::Freshness;
+use crate::cli::exit::Failure;
+
+/// Show the validators' seats, heartbeats and admission.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A validator whose node sends no heartbeat for committee.absence_epochs loses its seat, and regains
+it with the next one. ROOM is what may still be staked on a validator before the rest is refunded.
+
+Examples:
+  ganglion seats
+  ganglion seats --json")]
+pub(crate) struct SeatsArgs {
+    #[command(flatten)]
+    api: ApiArgs,
+}
+
+pub(crate) fn run(global: &Global, args: &SeatsArgs) -> Result<(), Failure> {
+    let client = args.api.client(global)?;
+    let freshness = Freshness::of(&client);
+    let seats: Seats = client.get("/v1/seats")?;
+    if global.json {
+        let mut value = json!(seats);
+        value["schema"] = "ganglion/seats/1".into();
+        return freshness.print_json(value);
+    }
+    let mut table =
+        Rows::new(&[">UID", "HOTKEY", ">STAKE", ">HEARTBEAT", ">ROOM", "RESTAKES", "STATE"]);
+    for row in &seats.seats {
+        table.add([
+            Cell::new(row.uid),
+            Cell::new(short(&row.hotkey)),
+            Cell::new(about(row.stake_rao)),
+            Cell::new(row.last_heard.map_or("-".into(), |epoch| epoch.to_string())),
+            Cell::new(row.room_rao.map_or("any".into(), about)),
+            Cell::new(if row.restakes { "yes" } else { "no" }),
+            Cell::new(state(&seats, row)),
+        ]);
+    }
+    let rule = match seats.absence_epochs {
+        0 => "Absent validators keep their seats.".into(),
+        epochs => format!("A validator loses its seat after {epochs} epochs without a heartbeat."),
+    };
+    freshness.print(&format!("Epoch {}. {rule}\n\n{}", seats.epoch, table.render()))
+}
+
+fn state(seats: &Seats, row: &SeatRow) -> String {
+    let is_near =
+        |epoch: &u64| epoch.saturating_sub(seats.epoch) <= u64::from(seats.absence_epochs / 2);
+    match row.loses_seat_in_epoch.filter(is_near) {
+        Some(epoch) => format!("silent; loses its seat in epoch {epoch}"),
+        None if row.seated => "seated".into(),
+        None if row.absent => "no seat until its next heartbeat".into(),
+        None if !row.admitted => format!("awaits admission; {} approve", approved(seats, row)),
+        None if row.stake_rao.0 == 0 => "no stake".into(),
+        None => "no permit".into(),
+    }
+}
+
+/// The share of the committee's stake that approves a validator's admission, as `50 %`.
+pub(crate) fn approved(seats: &Seats, row: &SeatRow) -> String {
+    let total = u128::from(seats.committee_rao.0.max(1));
+    format!("{} %", u128::from(row.approvals_rao.0) * 100 / total)
+}

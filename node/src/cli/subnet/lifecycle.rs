@@ -1,0 +1,163 @@
+//! The emission, `[committee]` and `[rewards]` in `subnet new` and `subnet show`.
+
+use std::fmt::Write as _;
+
+use clap::Args;
+use ganglion_consensus::ledger::OWNER_CUT;
+use ganglion_types::extensions::{CommitteeRules, MILLION, RewardRules};
+use ganglion_types::{Manifest, Rao};
+use serde_json::{Value, json};
+
+use super::current::Current;
+use crate::manifest::Committee;
+use crate::units;
+
+const DAY_MS: u64 = 86_400_000;
+/// The least time in which miners should be able to earn a third of the stake.
+const SAFE_MS: u64 = 90 * DAY_MS;
+/// The stake that the emission is fitted to if the manifest has no participants yet.
+const ASSUMED_STAKE: Rao = Rao::new(4_000 * Rao::PER_UNIT);
+
+/// The flags of `subnet new` that keep a subnet from being halted.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(super) struct LifecycleFlags {
+    /// Units paid out per epoch [default: so that miners need 90 days to earn a third of the stake]
+    #[arg(long, value_name = "UNITS")]
+    emission: Option<Rao>,
+    /// Halve the emission every so many epochs
+    #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u32).range(1..))]
+    halving_epochs: Option<u32>,
+    /// Epochs without a heartbeat after which a validator loses its seat; 0 is never
+    #[arg(long, value_name = "EPOCHS", default_value_t = CommitteeRules::NEW.absence_epochs)]
+    absence_epochs: u32,
+    /// Let a new validator receive a third or more of the committee's stake
+    #[arg(long)]
+    no_entry_limit: bool,
+    /// Admit new validators only if over 2/3 of the committee's stake approves
+    #[arg(long)]
+    approval: bool,
+}
+
+impl LifecycleFlags {
+    /// Sets the emission and both tables. With `[registry]`, the other chain decides the stake.
+    pub(super) fn apply(&self, manifest: &mut Manifest) {
+        let has_own_stake = manifest.registry.is_none();
+        let fitted = has_own_stake.then(|| fitted_emission(manifest));
+        let rules = &mut manifest.hyperparameters;
+        rules.emission = self.emission.or(fitted).unwrap_or(rules.emission);
+        let (mut committee, mut rewards) = (CommitteeRules::NEW, RewardRules::NEW);
+        committee.absence_epochs = self.absence_epochs;
+        committee.entry_limit = has_own_stake && !self.no_entry_limit;
+        committee.approval = self.approval;
+        rewards.halving_epochs = self.halving_epochs.unwrap_or(0);
+        rewards.restaking = has_own_stake;
+        (rules.extensions.committee, rules.extensions.rewards) = (committee, rewards);
+    }
+}
+
+/// The largest emission of two significant digits at which that takes [`SAFE_MS`]. Miners get half of
+/// the emission and need half of the stake, so it is the stake spread over that time.
+fn fitted_emission(manifest: &Manifest) -> Rao {
+    let stake = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
+    let stake = Some(stake.total()).filter(|stake| !stake.is_zero()).unwrap_or(ASSUMED_STAKE);
+    let exact = u128::from(stake.get()) * u128::from(manifest.epoch_ms) / u128::from(SAFE_MS);
+    let exact = u64::try_from(exact).unwrap_or(u64::MAX).max(1);
+    Rao::new(exact - exact % 10_u64.pow(exact.ilog10().saturating_sub(1)))
+}
+
+/// The time in which miners earn half of `stake`, which is a third once they have staked it. `None` if
+/// they never do. Validators are assumed not to restake.
+fn time_to_a_third(manifest: &Manifest, stake: u128) -> Option<u64> {
+    let rules = &manifest.hyperparameters;
+    let burn = rules.extensions.payout.map_or(0, |payout| payout.burn);
+    let kept = 65_535 - manifest.owner.map_or(0, |_| OWNER_CUT);
+    // Twice the miners' pay, in steps of 1 / scale rao.
+    let scale = 65_535 * u128::from(MILLION);
+    let share = u128::from(kept) * u128::from(MILLION.saturating_sub(burn));
+    let period = u128::from(rules.extensions.rewards.halving_epochs);
+    let (mut emission, mut needed, mut epochs) = (rules.emission.get(), stake * scale, 0);
+    while emission > 0 && share > 0 {
+        let pay = u128::from(emission) * share;
+        let rest = needed.div_ceil(pay);
+        if period == 0 || rest <= period {
+            return u64::try_from((epochs + rest).saturating_mul(manifest.epoch_ms.into())).ok();
+        }
+        (emission, needed, epochs) = (emission / 2, needed - pay * period, epochs + period);
+    }
+    None
+}
+
+/// That time at the values in force; the outer `None` if another chain decides the stake.
+fn horizon(current: &Current) -> Option<Option<u64>> {
+    let stake = current.members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
+    current.manifest.registry.is_none().then(|| time_to_a_third(&current.manifest, stake))
+}
+
+fn show_span(ms: u64) -> String {
+    match ms {
+        _ if ms >= 2 * DAY_MS => format!("{} days", ms / DAY_MS),
+        60_000.. => units::show_ms(ms / 60_000 * 60_000),
+        _ => units::show_ms(ms.next_multiple_of(1_000)),
+    }
+}
+
+/// Adds what the emission and the absence rule mean in time, and the warnings.
+pub(super) fn show(text: &mut String, current: &Current) {
+    let _ = writeln!(text, "\nStaying alive {}:", current.when());
+    let _ = match horizon(current) {
+        Some(Some(ms)) => writeln!(
+            text,
+            "  Miners who stake all that they earn reach a third of the stake in {}.",
+            show_span(ms)
+        ),
+        Some(None) => writeln!(text, "  Miners never earn a third of the stake."),
+        None => Ok(()),
+    };
+    let rules = current.manifest.hyperparameters.extensions.committee;
+    let _ = match u64::from(rules.absence_epochs) {
+        0 => writeln!(text, "  Absent validators keep their seats, so losses add up to a halt."),
+        epochs => writeln!(
+            text,
+            "  A validator that is absent for {} loses its seat until it returns.",
+            show_span(epochs.saturating_mul(current.manifest.epoch_ms))
+        ),
+    };
+    if rules.entry_limit && !rules.approval {
+        text.push_str("  No new validator can reach a third, but one owner can run several.\n");
+    }
+    for warning in warnings(current) {
+        let _ = writeln!(text, "WARNING: {warning}");
+    }
+}
+
+pub(super) fn warnings(current: &Current) -> Vec<String> {
+    let is_open = !current.manifest.hyperparameters.extensions.committee.approval;
+    let short = horizon(current).flatten().filter(|ms| is_open && *ms < SAFE_MS);
+    let warning = |ms| {
+        format!(
+            "the emission is large for the stake: in {}, miners earn enough to halt the subnet. Lower \
+             the emission, raise the stakes, or set committee.approval.",
+            show_span(ms)
+        )
+    };
+    short.map(warning).into_iter().collect()
+}
+
+/// The objects `committee_rules` and `rewards` of `subnet show --json`.
+pub(super) fn json(current: &Current) -> [Value; 2] {
+    let extensions = current.manifest.hyperparameters.extensions;
+    let (committee, rewards) = (extensions.committee, extensions.rewards);
+    [
+        json!({
+            "absence_epochs": committee.absence_epochs,
+            "entry_limit": committee.entry_limit,
+            "approval": committee.approval,
+        }),
+        json!({
+            "halving_epochs": rewards.halving_epochs,
+            "restaking": rewards.restaking,
+            "miners_earn_a_third_in_ms": horizon(current).flatten(),
+        }),
+    ]
+}

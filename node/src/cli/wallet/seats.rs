@@ -1,0 +1,112 @@
+//! `ganglion admit` and `restake`, and the warning about stake that will be refunded.
+
+use clap::{Args, ValueEnum};
+use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_types::{ExtensionOp, Hotkey, Operation, Rao};
+use serde_json::json;
+
+use super::balances;
+use super::operation::{ColdkeyArgs, Sender};
+use crate::api::Client;
+use crate::cli::common::api::{hotkey, units};
+use crate::cli::exit::Failure;
+use crate::cli::inspect::seats::approved;
+use crate::cli::{Global, output};
+
+/// Approve the admission of a validator.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+With committee.approval, a new validator can receive stake only once coldkeys with more than 2/3 of
+the committee's stake have approved it. It must have registered. `ganglion seats` shows who waits.
+
+Examples:
+  ganglion admit 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
+pub(crate) struct AdmitArgs {
+    /// The validator's hotkey: an address, or the name of a local key
+    #[arg(value_name = "HOTKEY")]
+    validator: String,
+    #[command(flatten)]
+    sign: ColdkeyArgs,
+}
+
+/// Stake a validator's pay automatically.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+What the validator pays its owner in each epoch then becomes stake instead of balance, queued as
+with `ganglion stake`. Delegators are still paid to their balances. Needs rewards.restaking.
+
+Examples:
+  ganglion restake on --hotkey v1 --coldkey treasury
+  ganglion restake off --hotkey v1 --coldkey treasury")]
+pub(crate) struct RestakeArgs {
+    /// Whether the pay is staked
+    #[arg(value_enum)]
+    switch: Switch,
+    /// Hotkey owned by the coldkey: an address, or the name of a local key
+    #[arg(long, value_name = "ADDRESS")]
+    hotkey: String,
+    #[command(flatten)]
+    sign: ColdkeyArgs,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Switch {
+    /// Stake the pay
+    On,
+    /// Pay it to the balance
+    Off,
+}
+
+pub(crate) fn admit(global: &Global, args: &AdmitArgs) -> Result<(), Failure> {
+    let hotkey = hotkey(global, &args.validator)?;
+    let sender = Sender::new(global, &args.sign.send)?;
+    let signer = sender.coldkey(&args.sign.coldkey)?;
+    sender.send(&signer, Operation::Extension(ExtensionOp::Admit { hotkey }), |sender| {
+        let seats: Seats = sender.client.get("/v1/seats")?;
+        let row = row_of(&seats, &hotkey);
+        let text = match row {
+            Some(row) if row.admitted => "The validator is admitted and can receive stake.".into(),
+            Some(row) => format!(
+                "{} of the committee's stake approve; more than two thirds are needed.",
+                approved(&seats, row)
+            ),
+            None => "The hotkey is no longer a validator.".to_owned(),
+        };
+        Ok(balances::said(text, "admitted", json!(row.is_some_and(|row| row.admitted))))
+    })
+}
+
+pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure> {
+    let (hotkey, on) = (hotkey(global, &args.hotkey)?, args.switch == Switch::On);
+    let sender = Sender::new(global, &args.sign.send)?;
+    let signer = sender.coldkey(&args.sign.coldkey)?;
+    sender.send(&signer, Operation::Extension(ExtensionOp::Restake { hotkey, on }), |_| {
+        let form = if on { "stake" } else { "balance" };
+        let text = format!("From the next epoch on, the validator's pay becomes {form}.");
+        Ok(balances::said(text, "restakes", json!(on)))
+    })
+}
+
+/// Warns if the limit on entering stake will refund a part of what an operation stakes.
+pub(super) fn warn_of_refund(client: &Client, operation: &Operation) {
+    let (Operation::Stake { hotkey, amount } | Operation::Delegate { hotkey, amount }) = operation
+    else {
+        return;
+    };
+    // A node of an earlier release has neither the route nor the rule.
+    let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
+    let room = row_of(&seats, hotkey).and_then(|row| row.room_rao);
+    if let Some(room) = room.filter(|room| room.0 < amount.get()) {
+        output::note(&format!(
+            "Warning: only {} units fit, because a new validator must stay below a third of the \
+             committee's stake. About {} will return to the balance.",
+            units(room),
+            Rao::new(amount.get() - room.0)
+        ));
+    }
+}
+
+fn row_of<'a>(seats: &'a Seats, hotkey: &Hotkey) -> Option<&'a SeatRow> {
+    let hotkey = hotkey.to_string();
+    seats.seats.iter().find(|row| row.hotkey == hotkey)
+}
