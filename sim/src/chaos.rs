@@ -93,6 +93,7 @@ impl Simulation {
             self.newcomer();
         }
         self.use_optional_rules();
+        self.use_seat_rules();
     }
 
     /// Above the bound: the halves hear nothing of each other, so that each may be told something else.
@@ -276,6 +277,9 @@ impl Simulation {
     pub(crate) fn start(&mut self, at: usize) {
         if self.is_running(at) || self.nodes[at].retired {
             return;
+        }
+        if self.is_away(at) {
+            return self.push(EPOCH_MS, Event::Start(at));
         }
         let begins = |first: usize| self.nodes[first].does(Trick::Twin);
         if self.nodes[at].twin_of.is_some_and(|first| !begins(first)) {

@@ -238,7 +238,7 @@ impl Simulation {
         })
     }
 
-    fn node_of(&self, hotkey: &Hotkey) -> Option<&Node> {
+    pub(crate) fn node_of(&self, hotkey: &Hotkey) -> Option<&Node> {
         self.nodes.iter().find(|node| node.hotkey == *hotkey)
     }
 
@@ -250,7 +250,7 @@ impl Simulation {
 
     /// Brings a newcomer in, then gives it stake, unless it still waits for a snapshot: what it holds would be as
     /// mute as that of the dishonest, and might make a third with it.
-    fn newcomer_operation(&mut self, state: &State) -> Option<(usize, Operation)> {
+    pub(crate) fn newcomer_operation(&mut self, state: &State) -> Option<(usize, Operation)> {
         let position = *self.random.pick(&self.client.newcomers)?;
         let hotkey = sign::hotkey_of(&hotkey(position));
         if state.uid_of(&hotkey).is_some() {

@@ -1,13 +1,16 @@
 //! Hides from a Byzantine node's process the statements that were forged with its own key.
 //!
 //! The process runs production code, which halts on seeing such statements. Without this filter, an
-//! equivocator would fall silent after its first offence.
+//! equivocator would fall silent after its first offence. A cartel's processes likewise never see
+//! their victim's heartbeats, so they list none, and neither propose nor vote for a cut with one.
 
 use ganglion_subnet::{Channel, Input};
+use ganglion_types::Hotkey;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use prost::Message as _;
 
 use crate::checkers::medium::numbered;
+use crate::checkers::seats::heartbeat_of;
 use crate::checkers::wire;
 
 /// Leaves out of an input what is signed with this key; `None` if nothing stays.
@@ -42,6 +45,30 @@ pub(crate) fn without(key: &[u8; 32], mut input: Input) -> Option<Input> {
     Some(input)
 }
 
+/// Leaves the victim's heartbeats out of an input, except out of certified epochs.
+pub(crate) fn without_heartbeats(victim: Option<Hotkey>, mut input: Input) -> Option<Input> {
+    let Some(victim) = victim else { return Some(input) };
+    let stays = |item: &proto::Item| heartbeat_of(item).as_ref() != Some(victim.as_bytes());
+    match &mut input {
+        Input::Gossip { channel: Channel::Ops, bytes, .. } => {
+            let item = proto::Item::decode(bytes.as_slice()).unwrap_or_default();
+            return stays(&item).then_some(input);
+        }
+        Input::Request { request, .. } => {
+            if let Some(Request::Trade(trade)) = &mut request.request {
+                trade.items.retain(stays);
+            }
+        }
+        Input::Response { response: Some(response), .. } => match &mut response.response {
+            Some(Response::Trade(trade)) => trade.items.retain(stays),
+            Some(Response::Items(items)) => items.items.retain(stays),
+            _ => {}
+        },
+        _ => {}
+    }
+    Some(input)
+}
+
 fn strip(key: &[u8; 32], messages: &mut Vec<proto::AgreementMessage>) {
     let signer = |one: &proto::AgreementMessage| one.message.as_ref().and_then(wire::signer);
     messages.retain(|one| signer(one).as_ref() != Some(key));
@@ -55,7 +82,7 @@ fn is_of(key: &[u8; 32], item: &proto::Item) -> bool {
 mod tests {
     use ganglion_subnet::GossipToken;
     use ganglion_types::{
-        AgreementMessage, Canonical as _, Epoch, Hotkey, Round, SubnetId, Vote, VoteType, sign,
+        AgreementMessage, Canonical as _, Epoch, Round, SubnetId, Vote, VoteType, sign,
     };
 
     use super::*;

@@ -34,6 +34,7 @@ pub mod plan;
 mod proposing;
 mod random;
 pub mod report;
+pub mod seats;
 mod show;
 pub mod simulation;
 pub mod size;
@@ -137,8 +138,15 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     let claimed =
         world.plan.mode == Mode::Bounded && !world.is_beyond() && world.violations().is_empty();
     let progressed = if claimed { progress(&mut world, goal) } else { None };
+    if progressed == Some(true) {
+        world.demand_returns();
+    }
     let fork = world.checkers.forked().map(|epoch| account(&mut world, epoch));
     contests.add(&world.checkers.contest.events);
+    if world.seat_rules.is_some() {
+        contests.add(&world.checkers.seats.events);
+        contests.count("runs with seat rules", 1);
+    }
     if let Some(contest) = world.contest {
         contests.count(contest.feature.runs(), 1);
     }

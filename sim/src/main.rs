@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{leader, marking, remember, run, size};
+use ganglion_sim::{leader, marking, remember, run, seats, size};
 
 #[cfg(feature = "planted-bugs")]
 mod bugs;
@@ -52,6 +52,9 @@ struct Arguments {
     /// Skip the seeds that have no records, burn, leader rule or competition
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     optional_rules: bool,
+    /// Skip the seeds that have no heartbeats, limit on entering stake and restaking
+    #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
+    seat_rules: bool,
     /// Continue after a violation
     #[arg(long)]
     keep_going: bool,
@@ -100,6 +103,15 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Let four of seven validators disappear and return, and a cartel try to unseat one. Exits with
+    /// 1 if the subnet halts or a seat is wrongly lost
+    Seats {
+        #[command(flatten)]
+        options: seats::Options,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
 }
 
 impl Arguments {
@@ -134,6 +146,8 @@ fn main() -> ExitCode {
     } else if let Some(Command::Leader { options, jobs, json }) = &arguments.command {
         let report = leader::measure(options, threads(*jobs), progress);
         conclude(report, *json, |report| report.missed.is_empty())
+    } else if let Some(Command::Seats { options, json }) = &arguments.command {
+        conclude(seats::measure(options), *json, |_| true)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {

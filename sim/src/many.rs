@@ -102,7 +102,9 @@ impl Run<'_> {
                 return;
             }
             let plan = self.arguments.plan(seed);
-            if self.arguments.optional_rules && !plan.has_optional_rules() {
+            if (self.arguments.optional_rules && !plan.has_optional_rules())
+                || (self.arguments.seat_rules && !plan.has_seat_rules())
+            {
                 continue;
             }
             let mut contests = Contests::default();

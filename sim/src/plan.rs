@@ -7,6 +7,7 @@ use crate::random::Random;
 
 mod bundles;
 pub(crate) mod contest;
+pub(crate) mod seats;
 
 pub use bundles::{Bundles, Format, Serving};
 
@@ -440,7 +441,8 @@ impl fmt::Display for Plan {
             self.unrest,
         )?;
         self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))?;
-        self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}"))
+        self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}"))?;
+        self.seat_rules().map_or(Ok(()), |rules| write!(f, "; {rules:?}"))
     }
 }
 

@@ -74,7 +74,7 @@ impl Contests {
 
 impl fmt::Display for Contests {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "records, burn, leader rule and competitions")?;
+        writeln!(f, "optional rules")?;
         self.0.iter().try_for_each(|(event, times)| writeln!(f, "  {event:<30} {times:>7}"))
     }
 }

@@ -33,6 +33,7 @@ use crate::host::Note;
 use crate::net::Net;
 use crate::node::Node;
 use crate::plan::contest::Contest;
+use crate::plan::seats::SeatRules;
 use crate::plan::{EPOCH_MS, Mode, Plan, Weather};
 use crate::random::Random;
 use crate::report::Counts;
@@ -111,6 +112,9 @@ pub(crate) enum Event {
 pub struct Simulation {
     pub(crate) plan: Plan,
     pub(crate) contest: Option<Contest>,
+    pub(crate) seat_rules: Option<SeatRules>,
+    /// By machine, the epoch until which it stays switched off.
+    pub(crate) away: BTreeMap<usize, u64>,
     pub(crate) manifest: Arc<Manifest>,
     pub(crate) subnet: SubnetId,
     pub(crate) now: u64,
@@ -147,8 +151,22 @@ impl Simulation {
     /// The world of a plan, before its genesis.
     #[must_use]
     pub fn new(plan: Plan, with_lines: bool) -> Self {
+        let rules = plan.seat_rules();
+        Self::with_seat_rules(plan, rules, with_lines)
+    }
+
+    pub(crate) fn with_seat_rules(
+        plan: Plan,
+        seat_rules: Option<SeatRules>,
+        with_lines: bool,
+    ) -> Self {
         let mut random = Random::new(plan.seed ^ 0x5eed);
-        let manifest = Arc::new(genesis::manifest(&plan, &mut random));
+        let mut manifest = genesis::manifest(&plan, &mut random);
+        if let Some(rules) = seat_rules {
+            let extensions = &mut manifest.hyperparameters.extensions;
+            (extensions.committee, extensions.rewards) = (rules.committee, rules.rewards);
+        }
+        let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
         let nodes = genesis::nodes(&plan, &subnet, &mut random);
         let honest = nodes.iter().filter(|node| node.is_honest());
@@ -173,6 +191,8 @@ impl Simulation {
             gossiped: 0,
             by_hotkey: BTreeMap::new(),
             contest: plan.contest(),
+            seat_rules,
+            away: BTreeMap::new(),
             plan,
             manifest,
             subnet,
@@ -341,10 +361,12 @@ impl Simulation {
         if let Input::Fetched { job, outputs } = &input {
             self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });
         }
+        let victim = self.victim();
         let Some(node) = self.nodes.get_mut(at) else { return };
         let now = node.now(self.now);
         let input = match &node.liar {
-            Some(liar) => deaf::without(liar.me.as_bytes(), input),
+            Some(liar) => deaf::without(liar.me.as_bytes(), input)
+                .and_then(|input| deaf::without_heartbeats(victim, input)),
             None => Some(input),
         };
         let Some(input) = input else { return };

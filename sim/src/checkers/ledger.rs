@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::proto::{self, registry_op::Op};
 use prost::Message as _;
 
+use super::seats::is_heartbeat;
 use super::{Stakes, wire};
 use crate::host::{Committed, RowChange};
 
@@ -198,8 +199,8 @@ impl Ledger {
         items
             .filter(|item| item.kind == OPERATION)
             .filter_map(|item| proto::RegistryOp::decode(item.body.as_slice()).ok())
-            // It has no number: what it names can be a parent of one cut only.
-            .filter(|op| !matches!(op.op, Some(Op::Register(_))))
+            // These have no nonce.
+            .filter(|op| !matches!(op.op, Some(Op::Register(_))) && !is_heartbeat(op))
             .filter(|op| self.nonce(&op.signer) == Some(op.nonce))
             .map(|op| (op.signer, op.nonce))
             .collect()

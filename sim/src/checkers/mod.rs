@@ -19,6 +19,7 @@
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
 //! | `pay`, `leader`, `trials`, `queue`, `records` | the optional rules hold; see `contest` |
+//! | `seats` | only absent validators are unseated, never a connected honest one; no newcomer grows to a third; the emission halves on time |
 //!
 //! Liveness is checked by [`crate::simulation`].
 
@@ -35,6 +36,7 @@ pub mod opening;
 mod params;
 pub mod reveals;
 pub(crate) mod rounds;
+pub(crate) mod seats;
 pub mod signatures;
 mod window;
 pub(crate) mod wire;
@@ -100,6 +102,7 @@ pub struct Checkers {
     pub(crate) rounds: rounds::Rounds,
     pub(crate) params: params::Params,
     pub(crate) contest: contest::Contest,
+    pub(crate) seats: seats::Seats,
     /// True time of what is told.
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
@@ -128,6 +131,7 @@ impl Checkers {
     ) -> Self {
         let params = params::Params::new(&genesis);
         let contest = contest::Contest::new(&genesis);
+        let seats = seats::Seats::new(&genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -141,6 +145,7 @@ impl Checkers {
             rounds: rounds::Rounds::default(),
             params,
             contest,
+            seats,
             now: 0,
             attempted: BTreeMap::new(),
             verdicts: HashMap::default(),
@@ -177,6 +182,11 @@ impl Checkers {
         let honest = stake_of(stakes, &self.honest);
         let total: u64 = stakes.values().sum();
         Some((total - honest, total))
+    }
+
+    /// A hotkey's stake in the committee that closes an epoch.
+    pub(crate) fn member_stake(&self, epoch: u64, hotkey: &Key) -> u64 {
+        self.ledger.committee(epoch).map_or(0, |stakes| stake_of(stakes, [hotkey]))
     }
 
     /// The last epoch that any node has stored.
@@ -356,6 +366,8 @@ impl Checkers {
             for (checker, facts) in self.contest.committed(committed, self.ledger.rows()) {
                 self.report(checker, facts);
             }
+            let facts = self.seats.committed(committed, self.ledger.rows(), &self.honest);
+            self.extend("seats", facts);
         }
         if let Some(stakes) = self.ledger.committee(epoch)
             && self.safety

@@ -71,7 +71,7 @@ impl Plan {
     /// The plan of a seed in the given round format, or in the one that the seed selects.
     #[must_use]
     pub fn draw_with_format(seed: u64, mode: Mode, epochs: u64, format: Option<Format>) -> Self {
-        let plan = Self::draw_format_1(seed, mode, epochs);
+        let plan = Self::draw_format_1(seed, mode, epochs).fitted_to_seats();
         let mut random = Random::new(seed ^ SALT);
         let drawn = random.permille(SHARE) && mode == Mode::Bounded;
         if !format.map_or(drawn, |format| format == Format::Two) {

@@ -20,7 +20,11 @@ fn every_bug_has_a_name_of_its_own_a_file_and_a_source() {
         assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{}", bug.name());
         let plan = Plan::draw(from.seed, Mode::Bounded, EPOCHS);
         assert!(plan.bundles.is_none(), "the seed of {} was found in round format 1", bug.name());
-        assert!(!plan.has_optional_rules(), "the seed of {} has optional rules", bug.name());
+        assert!(
+            !plan.has_optional_rules() && !plan.has_seat_rules(),
+            "the seed of {} has optional rules",
+            bug.name()
+        );
         let place = from.place.split(',').next().unwrap_or_default();
         let text = std::fs::read_to_string(root.join(place)).unwrap_or_default();
         assert!(text.contains(&format!("Bug::{bug:?}")), "{} is not in {place}", bug.name());

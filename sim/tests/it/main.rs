@@ -4,6 +4,7 @@
 mod injected;
 mod leader;
 mod marking;
+mod seats;
 mod seeds;
 mod size;
 

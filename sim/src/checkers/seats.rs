@@ -1,0 +1,232 @@
+//! Checker: the rules of `[committee]` and `[rewards]` (`docs/spec/seats.md`).
+//!
+//! Heartbeats are counted from the items of the cuts. An honest member whose precommits keep reaching
+//! certificates is connected to a quorum, and must never be unseated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::proto::{self, extension_op, registry_op::Op};
+use prost::Message as _;
+
+use super::ledger::{Rows, table};
+use super::{Key, wire};
+use crate::host::Committed;
+use crate::report::Contests;
+
+const PARTICIPANTS: u8 = 3;
+const PARAMETERS: u8 = 12;
+const OPERATION: u32 = 4;
+const VALIDATOR: u32 = 1;
+/// Certificates with a member's precommit, since its heartbeat was due, that show it to be connected.
+const CONNECTED: u64 = 3;
+
+/// The signer of an item, if it is a heartbeat.
+pub(crate) fn heartbeat_of(item: &proto::Item) -> Option<Key> {
+    let op = proto::RegistryOp::decode(item.body.as_slice()).ok()?;
+    (item.kind == OPERATION && is_heartbeat(&op)).then(|| wire::key(&op.signer))
+}
+
+pub(super) fn is_heartbeat(op: &proto::RegistryOp) -> bool {
+    let Some(Op::Extension(extension)) = &op.op else { return false };
+    matches!(extension.op, Some(extension_op::Op::Heartbeat(_)))
+}
+
+/// The rows of a state that these rules read.
+#[derive(Debug, Default)]
+struct View {
+    rules: proto::Hyperparameters,
+    /// By uid and epoch of registration, which identify a membership.
+    participants: BTreeMap<(Vec<u8>, u64), proto::ParticipantRow>,
+}
+
+fn is_staked(one: &proto::ParticipantRow) -> bool {
+    one.role == VALIDATOR && one.stake > 0
+}
+
+fn is_member(one: &proto::ParticipantRow) -> bool {
+    one.permit && is_staked(one)
+}
+
+impl View {
+    fn of(rows: &Rows) -> Self {
+        let row = rows.get(&(PARAMETERS, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
+        let participants = table(rows, PARTICIPANTS).filter_map(|(uid, row)| {
+            let row = proto::ParticipantRow::decode(row.as_slice()).ok()?;
+            Some(((uid.clone(), row.registered_at), row))
+        });
+        Self { rules: rules.unwrap_or_default(), participants: participants.collect() }
+    }
+
+    fn committee(&self) -> proto::CommitteeRules {
+        self.rules.extensions.and_then(|all| all.committee).unwrap_or_default()
+    }
+
+    fn committee_stake(&self) -> u64 {
+        self.participants.values().filter(|one| is_member(one)).map(|one| one.stake).sum()
+    }
+}
+
+/// What is known of one membership.
+#[derive(Clone, Copy, Debug, Default)]
+struct Presence {
+    /// The epoch from which its absence counts.
+    heard: Option<u64>,
+    /// Certificates that it signed since its heartbeat was due.
+    signed: u64,
+    is_founder: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Seats {
+    epoch: u64,
+    view: View,
+    presence: BTreeMap<(Vec<u8>, u64), Presence>,
+    pub(crate) events: Contests,
+}
+
+impl Seats {
+    pub(crate) fn new(genesis: &Rows) -> Self {
+        let view = View::of(genesis);
+        let founders = view.participants.iter().filter(|(_, one)| is_member(one));
+        let founder = Presence { heard: Some(0), signed: 0, is_founder: true };
+        let presence = founders.map(|(id, _)| (id.clone(), founder)).collect();
+        Self { epoch: 0, view, presence, events: Contests::default() }
+    }
+
+    fn find(&self, hotkey: &Key) -> Option<(&proto::ParticipantRow, Presence)> {
+        let (id, one) = self.view.participants.iter().find(|(_, one)| one.hotkey == hotkey)?;
+        Some((one, self.presence.get(id).copied().unwrap_or_default()))
+    }
+
+    /// The epoch of a hotkey's last heartbeat.
+    pub(crate) fn heard(&self, hotkey: &Key) -> u64 {
+        self.find(hotkey).and_then(|(_, presence)| presence.heard).unwrap_or(0)
+    }
+
+    /// Whether a validator with stake needs a heartbeat before it can have a permit.
+    pub(crate) fn is_unseated(&self, hotkey: &Key) -> bool {
+        let period = u64::from(self.view.committee().absence_epochs);
+        self.find(hotkey).is_some_and(|(one, presence)| {
+            let is_overdue = presence.heard.is_none_or(|heard| heard + period <= self.epoch);
+            period > 0 && is_staked(one) && !one.permit && is_overdue
+        })
+    }
+
+    /// Checks an epoch, after which the state has these rows.
+    pub(super) fn committed(
+        &mut self,
+        committed: &Committed,
+        rows: &Rows,
+        honest: &BTreeSet<Key>,
+    ) -> Vec<String> {
+        if committed.epoch != self.epoch + 1 {
+            return Vec::new();
+        }
+        self.epoch = committed.epoch;
+        let before = std::mem::replace(&mut self.view, View::of(rows));
+        self.listen(&before, committed);
+        let mut facts = self.absence(&before, honest);
+        facts.extend(self.entry(&before));
+        facts.extend(self.halving(&before));
+        if before.committee().absence_epochs != self.view.committee().absence_epochs {
+            for (id, _) in self.view.participants.iter().filter(|(_, one)| one.permit) {
+                let presence = self.presence.entry(id.clone()).or_default();
+                (presence.heard, presence.signed) = (Some(self.epoch), 0);
+            }
+        }
+        facts.into_iter().map(|facts| format!("epoch {}: {facts}", self.epoch)).collect()
+    }
+
+    fn listen(&mut self, before: &View, committed: &Committed) {
+        let items = committed.items.iter().map(|item| proto::Item::decode(item.as_slice()));
+        let heard: BTreeSet<Key> = items.filter_map(|item| heartbeat_of(&item.ok()?)).collect();
+        let certificate = proto::Certificate::decode(committed.certificate.as_slice());
+        let signatures = certificate.unwrap_or_default().signatures;
+        let interval = u64::from(before.committee().absence_epochs.div_ceil(4));
+        for (id, one) in &before.participants {
+            let presence = self.presence.entry(id.clone()).or_default();
+            let is_due = presence.heard.is_some_and(|heard| heard + interval <= self.epoch);
+            presence.signed +=
+                u64::from(is_due && signatures.iter().any(|by| by.signer == one.hotkey));
+            if heard.contains(&wire::key(&one.hotkey)) {
+                (presence.heard, presence.signed) = (Some(self.epoch), 0);
+                self.events.count("heartbeats", 1);
+            }
+        }
+    }
+
+    fn absence(&mut self, before: &View, honest: &BTreeSet<Key>) -> Vec<String> {
+        let period = u64::from(before.committee().absence_epochs);
+        let staked = before.participants.values().filter(|one| is_staked(one)).count();
+        let has_room = staked <= before.rules.max_validators as usize;
+        let (mut facts, mut unseated, mut spared) = (Vec::new(), 0, Vec::new());
+        for (id, was) in before.participants.iter().filter(|(_, one)| period > 0 && is_staked(one))
+        {
+            let Some(now) = self.view.participants.get(id).filter(|now| is_staked(now)) else {
+                continue;
+            };
+            let (presence, who) = (self.presence[id], wire::short(&was.hotkey));
+            let is_overdue = presence.heard.is_none_or(|heard| heard + period <= self.epoch);
+            match (was.permit, now.permit, is_overdue) {
+                (true, false, true) => {
+                    unseated += was.stake;
+                    self.events.count("validators unseated", 1);
+                    if presence.signed >= CONNECTED && honest.contains(&wire::key(&was.hotkey)) {
+                        facts.push(format!("{who} is unseated, although it is connected"));
+                    }
+                }
+                (true, true, true) => spared.push((was.stake, who)),
+                (false, true, true) => facts.push(format!("{who} is seated without a heartbeat")),
+                (false, true, false) => self.events.count("validators seated", 1),
+                (_, false, false) if has_room => {
+                    facts.push(format!("{who} is heard, but unseated"))
+                }
+                _ => {}
+            }
+        }
+        // Members that left or were slashed in this epoch have used a part of the bound.
+        let stay = |id| self.view.participants.get(id).is_some_and(is_staked);
+        if before.participants.iter().all(|(id, one)| !is_member(one) || stay(id)) {
+            let fits = |stake: u64| (unseated + stake) * 3 < before.committee_stake();
+            let kept = spared.into_iter().filter(|(stake, _)| fits(*stake));
+            facts.extend(kept.map(|(_, who)| format!("{who} is absent, but keeps its seat")));
+        }
+        facts
+    }
+
+    /// A validator that was no founder grows only while it stays below half of the other members.
+    fn entry(&mut self, before: &View) -> Vec<String> {
+        let mut facts = Vec::new();
+        for (id, now) in self.view.participants.iter().filter(|_| before.committee().entry_limit) {
+            let was = before.participants.get(id).map_or(0, |one| one.stake);
+            if now.stake <= was || self.presence.get(id).is_some_and(|one| one.is_founder) {
+                continue;
+            }
+            let seated = |other| self.view.participants.get(other).is_some_and(|one| one.permit);
+            let others =
+                before.participants.iter().filter(|(other, _)| *other != id && seated(*other));
+            let others: u64 = others.map(|(_, one)| one.stake).sum();
+            self.events.count("newcomers' stake entered", 1);
+            self.events.count("newcomers at the limit", usize::from(now.stake * 2 + 2 >= others));
+            if now.stake * 2 >= others {
+                facts.push(format!(
+                    "{} has {} beside {others}",
+                    wire::short(&now.hotkey),
+                    now.stake
+                ));
+            }
+        }
+        facts
+    }
+
+    /// A revision sets a random emission, which is neither the last one nor its half.
+    fn halving(&mut self, before: &View) -> Option<String> {
+        let rewards = before.rules.extensions.and_then(|all| all.rewards).unwrap_or_default();
+        let is_due = self.epoch.checked_rem(rewards.halving_epochs.into()) == Some(0);
+        let (was, now) = (before.rules.emission, self.view.rules.emission);
+        self.events.count("halvings", usize::from(is_due && now == was / 2));
+        let is_wrong = if is_due { now == was } else { now == was / 2 };
+        is_wrong.then(|| format!("the emission went from {was} to {now}"))
+    }
+}

@@ -1,0 +1,55 @@
+//! The tables `[committee]` and `[rewards]` of a plan. They are drawn from a generator of their own, so
+//! a seed without them has the plan that it would have if they did not exist.
+
+use ganglion_types::extensions::{CommitteeRules, RewardRules};
+
+use super::{Fault, Mode, Plan};
+use crate::random::Random;
+
+/// Separates this generator from the others. With this value, no seed that is known to find an
+/// injected bug has these rules.
+const SALT: u64 = 0x17c_0000_0000;
+/// Of a thousand seeds below the fault bound, those with these rules.
+const SHARE: u64 = 250;
+/// Epochs of such a run, so that a validator can lose its seat and return.
+const EPOCHS: u64 = 30;
+
+/// The seat rules of a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SeatRules {
+    pub(crate) committee: CommitteeRules,
+    pub(crate) rewards: RewardRules,
+    /// Whether the dishonest ignore the heartbeats of the first honest validator.
+    pub(crate) has_cartel: bool,
+}
+
+impl Plan {
+    /// The seat rules that follow from the seed.
+    pub(crate) fn seat_rules(&self) -> Option<SeatRules> {
+        let mut random = Random::new(self.seed ^ SALT);
+        if !random.permille(SHARE) || self.mode != Mode::Bounded {
+            return None;
+        }
+        let (mut committee, mut rewards) = (CommitteeRules::NEW, RewardRules::NEW);
+        committee.absence_epochs = CommitteeRules::ABSENCE_MIN + random.below(3) as u32;
+        committee.approval = random.permille(300);
+        rewards.halving_epochs =
+            if random.permille(500) { random.between(5, 15) as u32 } else { 0 };
+        Some(SeatRules { committee, rewards, has_cartel: random.permille(500) })
+    }
+
+    /// Whether the subnet has heartbeats, the limit on entering stake and restaking.
+    #[must_use]
+    pub fn has_seat_rules(&self) -> bool {
+        self.seat_rules().is_some()
+    }
+
+    /// Adds the epochs and the newcomers that these rules need.
+    pub(super) fn fitted_to_seats(mut self) -> Self {
+        if self.has_seat_rules() {
+            self.epochs = self.epochs.max(EPOCHS);
+            self.faults.extend([Fault::Operations, Fault::LateJoiner]);
+        }
+        self
+    }
+}

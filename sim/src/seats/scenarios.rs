@@ -1,0 +1,147 @@
+//! Two runs with the rules of a new subnet: validators that disappear, and a cartel against one.
+
+use std::fmt;
+
+use ganglion_types::extensions::{CommitteeRules, RewardRules};
+use serde::Serialize;
+
+use crate::plan::seats::SeatRules;
+use crate::plan::{Begin, EPOCH_MS, EPOCHS, Format, Mode, Plan, Trick, Validator, Weather};
+use crate::simulation::{Event, Simulation};
+
+/// Periods of absence for which the cartel tries.
+const CARTEL_PERIODS: u64 = 3;
+
+/// The options of `ganglion-sim seats`.
+#[derive(Clone, Debug, clap::Args)]
+#[non_exhaustive]
+pub struct Options {
+    /// Epochs without a heartbeat after which a validator loses its seat
+    #[arg(long, value_name = "N", default_value_t = CommitteeRules::NEW.absence_epochs)]
+    #[arg(value_parser = clap::value_parser!(u32).range(8..=1_000))]
+    pub absence_epochs: u32,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { absence_epochs: CommitteeRules::NEW.absence_epochs }
+    }
+}
+
+/// What happened in both runs.
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Report {
+    /// The period of absence.
+    pub absence_epochs: u32,
+    /// The epoch in which each of four validators out of seven lost its seat.
+    pub unseated_in: Vec<u64>,
+    /// Epochs from their return until all seven had seats.
+    pub returned_after: u64,
+    /// Epochs for which the cartel tried, and its victim kept its seat.
+    pub cartel_epochs: u64,
+    /// The most epochs from one included heartbeat of the victim to the next.
+    pub longest_gap: u64,
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { absence_epochs, unseated_in, returned_after, cartel_epochs, longest_gap } = self;
+        writeln!(f, "absence_epochs = {absence_epochs}")?;
+        writeln!(
+            f,
+            "4 of 7 equal validators disappear in turn: unseated in epochs {unseated_in:?}"
+        )?;
+        writeln!(f, "they return: all 7 have seats after {returned_after} epochs")?;
+        writeln!(
+            f,
+            "a 30 % cartel ignores one validator's heartbeats: it kept its seat for {cartel_epochs} \
+             epochs, with at most {longest_gap} between two heartbeats"
+        )
+    }
+}
+
+/// Runs both scenarios.
+///
+/// # Errors
+/// The subnet halted, a seat was lost or not regained, or a checker found a violation.
+pub fn measure(options: &Options) -> Result<Report, String> {
+    crate::remember();
+    let mut report = Report { absence_epochs: options.absence_epochs, ..Report::default() };
+    departures(&mut report)?;
+    cartel(&mut report)?;
+    Ok(report)
+}
+
+/// Equal validators on a network without faults. The last `dishonest` of them are a cartel.
+fn subnet(validators: usize, dishonest: usize, absence_epochs: u32) -> Simulation {
+    let mut plan = Plan::draw_with_format(0, Mode::Bounded, EPOCHS, Some(Format::One));
+    let validator = |at: usize| {
+        let tricks = if at + dishonest < validators { Vec::new() } else { vec![Trick::Censor] };
+        Validator { stake: 100, tricks, begins: Begin::After(0) }
+    };
+    plan.validators = (0..validators).map(validator).collect();
+    (plan.faults, plan.weather) = ([].into(), Weather::FAIR);
+    (plan.miners, plan.working) = (2, false);
+    let mut committee = CommitteeRules::NEW;
+    committee.absence_epochs = absence_epochs;
+    let rules = SeatRules { committee, rewards: RewardRules::NEW, has_cartel: dishonest > 0 };
+    Simulation::with_seat_rules(plan, Some(rules), false)
+}
+
+impl Simulation {
+    fn members(&self) -> usize {
+        let epoch = self.closing().get();
+        let has_seat =
+            |at: &usize| self.checkers.member_stake(epoch, self.hotkey(*at).as_bytes()) > 0;
+        (0..self.plan.validators.len()).filter(has_seat).count()
+    }
+
+    /// Runs until something holds, for at most twice the time that this many epochs take.
+    fn require(
+        &mut self,
+        epochs: u64,
+        what: &str,
+        holds: impl FnMut(&Self) -> bool,
+    ) -> Result<u64, String> {
+        let held = self.run_until(self.now + 2 * epochs * EPOCH_MS, holds);
+        match self.violations().first() {
+            Some(violation) => Err(violation.to_string()),
+            None if held => Ok(self.checkers.last()),
+            None => Err(format!("not in time: {what}; {}", self.stand())),
+        }
+    }
+}
+
+fn departures(report: &mut Report) -> Result<(), String> {
+    let period = u64::from(report.absence_epochs);
+    let mut world = subnet(7, 0, report.absence_epochs);
+    world.require(4, "the first epochs", |world| world.checkers.last() == 3)?;
+    for at in (3..7).rev() {
+        world.send_away(at, u64::MAX);
+        report.unseated_in.push(world.require(period, "unseating", |world| world.members() == at)?);
+    }
+    let alone = world.checkers.last() + 3;
+    world.require(3, "epochs of the rest", |world| world.checkers.last() == alone)?;
+    world.away.clear();
+    (3..7).for_each(|at| world.push(0, Event::Start(at)));
+    report.returned_after = world.require(10, "the return", |world| world.members() == 7)? - alone;
+    let later = world.checkers.last() + 3;
+    world.require(3, "epochs of all seven", |world| world.all_beyond(later, world.now)).map(drop)
+}
+
+fn cartel(report: &mut Report) -> Result<(), String> {
+    let epochs = CARTEL_PERIODS * u64::from(report.absence_epochs);
+    let mut world = subnet(10, 3, report.absence_epochs);
+    let victim = world.hotkey(0);
+    let is_over = |world: &Simulation| {
+        let (epoch, heard) = (world.checkers.last(), world.checkers.seats.heard(victim.as_bytes()));
+        report.longest_gap = report.longest_gap.max(epoch + 1 - heard);
+        epoch == epochs || world.members() < 10
+    };
+    report.cartel_epochs = world.require(epochs, "the cartel's epochs", is_over)?;
+    if world.members() < 10 {
+        return Err(format!("a seat was lost in epoch {}", report.cartel_epochs));
+    }
+    Ok(())
+}
