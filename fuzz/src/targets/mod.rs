@@ -105,6 +105,7 @@ pub const TARGETS: &[Target] = &[
     target!("local_values", "scores and sealed rows", disk::local_values, DECODER),
     target!("manifest_toml", "subnet.toml", text::manifest_toml, 32 * MIB),
     target!("genesis_toml", "participants of a new subnet", text::genesis_toml, 32 * MIB),
+    target!("package_toml", "ganglion.toml", text::package_toml, 32 * MIB),
     target!("config_toml", "config.toml", text::config_toml, 32 * MIB),
     target!("testnet_toml", "the file of a testnet", text::testnet_toml, 32 * MIB),
     target!("testnet_control", "testnet.json, its socket", text::testnet_control, 16 * MIB),

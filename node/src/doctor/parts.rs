@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ganglion_runtime::sandbox::{limits_of, sandbox_of};
 use ganglion_sandbox::Subnet;
+use ganglion_types::package::PackageId;
 use tokio::time::timeout;
 
 use super::machine::WAIT_MAX;
@@ -23,6 +24,13 @@ const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn worker(patient: &Patient, report: &mut Report) {
     let task = &patient.manifest.task;
+    if let Some(role) = patient.config.package_worker() {
+        let role = role.name();
+        let note = format!(
+            "the package's {role}, which only the node starts: see `ganglion package show`"
+        );
+        return report.note("worker", note);
+    }
     if let Some(server) = server_options(&patient.config.serving) {
         let command = server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer);
         return program(patient, &command, report).await;
@@ -133,6 +141,11 @@ pub(super) async fn sandbox(patient: &Patient, report: &mut Report) {
     let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
     let settings = config.competition();
     let is_validator = genesis_role(patient) == Some(ganglion_types::Role::Validator);
+    let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
+    let needs_runner = settings.host_leader && settings.runner_command.is_empty();
+    if config.package_worker().is_some() || (has_package && needs_runner) {
+        return report.note("sandbox", "the node tests the package's runner once it may run it");
+    }
     if settings.runner_command.is_empty() && !is_validator && !settings.host_leader {
         let note = "no runner: set runner_command before this node validates or hosts the leader";
         return report.note("sandbox", note);

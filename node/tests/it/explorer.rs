@@ -216,6 +216,7 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
         "tasks",
         "/anchors/",
         "/submissions/{participant}/",
+        "/package/",
     ];
     for (address, host) in
         [(api, "explorer.test:443"), (public, "explorer.test"), (public, "localhost")]

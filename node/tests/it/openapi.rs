@@ -72,6 +72,7 @@ pub(crate) fn filled(path: &str, operation: &str) -> String {
         ("{coldkey}", coldkey(3).to_string()),
         ("{participant}", "3".to_owned()),
         ("{part}", "0".to_owned()),
+        ("{digest}", "0".repeat(64)),
         ("{stage}", "participants".to_owned()),
         ("{id}", operation.to_owned()),
     ];
@@ -94,6 +95,7 @@ fn every_answer_has_the_form_that_is_told() {
         let (status, head, body) = get(&world, &filled(&path, &id));
         let is_absent = ["/v1/registry", "/v1/weights"].contains(&path.as_str());
         let of_this_world = path.starts_with("/v1/anchors") || is_absent;
+        let of_this_world = of_this_world || path.starts_with("/v1/package");
         let expected = if of_this_world { 404 } else { 200 };
         // It is not a competition either.
         let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };

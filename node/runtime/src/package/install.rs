@@ -160,7 +160,7 @@ fn word(text: &str) -> &OsStr {
 }
 
 /// Runs a command to its end. The error is `what`, followed by the command's last lines.
-async fn run(what: &str, mut command: Command) -> Result<(), String> {
+pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let name = command.as_std().get_program().to_string_lossy().into_owned();
     let (_group, mut child) = Group::spawn(&mut command)

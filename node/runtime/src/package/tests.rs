@@ -1,1 +1,226 @@
-//! Tests.
+//! Nodes on a real loopback network, whose ledger names a package.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::time::Duration;
+
+use ganglion_api::package::{PackageState, PackageStatus};
+use ganglion_config::home::Home;
+use ganglion_config::package::{saved_archive, withdraw};
+use ganglion_config::settings::{CompetitionArgs, ConfigArgs, resolve_with};
+use ganglion_http::PackageStore as _;
+use ganglion_p2p::{self as p2p, Event};
+use ganglion_sandbox::archive;
+use ganglion_services::fixture::{self, hotkey, key};
+use ganglion_types::package::BYTES_MAX;
+use ganglion_types::{Manifest, proto};
+use ganglion_worker::WorkerState;
+use tempfile::TempDir;
+use tokio::task::JoinSet;
+
+use super::*;
+
+/// Longer than anything here takes on a busy machine; reaching it is a failure.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+struct Subnet {
+    state: State,
+    archive: Vec<u8>,
+    addresses: Vec<String>,
+}
+
+struct Node {
+    dir: TempDir,
+    packages: Packages,
+    worker: WorkerHandle,
+    _tasks: JoinSet<()>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Conduct {
+    /// Has the archive in its home directory.
+    Founder,
+    /// The same, but changes one byte of what it sends.
+    Lying,
+    Newcomer,
+}
+
+impl Subnet {
+    fn with(archive: Vec<u8>) -> Self {
+        let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
+        let id = PackageId::of_index(&pack::index_of(&archive).unwrap());
+        id.put_into(manifest.task.params.get_or_insert_default());
+        Self { state: State::genesis(Arc::new(manifest)).unwrap(), archive, addresses: Vec::new() }
+    }
+
+    fn digest(&self) -> Digest {
+        of(&self.state).unwrap().digest
+    }
+
+    /// A node with `package_worker`. Numbers 1 and 2 are validators.
+    async fn node(&mut self, number: u8, conduct: Conduct) -> Node {
+        let dir = tempfile::tempdir().unwrap();
+        if conduct != Conduct::Newcomer {
+            fs::create_dir(dir.path().join("packages")).unwrap();
+            fs::write(saved_archive(dir.path(), &self.digest()), &self.archive).unwrap();
+        }
+        let args = ConfigArgs { data_dir: Some(dir.path().into()), ..ConfigArgs::default() };
+        let mut more = CompetitionArgs::default();
+        more.package_worker = Some("validator".into());
+        let config = resolve_with(&args, &more, &Home::new(Some(dir.path().into())), &|_| None);
+        let network = p2p::Config::new(key(number), *self.state.subnet());
+        let network = p2p::Config { bootnodes: self.addresses.clone(), ..network };
+        let (network, mut events) = p2p::start(network).await.unwrap();
+        let (address, peer) = (&network.listen_addresses()[0], network.local_peer_id());
+        self.addresses.push(format!("{address}/p2p/{peer}"));
+        let view = View::new(hotkey(number), self.state.clone());
+        let packages = Packages::open(&config.unwrap(), &view, &network).unwrap();
+        let spec = WorkerSpec::new(Vec::new(), ganglion_worker::Role::Validator, "", "");
+        let (worker, this, mut tasks) =
+            (packages.spawn_worker(spec), packages.clone(), JoinSet::new());
+        tasks.spawn(packages.clone().follow_ledger());
+        tasks.spawn(async move {
+            while let Some(event) = events.recv().await {
+                let Event::Request { request, token, .. } = event else { continue };
+                let Some(proto::request::Request::Extension(asked)) = request.request else {
+                    continue;
+                };
+                let mut answer = this.answer(asked.package.unwrap()).await;
+                if let Some(last) = answer.content.last_mut() {
+                    *last ^= u8::from(conduct == Conduct::Lying);
+                }
+                network.respond(token, proto::Response { response: Some(answer.into()) });
+            }
+        });
+        Node { dir, packages, worker, _tasks: tasks }
+    }
+}
+
+async fn until(mut holds: impl FnMut() -> bool) {
+    let mut looks = tokio::time::interval(Duration::from_millis(10));
+    let wait = async {
+        while !holds() {
+            looks.tick().await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, wait).await.expect("the condition never held");
+}
+
+impl Node {
+    fn status(&self) -> PackageStatus {
+        self.packages.status().current.unwrap()
+    }
+
+    async fn reaches(&self, state: PackageState) -> PackageStatus {
+        until(|| self.status().state == state).await;
+        self.status()
+    }
+
+    fn has_notice(&self, code: &str) -> bool {
+        self.packages.0.view.notices().list().iter().any(|notice| notice.code == code)
+    }
+}
+
+fn project(files: &[(&str, &str)]) -> TempDir {
+    let dir = tempfile::tempdir().unwrap();
+    for (name, text) in files {
+        fs::write(dir.path().join(name), text).unwrap();
+    }
+    dir
+}
+
+/// Without the checks of [`Packed::of`].
+fn archive_of(files: &[(&str, &str)]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    archive::pack(project(files).path(), &mut bytes, u64::MAX).unwrap();
+    bytes
+}
+
+/// Changes the header of the first file, and corrects its checksum.
+fn with_header(mut archive: Vec<u8>, at: usize, bytes: &[u8]) -> Vec<u8> {
+    archive[at..at + bytes.len()].copy_from_slice(bytes);
+    archive[148..156].fill(b' ');
+    let sum: u32 = archive[..512].iter().copied().map(u32::from).sum();
+    archive[148..156].copy_from_slice(format!("{sum:07o}\0").as_bytes());
+    archive
+}
+
+#[test]
+fn equal_files_give_an_equal_digest_and_the_size_is_bounded() {
+    let files = [("ganglion.toml", "miner = 'python3 b.py'"), ("b.py", "1"), ("a.py", "2")];
+    let (one, other) = (project(&files), project(&[files[2], files[1], files[0], ("log", "")]));
+    fs::set_permissions(other.path().join("a.py"), fs::Permissions::from_mode(0o600)).unwrap();
+    let id = |dir: &Path| Packed::of(dir).map(|packed| packed.id()).map_err(|e| e.to_string());
+    assert_eq!(id(one.path()).unwrap(), id(other.path()).unwrap());
+    fs::write(other.path().join("a.py"), "3").unwrap();
+    assert_ne!(id(one.path()), id(other.path()));
+    fs::File::create(one.path().join("a.py")).unwrap().set_len(BYTES_MAX).unwrap();
+    assert!(id(one.path()).unwrap_err().starts_with("the package takes at least"));
+    std::os::unix::fs::symlink(one.path().join("b.py"), other.path().join("c.py")).unwrap();
+    assert!(id(other.path()).unwrap_err().contains("a link"));
+}
+
+#[tokio::test]
+async fn a_peer_that_sends_other_bytes_is_skipped() {
+    let large = "#".repeat(600_000);
+    let mut subnet =
+        Subnet::with(archive_of(&[("ganglion.toml", "description = 'd'"), ("a", &large)]));
+    let liar = subnet.node(1, Conduct::Lying).await;
+    liar.reaches(PackageState::Fetched).await;
+    let newcomer = subnet.node(3, Conduct::Newcomer).await;
+    until(|| newcomer.status().problem.is_some_and(|text| text.contains("sent other bytes"))).await;
+    assert!(newcomer.packages.0.store.all().is_empty());
+    let _honest = subnet.node(2, Conduct::Founder).await;
+    let status = newcomer.reaches(PackageState::Fetched).await;
+    assert_eq!((status.description.as_deref(), status.problem), (Some("d"), None));
+}
+
+#[tokio::test]
+async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
+    let sound = archive_of(&[("a", "x"), ("ganglion.toml", "validator = 'true'")]);
+    for (archive, cause) in [
+        (with_header(sound.clone(), 0, b"../escaped"), "contains a path with `..`"),
+        (with_header(sound, 124, b"77777777777"), "takes at least 8589935103 bytes"),
+        (archive_of(&[("a", "x")]), "it has no ganglion.toml"),
+        (archive_of(&[("ganglion.toml", "requirements = '/r'")]), "ganglion.toml is invalid"),
+    ] {
+        let mut subnet = Subnet::with(archive);
+        let node = subnet.node(1, Conduct::Founder).await;
+        allow(node.dir.path(), Consent::All).unwrap();
+        let problem = node.reaches(PackageState::Failed).await.problem.unwrap();
+        assert!(problem.contains(cause), "{problem}");
+        until(|| node.has_notice("package_failed")).await;
+        assert!(matches!(node.worker.launch(), Launch::Refuse(_)));
+        let installed = node.packages.installed_dir().join(subnet.digest().to_hex());
+        assert!(!installed.join("escaped").exists());
+    }
+}
+
+#[tokio::test]
+async fn code_runs_only_while_it_has_consent() {
+    let files = [("ganglion.toml", "validator = 'sh v.sh'"), ("v.sh", ": > ran; exec cat > input")];
+    let mut subnet = Subnet::with(archive_of(&files));
+    let node = subnet.node(1, Conduct::Founder).await;
+    let ran = node.packages.installed_dir().join(subnet.digest().to_hex()).join("files/ran");
+    node.reaches(PackageState::Fetched).await;
+    until(|| node.has_notice("upgrade_needs_consent")).await;
+    let refusal = node.worker.health().await.unwrap_err().to_string();
+    assert!(refusal.contains("no consent") && !ran.exists(), "{refusal}");
+    allow(node.dir.path(), Consent::Package(subnet.digest())).unwrap();
+    until(|| ran.exists() && !node.has_notice("upgrade_needs_consent")).await;
+    withdraw(node.dir.path(), Consent::All).unwrap();
+    until(|| matches!(*node.worker.state().borrow(), WorkerState::BackOff { attempt: 0, .. }))
+        .await;
+}
+
+#[tokio::test]
+async fn a_failed_installer_is_quoted_by_its_last_lines_as_text() {
+    let mut command = tokio::process::Command::new("sh");
+    command.args(["-c", r"seq 20000; printf '\033[2Jno https://u:secret@x.test/a\n' >&2; exit 1"]);
+    let error = install::run("cannot install r.txt", command).await.unwrap_err();
+    let lines: Vec<_> = error.lines().collect();
+    assert_eq!((lines[0], lines[7], lines.len()), ("cannot install r.txt:", "  20000", 9));
+    assert!(lines[8].contains("no https://") && !error.contains('\x1b'), "{error}");
+    assert!(!error.contains("secret"), "{error}");
+}

@@ -9,7 +9,7 @@ use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::{Change, Parameter, TaskParams};
 
 /// The task param that names the package. Its changes have the notice `upgrade_pending`.
-const PACKAGE: &str = "ganglion.package";
+const PACKAGE: &str = ganglion_types::package::PARAM;
 /// Revisions that the text describes, and changes of each.
 const DESCRIBED: (usize, usize) = (3, 4);
 /// Characters shown of a task param's name or value.

@@ -1,9 +1,11 @@
 //! Workers as real child processes under the load of a round, and under hostile calls.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_worker::{
-    Caller, NextRound, PayloadLimits, Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState,
+    Caller, Launch, NextRound, PayloadLimits, Program, Role, WorkerError, WorkerHandle, WorkerSpec,
+    WorkerState,
 };
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -171,6 +173,32 @@ async fn new_params_are_sent_or_else_the_worker_restarts_with_them() {
         assert_eq!(told["method"], method);
         assert_eq!(told["params"]["params"], json!({"model": "b"}));
     }
+}
+
+#[tokio::test]
+async fn a_preloaded_program_takes_over_without_a_new_start_and_a_refusal_stops_it() {
+    let worker = WorkerHandle::spawn(spec(1, ""));
+    let old = ask(&worker, "pid").await;
+    let mut next = Program::new(spec(1, "").command);
+    next.command[2] = format!("echo loaded $$ >&2\n{SCRIPT}");
+    let next = Arc::new(next);
+    worker.preload(Some(Arc::clone(&next)));
+    let loaded = async {
+        loop {
+            match worker.last_line() {
+                Some(line) => break line,
+                None => sleep(Duration::from_millis(5)).await,
+            }
+        }
+    };
+    let loaded = timeout(PATIENCE, loaded).await.expect("it starts");
+    assert_eq!(ask(&worker, "pid").await, old);
+    worker.set_launch(Launch::Run(next));
+    worker.preload(None);
+    assert_eq!(format!("loaded {}", ask(&worker, "pid").await), loaded);
+    worker.set_launch(Launch::Refuse("no consent".into()));
+    let refused = worker.ready(PATIENCE).await.expect_err("refused");
+    assert!(refused.to_string().contains("no consent"), "{refused}");
 }
 
 #[tokio::test]

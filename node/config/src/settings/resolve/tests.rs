@@ -65,6 +65,19 @@ fn flag_goes_before_environment_before_file_before_default() {
 }
 
 #[test]
+fn of_the_packages_worker_and_another_the_stronger_source_wins() {
+    let mut case = Case::new("package_worker = \"miner\"\n");
+    assert_eq!(case.resolve().unwrap().package_worker(), Some(ganglion_types::Role::Miner));
+    case.args.worker_command = Some("mine".into());
+    assert_eq!(case.resolve().unwrap().package_worker(), None);
+    let mut case = Case::new("worker_command = \"mine\"\n");
+    case.env.push(("GANGLION_PACKAGE_WORKER", "validator".into()));
+    assert_eq!(case.resolve().unwrap().worker, Worker::Auto);
+    let both = Case::new("worker_command = \"mine\"\npackage_worker = \"miner\"\n").problems();
+    assert!(both[0].contains("cannot be combined"), "{both:?}");
+}
+
+#[test]
 fn paths_of_the_file_lie_in_the_data_directory() {
     let mut case = Case::new("manifest = \"m.toml\"\nhotkey = \"./k.json\"\n");
     let config = case.resolve().unwrap();
