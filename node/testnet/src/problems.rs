@@ -61,7 +61,8 @@ pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
         node.obstacle = rounds.problem.as_ref().map(|problem| plain(&problem.message));
     }
     for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
-        for problem in &round.problems {
+        // The validators' own reports say this sooner, and by name.
+        for problem in round.problems.iter().filter(|problem| problem.cause != SCORED_ZERO) {
             if let Some(node) = seen.node_mut(name) {
                 add(node, round.epoch, &problem.cause, &problem.message);
             }
