@@ -789,6 +789,19 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionconteststalled
   - name: ganglion-worker
     rules:
+      - alert: GanglionWorkerDown
+        expr: ganglion_worker_up{job="ganglion"} == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            The worker of {{ $labels.instance }} is down
+          runbook: >-
+            The worker has taken no calls for five minutes, so the node neither answers nor scores.
+            `ganglion status` shows why it is down, or that it is still loading. Run `ganglion
+            worker check -- COMMAND` and read its output.
+          runbook_url: docs/ALERTS.md#ganglionworkerdown
       - alert: GanglionWorkerRestarts
         expr: increase(ganglion_worker_restarts_total{job="ganglion"}[30m]) >= 3
         labels:

@@ -51,3 +51,25 @@ tests:
       - expr: ALERTS{alertname="GanglionWorkerFailing", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionWorkerDown fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_worker_up{job="ganglion",instance="v1"}'
+        values: '1x20 0x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionWorkerDown", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionWorkerDown", alertstate="firing", job="ganglion", instance="v1",
+              severity="critical"}
+            value: 1
+  - name: GanglionWorkerDown does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_worker_up{job="ganglion",instance="v1"}'
+        values: '1x27 0x32'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionWorkerDown", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []

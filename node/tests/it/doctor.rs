@@ -341,6 +341,28 @@ fn a_node_that_is_well_has_nothing_to_mend() {
 }
 
 #[test]
+fn a_bootnode_of_another_subnet_is_named_with_both_ids() {
+    let (ward, other) = (Ward::new(), Ward::new());
+    let (listen, api) = Node::init(&other.home, "w", "w", &[]);
+    let bootnode = Node::run(&other.home, "w", &api, &[]);
+    bootnode.until("an API", |node| node.get("/v1/status").is_some());
+    ward.set(&format!("bootnodes = [\"{listen}/p2p/{}\"]", peer_of(&other.home, "w")));
+    let stopped = ward.examine(&[], &[]);
+    let node = Node::run(&ward.home, "v", &format!("127.0.0.1:{}", ward.api), &[]);
+    node.until("the notice", |node| {
+        node.get("/v1/status").is_some_and(|status| status["notices"][0]["code"] == "other_subnet")
+    });
+    let ids = [&node, &bootnode].map(|node| node.get("/v1/status").unwrap()["subnet"].clone());
+    for (exit, report) in [stopped, ward.examine(&[], &[])] {
+        let [(_, sentence, _)] = &found(&report, "bootnode-other-subnet")[..] else {
+            panic!("{report:#}")
+        };
+        assert!(exit == 1 && ids.iter().all(|id| sentence.contains(id.as_str().unwrap())));
+        assert!(!report.to_string().contains("no peer is connected"), "{report:#}");
+    }
+}
+
+#[test]
 fn a_running_node_says_itself_what_hinders_it() {
     let ward = Ward::new();
     let api = format!("127.0.0.1:{}", ward.api);

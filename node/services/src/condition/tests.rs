@@ -142,6 +142,41 @@ fn validators_that_stop_between_prevote_and_precommit_are_missing() {
 }
 
 #[test]
+fn rounds_that_never_decide_are_a_halt_with_nobody_missing() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.epoch(&ALL);
+    for step in 0..10 {
+        node.sign(&ALL, step);
+        assert_eq!(node.notice("halted"), None);
+        node.wait(5_000);
+    }
+    assert!(node.notice("halted").unwrap().contains("enough validators seem to be online"));
+    assert_eq!(node.missing(), Some(vec![]));
+}
+
+#[test]
+fn metrics_show_presence_only_while_it_is_known() {
+    let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+    let scrape =
+        |node: &Node| crate::metrics::scrape_view(&recorder.handle(), &node.view, true, "");
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    assert!(!scrape(&node).contains("ganglion_stake_online_ratio"));
+    node.sign(&[1, 2], 0);
+    node.wait(30_000);
+    let text = scrape(&node);
+    for line in [
+        "ganglion_current 1",
+        "ganglion_stake_online_ratio 0.5",
+        "ganglion_validator_missing_ratio{uid=\"1\"} 0",
+        "ganglion_validator_missing_ratio{uid=\"2\"} 0.25",
+        "ganglion_notice{code=\"halted\"} 1",
+        "ganglion_notice{code=\"other_subnet\"} 0",
+    ] {
+        assert!(text.lines().any(|found| found == line), "{line} in {text}");
+    }
+}
+
+#[test]
 fn a_node_that_starts_during_a_halt_reports_it() {
     let mut node = Node::new(OBSERVER, 4, 12_000);
     node.sign(&[1], 0);

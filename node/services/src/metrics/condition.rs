@@ -4,6 +4,8 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_worker::WorkerState;
+
 use super::float64;
 use super::text::Text;
 use crate::notices::CODES;
@@ -20,6 +22,11 @@ pub(super) fn write(text: &mut Text, view: &View) {
             let value = missing.map_or(0.0, |one| share(one.stake_rao.0));
             text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);
         }
+    }
+    // A worker that is down gets few calls or none, so failed calls do not show it.
+    if let Some(worker) = view.worker() {
+        let is_up = matches!(*worker.state().borrow(), WorkerState::Ready(_));
+        text.sample("ganglion_worker_up", "", is_up.into());
     }
     let notices = view.notices().list();
     let set: BTreeSet<&str> = notices.iter().map(|notice| notice.code.as_str()).collect();
