@@ -1,7 +1,8 @@
 // Writes the types of the API's responses from the OpenAPI document, so that the type checker notices
 // when the API and the explorer disagree. Nodes send null for an absent value, so no field is optional.
-// The exceptions are `marking`, `factor`, `standings`, `links`, `external_weights`, a rule's `burn_uid`
-// and an epoch's `burned_pay_rao`, which are omitted: do not compare them with `=== null`.
+// The exceptions are `marking`, `factor`, `standings`, `links`, `names`, `external_weights`, a rule's
+// `burn_uid`, a round's `scores`, and an epoch's `burned_pay_rao` and `weights_unknown`, which are omitted:
+// do not compare them with `=== null`.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { root } from "./bundle.mjs";

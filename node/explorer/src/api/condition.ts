@@ -13,6 +13,7 @@ export type Condition =
   | "halted"
   | "joining"
   | "catching_up"
+  | "cut_off"
   | "waiting"
   | "stalled"
   | "live";
@@ -22,6 +23,12 @@ const MIN_OVERDUE_MS = 8_000;
 const MAX_OVERDUE_MS = 60_000;
 /** After a pause the last epoch is old, but agreement on the next one still needs a moment. */
 const AGREEMENT_MS = 3_000;
+
+/** Whether the node knows that too little stake is online to certify an epoch. */
+export const lacksQuorum = ({ presence }: Status): boolean =>
+  presence != null && 3n * BigInt(presence.online_rao) <= 2n * BigInt(presence.total_rao);
+
+export const isHalted = ({ notices }: Status): boolean => notices.some(({ code }) => code === "halted");
 
 function isStalled(status: Status, closedAt: number, last: EpochSummary | undefined): boolean {
   if (status.deadline_in_ms > 0 || last?.epoch !== status.epoch) return false;
@@ -38,7 +45,8 @@ function conditionOf({ status, connection, closedAt }: Live, last: EpochSummary 
   if (isJoining(status)) return "joining";
   if (isCatchingUp(status)) return "catching_up";
   if (status.epoch === 0 && nodeNow() < status.genesis_time) return "waiting";
-  return isStalled(status, closedAt, last) ? "stalled" : "live";
+  if (!status.current) return "cut_off";
+  return isHalted(status) || lacksQuorum(status) || isStalled(status, closedAt, last) ? "stalled" : "live";
 }
 
 export function useCondition(): Condition {

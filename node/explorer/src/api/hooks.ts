@@ -5,7 +5,7 @@ import { live } from "./live.ts";
 import { useStore } from "./store.ts";
 import type { EpochSummary, Leaderboard, NodeInfo, Status, Subnet } from "./types.ts";
 
-export { useApi, useLoad, type Resource } from "./resource.ts";
+export { useApi, useLoad, useOptional, type Resource } from "./resource.ts";
 
 export interface Basics {
   subnet: Subnet;

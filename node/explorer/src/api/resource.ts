@@ -99,3 +99,12 @@ export function useLoad<T>(
 export function useApi<T>(path: string | null, options?: LoadOptions): Resource<T> {
   return useLoad(path, (signal) => get<T>(path ?? "", signal), options);
 }
+
+/** Like `useApi`, for something that a subnet may not have: a 404 gives null. */
+export function useOptional<T>(path: string, options?: LoadOptions): Resource<T | null> {
+  const orNull = (error: unknown) => {
+    if (toApiError(error).status !== 404) throw error;
+    return null;
+  };
+  return useLoad(path, (signal) => get<T>(path, signal).catch(orNull), options);
+}

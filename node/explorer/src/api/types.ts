@@ -7,5 +7,7 @@ export type {
   EpochReport as EpochDetail,
   MetagraphReport as Metagraph,
   PayoutsReport as Payouts,
+  SeatRow as Seat,
+  StatusReport as Status,
   SubnetReport as Subnet,
 } from "./schema.ts";

@@ -1,6 +1,6 @@
-// Says on every page when its figures are not current, and why.
+// Says on every page when its figures are not current, and why, and shows the node's notices.
 import type { ComponentChildren } from "preact";
-import { useCondition, type Condition } from "../api/condition.ts";
+import { isHalted, lacksQuorum, useCondition, type Condition } from "../api/condition.ts";
 import { live } from "../api/live.ts";
 import { useStore } from "../api/store.ts";
 import type { Status } from "../api/types.ts";
@@ -8,12 +8,15 @@ import {
   formatBytes,
   formatCount,
   formatDuration,
+  formatPercent,
   formatTime,
   Notice,
+  ratio,
   sentence,
   Text,
   type Tone,
 } from "../ui/index.ts";
+import { MissingValidators } from "./halt.tsx";
 
 const remaining = (seconds: number | null | undefined) =>
   seconds ? ` About ${formatDuration(seconds * 1_000)} to go.` : "";
@@ -31,12 +34,15 @@ function catchingUpText({ epoch, behind, sync }: Status): string {
   return `It has verified epoch ${formatCount(epoch)}${target}, so these figures are behind the subnet.${remaining(sync?.eta_s)}`;
 }
 
-function stalledText({ closing, peers }: Status): string {
-  const cause =
-    peers === 0
-      ? "This node has no peers, so it cannot tell whether the subnet continues."
-      : "Validators with more than two thirds of the stake must sign it.";
-  return `Epoch ${closing} is overdue. ${cause} Payouts and operations are on hold.`;
+function cutOffText({ epoch, peers }: Status): string {
+  const cause = peers === 0 ? "has no peers" : "cannot tell whether the subnet has gone on";
+  return `This node ${cause}. Everything here is as of epoch ${formatCount(epoch)}.`;
+}
+
+function stalledText({ closing, presence }: Status): string {
+  const online = presence && formatPercent(ratio(presence.online_rao, presence.total_rao), 1);
+  const share = online ? `, and ${online} is online` : "";
+  return `Epoch ${closing} needs the signatures of more than two thirds of the stake${share}. Payouts and operations are on hold.`;
 }
 
 type Message = [tone: Tone, title: string, text: ComponentChildren];
@@ -60,8 +66,12 @@ function message(condition: Condition, status: Status | null, at: number): Messa
       return ["warn", "This node is joining from a snapshot.", joiningText(status)];
     case "catching_up":
       return ["warn", "This node is catching up.", catchingUpText(status)];
+    case "cut_off":
+      return ["warn", "These figures are not current.", cutOffText(status)];
     case "stalled":
-      return ["warn", "Waiting for a quorum.", stalledText(status)];
+      return isHalted(status)
+        ? ["bad", "The subnet has halted.", stalledText(status)]
+        : ["warn", "Waiting for a quorum.", stalledText(status)];
     case "waiting":
       return [
         "neutral",
@@ -73,24 +83,56 @@ function message(condition: Condition, status: Status | null, at: number): Messa
   }
 }
 
+const LEVELS: Record<string, Tone> = { info: "neutral", warning: "warn", problem: "bad" };
+
+/** These scroll away with the page, because there can be several long ones. */
+function Notices({ status }: { status: Status }) {
+  const missing = lacksQuorum(status) ? (status.presence?.missing ?? []) : [];
+  // The list says what the notice of a halt says, with links and names.
+  const notices = status.notices.filter(({ code }) => code !== "halted" || missing.length === 0);
+  return (
+    <aside class="banners banners-static" aria-label="Current conditions" aria-live="polite">
+      {missing.length > 0 && (
+        <Notice tone={isHalted(status) ? "bad" : "warn"}>
+          <MissingValidators missing={missing} />
+          {isHalted(status) && (
+            <p>
+              Ask their operators to start their nodes. If the halt lasts,{" "}
+              <code>ganglion subnet relaunch</code> continues the subnet without them.
+            </p>
+          )}
+        </Notice>
+      )}
+      {notices.map(({ code, level, text }) => (
+        <Notice key={code} tone={LEVELS[level]}>
+          <Text>{sentence(text)}</Text>
+        </Notice>
+      ))}
+    </aside>
+  );
+}
+
 export function Banners() {
   const state = useStore(live);
   const [tone, title, text] = message(useCondition(), state.status, state.at) ?? [];
   return (
-    <aside class="banners" aria-label="Node notices" aria-live="polite">
-      {title && (
-        <Notice tone={tone} title={title}>
-          {text}
-        </Notice>
-      )}
-      {state.replaced !== null && (
-        <Notice tone="accent" title="This address now serves a different subnet.">
-          It served <Text>{state.replaced}</Text> before; these figures are from the new one.{" "}
-          <button type="button" class="button" onClick={() => live.set({ ...live.value, replaced: null })}>
-            Dismiss
-          </button>
-        </Notice>
-      )}
-    </aside>
+    <>
+      <aside class="banners" aria-label="Node notices" aria-live="polite">
+        {title && (
+          <Notice tone={tone} title={title}>
+            {text}
+          </Notice>
+        )}
+        {state.replaced !== null && (
+          <Notice tone="accent" title="This address now serves a different subnet.">
+            It served <Text>{state.replaced}</Text> before; these figures are from the new one.{" "}
+            <button type="button" class="button" onClick={() => live.set({ ...live.value, replaced: null })}>
+              Dismiss
+            </button>
+          </Notice>
+        )}
+      </aside>
+      {state.status && state.connection === "live" && <Notices status={state.status} />}
+    </>
   );
 }

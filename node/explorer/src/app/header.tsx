@@ -14,6 +14,7 @@ const SECTIONS = [
   { label: "Parameters", path: "/parameters" },
   { label: "Playground", path: "/playground", needsRounds: true },
   { label: "Verify", path: "/verify" },
+  { label: "Join", path: "/join" },
 ];
 
 const CONDITIONS: Record<Condition, [label: string, tone: Tone]> = {
@@ -23,6 +24,7 @@ const CONDITIONS: Record<Condition, [label: string, tone: Tone]> = {
   halted: ["Halted", "bad"],
   joining: ["Joining", "warn"],
   catching_up: ["Catching up", "warn"],
+  cut_off: ["Not current", "warn"],
   waiting: ["Not started", "neutral"],
   stalled: ["Stalled", "warn"],
   live: ["Live", "ok"],

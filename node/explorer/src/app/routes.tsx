@@ -2,6 +2,7 @@ import type { ComponentType } from "preact";
 import { Account } from "../views/account/account.tsx";
 import { Epoch } from "../views/epoch/epoch.tsx";
 import { Epochs } from "../views/epochs/epochs.tsx";
+import { Join } from "../views/join/join.tsx";
 import { Leaderboard } from "../views/leaderboard/leaderboard.tsx";
 import { Metagraph } from "../views/metagraph/metagraph.tsx";
 import { Network } from "../views/network/network.tsx";
@@ -27,4 +28,5 @@ export const routes: Record<string, ComponentType<ViewProps>> = {
   "/parameters": Parameters,
   "/playground": Playground,
   "/verify": Verify,
+  "/join": Join,
 };

@@ -4,6 +4,7 @@ export * from "./format.ts";
 export * from "./graphics.tsx";
 export * from "./icon.tsx";
 export * from "./layout.tsx";
+export * from "./name.tsx";
 export * from "./states.tsx";
 export * from "./table.tsx";
 export * from "./trend.tsx";

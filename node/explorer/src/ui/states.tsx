@@ -1,6 +1,8 @@
 // What stands in for data that is not there.
 import type { ComponentChildren } from "preact";
 import type { ApiError } from "../api/client.ts";
+import { useCondition } from "../api/condition.ts";
+import { useStatus } from "../api/hooks.ts";
 import type { Resource } from "../api/resource.ts";
 import { sentence } from "./format.ts";
 
@@ -10,6 +12,17 @@ export function Empty({ title, children }: { title: string; children?: Component
       <p class="state-title">{title}</p>
       {children && <div>{children}</div>}
     </div>
+  );
+}
+
+/** Qualifies a statement that the ledger lacks something. */
+export function AsOf() {
+  const { epoch } = useStatus();
+  const isCurrent = ["live", "stalled", "waiting"].includes(useCondition());
+  return (
+    <p>
+      As of epoch {epoch}.{!isCurrent && " This node is not current, so that may have changed."}
+    </p>
   );
 }
 

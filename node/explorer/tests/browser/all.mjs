@@ -19,3 +19,4 @@ import "./figures.test.mjs";
 import "./marking.test.mjs";
 import "./leaderboard.test.mjs";
 import "./external.test.mjs";
+import "./lifecycle.test.mjs";

@@ -66,9 +66,10 @@ describe("figures equal the API's", () => {
       assert.deepEqual(uids(shown), uids(expected));
       shown.forEach((row, index) => assertShare(row[reward], expected[index][reward]));
     }
-    await notices(page)
-      .getByText(`Epoch ${epoch + 1} is overdue`)
-      .waitFor();
+    await notices(page).getByText("The subnet has halted.").waitFor();
+    const missing = page.getByRole("list", { name: "Missing validators" });
+    assert.match(await missing.textContent(), /^Missing: uid \d+ \S+ with 1,234.50 units$/);
+    assert.equal(await text(page, "Stake online"), "20.6%");
     await untilCondition(page, "Stalled");
     await audit(page);
   });

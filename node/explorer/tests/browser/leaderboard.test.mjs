@@ -91,7 +91,7 @@ describe("the leader rule", () => {
     assert.deepEqual(await readTable(page, "Validators’ means for uid 2"), [
       { uid: "0", epochs: "3", lead: "−1.25%" },
     ]);
-    assert.equal((await readTable(page, "Queue"))[0].miner, `3${MARKUP.name}`);
+    assert.equal((await readTable(page, "Queue"))[0].miner, `3key 3 “${MARKUP.name}”`);
     assert.equal((await readTable(page, "Verdicts"))[0].status, "lost");
     assert.deepEqual(
       (await readTable(page, "Leaders")).map((row) => row.lead),

@@ -87,9 +87,11 @@ describe("states", () => {
     defer(t, await newcomer.run({}));
     await newcomer.untilEpoch(epoch + 1);
 
-    const page = await openPage(t, newcomer, "/epoch/1");
+    const page = await openPage(t, newcomer, "/epoch/1", { expected: /404.*v1\/epochs\/1\/cut$/ });
     await page.getByText("This epoch is not stored on this node").waitFor();
     await audit(page);
+    await go(page, `/epoch/${epoch}`);
+    await page.getByText("The results of this epoch are not stored").waitFor();
     await page.getByRole("link", { name: `epoch ${epoch + 1}`, exact: true }).click();
     await page.getByRole("table", { name: "Payouts" }).waitFor();
     // These would log errors if they asked for what the node lacks.

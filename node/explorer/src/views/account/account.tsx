@@ -2,9 +2,11 @@
 import { useApi, useNode } from "../../api/hooks.ts";
 import { withHotkey } from "../../api/links.ts";
 import type { Account as Holdings, Metagraph } from "../../api/types.ts";
+import { parseAddress } from "../../app/address.ts";
 import { links, parseIndex, useQuery, type ViewProps } from "../../app/router.ts";
 import {
   Amount,
+  AsOf,
   Async,
   Card,
   Empty,
@@ -15,6 +17,8 @@ import {
   sumRao,
   UidLink,
 } from "../../ui/index.ts";
+import { EarningsCard } from "./earnings.tsx";
+import { HistoryCard } from "./history.tsx";
 import { RecordNotice } from "./record-notice.tsx";
 import { ownStake, Parts } from "./tables.tsx";
 
@@ -50,12 +54,14 @@ function Found({ account, from }: { account: Holdings; from: number }) {
     <>
       <RecordNotice />
       <Headline account={account} />
+      <EarningsCard coldkey={account.coldkey} />
       <Parts account={account} from={from} />
       {idle && (
         <Card>
           <Empty title="Only a balance">This coldkey owns no participant and has no stake.</Empty>
         </Card>
       )}
+      <HistoryCard coldkey={account.coldkey} />
     </>
   );
 }
@@ -65,18 +71,22 @@ function NoAccount({ address }: { address: string }) {
   const { data } = useApi<Metagraph>("v1/metagraph", { live: false });
   const row = data && withHotkey(data, (hotkey) => hotkey === address)[0];
   return (
-    <Card>
-      <Empty title="This address has no account">
-        {row ? (
-          <>
-            It is the {row.hotkey !== address && "linked "}hotkey of <UidLink uid={row.uid} />, whose rewards
-            go to <a href={links.account(row.coldkey)}>its coldkey’s account</a>.
-          </>
-        ) : (
-          "A transfer or a registration creates one, and an account that is emptied is removed."
-        )}
-      </Empty>
-    </Card>
+    <>
+      <Card>
+        <Empty title="This address has no account">
+          {row ? (
+            <>
+              It is the {row.hotkey !== address && "linked "}hotkey of <UidLink uid={row.uid} />, whose
+              rewards go to <a href={links.account(row.coldkey)}>its coldkey’s account</a>.
+            </>
+          ) : (
+            "A transfer or a registration creates one, and an account that is emptied is removed."
+          )}
+          <AsOf />
+        </Empty>
+      </Card>
+      {data && !row && <HistoryCard coldkey={parseAddress(address) ?? address} />}
+    </>
   );
 }
 

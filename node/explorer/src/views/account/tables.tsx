@@ -1,21 +1,31 @@
 // The parts of an account's holdings.
-import type { ComponentChildren } from "preact";
+import { createContext, type ComponentChildren } from "preact";
+import { useContext } from "preact/hooks";
 import type { Account, Delegation, MetagraphRow, Rao, Unbonding, Waiting } from "../../api/types.ts";
+import { useCondition } from "../../api/condition.ts";
 import { useStatus } from "../../api/hooks.ts";
 import { setQuery } from "../../app/router.ts";
 import {
   Amount,
   Card,
   formatDuration,
-  Hash,
+  Named,
+  NAMES_NOTE,
   Pager,
   Percent,
   RoleBadge,
   Table,
   UidLink,
+  useNames,
   usePage,
   type Column,
 } from "../../ui/index.ts";
+
+const Names = createContext<ReadonlyMap<string, string>>(new Map());
+
+function Hotkey({ hotkey }: { hotkey: string }) {
+  return <Named hotkey={hotkey} name={useContext(Names).get(hotkey)} what="hotkey" />;
+}
 
 const UID: Column<{ uid: number }> = {
   key: "uid",
@@ -26,7 +36,7 @@ const HOTKEY: Column<{ hotkey: string }> = {
   key: "hotkey",
   label: "Hotkey",
   hide: "phone",
-  render: ({ hotkey }) => <Hash value={hotkey} what="hotkey" />,
+  render: ({ hotkey }) => <Hotkey hotkey={hotkey} />,
 };
 const AMOUNT: Column<{ amount_rao: Rao }> = {
   key: "amount",
@@ -39,10 +49,11 @@ export const ownStake = (row: MetagraphRow): bigint => BigInt(row.stake_rao) - B
 
 function Due({ epoch }: { epoch: number }) {
   const status = useStatus();
+  const isLive = useCondition() === "live";
   return (
     <>
       Epoch {epoch}{" "}
-      {epoch > status.epoch && (
+      {isLive && epoch > status.epoch && (
         <span class="muted">in about {formatDuration((epoch - status.epoch) * status.epoch_ms)}</span>
       )}
     </>
@@ -90,13 +101,15 @@ interface PartProps<Row> {
 }
 
 /** Renders nothing without rows or actions. */
-function Part<Row>({ title, hint, columns, rows, actions }: PartProps<Row>) {
+function Part<Row extends { hotkey: string }>({ title, hint, columns, rows, actions }: PartProps<Row>) {
   const [shown, paging] = usePage(rows, 20, title.toLowerCase().replace(/ .*/, ""));
+  const names = useContext(Names);
   if (rows.length === 0 && !actions) return null;
   return (
     <Card title={title} hint={hint} actions={actions}>
       <Table label={title} columns={columns} rows={shown} rowKey={(_, index) => index} />
       <Pager {...paging} />
+      {shown.some(({ hotkey }) => names.has(hotkey)) && <p class="hint hide-phone">{NAMES_NOTE}</p>}
     </Card>
   );
 }
@@ -119,7 +132,7 @@ export function Parts({ account, from }: { account: Account; from: number }) {
     next !== null && jump("Later releases", next),
   ];
   return (
-    <>
+    <Names.Provider value={useNames()}>
       <Part
         title="Participants"
         hint="The miners and validators that this coldkey owns. Amounts are in units."
@@ -151,6 +164,6 @@ export function Parts({ account, from }: { account: Account; from: number }) {
         rows={account.unbonding}
         actions={releases}
       />
-    </>
+    </Names.Provider>
   );
 }

@@ -1,5 +1,5 @@
 // Who signed an epoch, and what they signed.
-import type { EpochDetail, EpochSummary, Signers } from "../../api/types.ts";
+import type { EpochCut, EpochDetail, EpochSummary, Signers } from "../../api/types.ts";
 import {
   Amount,
   Badge,
@@ -109,7 +109,13 @@ const HASHES = [
   ["State root", "state_root"],
 ] as const;
 
-export function CutCard({ summary, kinds = {} }: { summary: EpochSummary; kinds?: Record<string, number> }) {
+export function CutCard({
+  summary,
+  kinds = {},
+}: {
+  summary: EpochSummary | EpochCut;
+  kinds?: Record<string, number>;
+}) {
   const items = Object.entries(kinds).map(
     ([kind, count]) => `${clean(kind).replaceAll("_", " ")}: ${formatCount(count)}`,
   );
@@ -125,7 +131,7 @@ export function CutCard({ summary, kinds = {} }: { summary: EpochSummary; kinds?
             <Hash value={summary[field]} what={label.toLowerCase()} />
           </Fact>
         ))}
-        {summary.epoch > 0 && (
+        {"items" in summary && (
           <>
             <Fact label="Items" hint={items.join(", ")}>
               {formatCount(summary.items)}

@@ -114,7 +114,7 @@ function Stored({ record }: { record: EpochRecord }) {
   return (
     <>
       <Card>
-        <Empty title="The results of this epoch were pruned">This node keeps only its cut. {oldest}</Empty>
+        <Empty title="The results of this epoch are not stored">This node keeps only its cut. {oldest}</Empty>
       </Card>
       <div class="grid-2">
         <CutCard summary={record.summary} />
@@ -126,7 +126,7 @@ function Stored({ record }: { record: EpochRecord }) {
 
 function Future({ epoch }: { epoch: number }) {
   const status = useStatus();
-  const syncing = status.phase === "catching_up" || status.joining !== null || (status.behind ?? 0) >= epoch;
+  const syncing = !status.current || (status.behind ?? 0) >= epoch;
   const wait = (epoch - status.epoch) * status.epoch_ms;
   return (
     <Card>

@@ -6,7 +6,8 @@ import { Card, classes, Empty, plural, Segmented } from "../../ui/index.ts";
 import { GUTTER, HeatCells, HeatFrame, type Cell } from "./heat-grid.tsx";
 import { fitGrid, scaleTop } from "./heat-layout.ts";
 import { Legend, MatrixTable, Overview, Readout } from "./heat-parts.tsx";
-import { buildMatrix, type Matrix } from "./matrix.ts";
+import { buildMatrix, hasAllWeights, type Matrix } from "./matrix.ts";
+import { UnknownWeights } from "./unknown-weights.tsx";
 import { useWidth } from "./use-width.ts";
 
 /** With more rows than this, the readout stays in view. */
@@ -138,7 +139,7 @@ const ORDERS = [
 ] as const;
 
 function NoWeights({ detail }: { detail: EpochDetail }) {
-  return detail.items_kept ? (
+  return hasAllWeights(detail) ? (
     <Empty title="No weights counted in this epoch">
       Validators publish weights after they score miners. With commit-reveal, weights count one epoch later.
     </Empty>
@@ -167,6 +168,7 @@ export function WeightsCard({ detail }: { detail: EpochDetail }) {
         weighted && <Segmented label="Order of miners" options={ORDERS} value={order} onChange={setOrder} />
       }
     >
+      <UnknownWeights detail={detail} />
       <div class="heat" ref={box}>
         {weighted ? width > 0 && <HeatMap matrix={matrix} width={width} /> : <NoWeights detail={detail} />}
       </div>

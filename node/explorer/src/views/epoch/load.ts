@@ -1,12 +1,12 @@
-// Loads as much of an epoch as this node stores, without asking for what it lacks.
+// Loads as much of an epoch as this node stores.
 import { get, toApiError } from "../../api/client.ts";
-import type { EpochDetail, EpochSummary, Metagraph, NodeInfo, Payouts, Signers } from "../../api/types.ts";
+import type { EpochCut, EpochDetail, Metagraph, NodeInfo, Payouts, Signers } from "../../api/types.ts";
 import { validates, withRoles } from "./matrix.ts";
 
 export type EpochRecord =
   | { kind: "complete"; epoch: number; detail: EpochDetail; payouts?: Payouts; signers?: Signers }
   /** Genesis, or an epoch whose results were pruned. */
-  | { kind: "cut"; epoch: number; summary: EpochSummary }
+  | { kind: "cut"; epoch: number; summary: EpochCut }
   | { kind: "missing"; epoch: number };
 
 /** A part that a page can do without. A transient failure still fails the load, which is then retried. */
@@ -23,8 +23,8 @@ export const hasResult = (epoch: number, node: NodeInfo): boolean => epoch > 0 &
 
 export async function loadEpoch(epoch: number, node: NodeInfo, signal: AbortSignal): Promise<EpochRecord> {
   if (!hasResult(epoch, node)) {
-    const [summary] = await get<EpochSummary[]>(`v1/epochs?from=${epoch}&limit=1`, signal);
-    return summary?.epoch === epoch ? { kind: "cut", epoch, summary } : { kind: "missing", epoch };
+    const summary = await optional<EpochCut>(`v1/epochs/${epoch}/cut`, signal);
+    return summary ? { kind: "cut", epoch, summary } : { kind: "missing", epoch };
   }
   const path = `v1/epochs/${epoch}`;
   const [detail, payouts, signers] = await Promise.all([
@@ -32,7 +32,6 @@ export async function loadEpoch(epoch: number, node: NodeInfo, signal: AbortSign
     optional<Payouts>(`${path}/payouts`, signal),
     optional<Signers>(`${path}/signers`, signal),
   ]);
-  if (detail.rows.length === 0) return { kind: "cut", epoch, summary: detail };
   const unclear = detail.rows.some((row) => !validates(row) && row.incentive === 0);
   const metagraph = unclear ? await optional<Metagraph>("v1/metagraph", signal) : undefined;
   return { kind: "complete", epoch, detail: withRoles(detail, metagraph?.rows ?? []), payouts, signers };

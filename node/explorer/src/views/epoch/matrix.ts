@@ -97,3 +97,9 @@ export function verdict(validator: Validator, target: ResultRow): string {
   if (clippedPart(validator, target) > 0) return "Clipped";
   return setsConsensus(validator, target) ? "Sets the consensus" : "Below consensus";
 }
+
+/** Validators whose weights counted, but are too old for the node to find. It omits an empty list. */
+export const unknownWeights = (detail: EpochDetail): number[] => detail.weights_unknown ?? [];
+
+export const hasAllWeights = (detail: EpochDetail): boolean =>
+  detail.items_kept && unknownWeights(detail).length === 0;

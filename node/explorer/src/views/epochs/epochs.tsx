@@ -25,16 +25,10 @@ import { paidOut } from "../leaderboard/contest.ts";
 const PAGE = 25;
 
 function State({ epoch, missed, round, slashed_rao }: EpochSummary) {
-  const node = useNode();
   if (epoch === 0) return <Badge>Genesis</Badge>;
-  if (epoch < node.first_epoch) return <Badge>Results pruned</Badge>;
   if (BigInt(slashed_rao) > 0n) return <Badge tone="bad">Stake slashed</Badge>;
   if (missed) return <Badge tone="warn">Received late</Badge>;
   return <Badge tone="ok">{round > 0 ? `Certified in round ${round}` : "Certified"}</Badge>;
-}
-
-function Paid(row: EpochSummary) {
-  return row.epoch < useNode().first_epoch ? <None /> : <Amount rao={paidOut(row)} decimals={2} />;
 }
 
 const COLUMNS: Column<EpochSummary>[] = [
@@ -70,7 +64,12 @@ const COLUMNS: Column<EpochSummary>[] = [
     hide: "phone",
     render: ({ latency_ms }) => (latency_ms === null ? <None /> : formatDuration(latency_ms)),
   },
-  { key: "emitted", label: "Paid (units)", numeric: true, render: (row) => <Paid {...row} /> },
+  {
+    key: "emitted",
+    label: "Paid (units)",
+    numeric: true,
+    render: (row) => <Amount rao={paidOut(row)} decimals={2} />,
+  },
 ];
 
 async function loadPage(to: number | null, signal: AbortSignal): Promise<EpochSummary[]> {
@@ -143,6 +142,9 @@ export function Epochs() {
                   Its results begin with <EpochLink epoch={firstEpoch} />; an archive node has the earlier
                   ones.
                 </Empty>
+              )}
+              {rows.length > 0 && Math.max(1, top - PAGE + 1) < firstEpoch && (
+                <p class="hint">This node keeps no results before epoch {firstEpoch}, and lists none.</p>
               )}
               <Steps top={top} latest={latest} older={rows.length === PAGE && top >= PAGE} />
             </>

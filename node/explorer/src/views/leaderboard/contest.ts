@@ -54,10 +54,10 @@ export function placeOf(board: Leaderboard, uid: number): Label | undefined {
   return challenger && CHALLENGER;
 }
 
-/** The display name of a participant that is on the leaderboard. */
-export function nameOf(board: Leaderboard, uid: number): string | null {
+/** The hotkey and display name of a participant that is on the leaderboard. */
+export function identityOf(board: Leaderboard, uid: number) {
   const rows = [board.leader, ...board.challengers, ...board.queue, ...board.decided];
-  return rows.find((row) => row?.uid === uid)?.name ?? null;
+  return rows.find((row) => row?.uid === uid) ?? null;
 }
 
 const NO_RESULT: Label = { text: "no result yet", tone: "neutral" };

@@ -1,6 +1,6 @@
 import { useBoard } from "../../api/hooks.ts";
 import type { PayoutOutcome } from "../../api/types.ts";
-import { nameOf } from "./contest.ts";
+import { identityOf } from "./contest.ts";
 import { StandingsCard } from "./standings.tsx";
 
 /** The standings of the last epoch, with today's display names. */
@@ -8,5 +8,5 @@ export function CurrentStandings({ outcome }: { outcome: PayoutOutcome | undefin
   const board = useBoard();
   if (!outcome?.standings) return null;
   const link = <a href="#/leaderboard">Leaderboard</a>;
-  return <StandingsCard outcome={outcome} nameOf={(uid) => nameOf(board, uid)} actions={link} />;
+  return <StandingsCard outcome={outcome} identityOf={(uid) => identityOf(board, uid)} actions={link} />;
 }

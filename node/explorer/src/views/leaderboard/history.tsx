@@ -3,14 +3,12 @@ import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import {
   Card,
   classes,
-  clean,
   EpochLink,
   formatCount,
   None,
   Pager,
   plural,
   Table,
-  Text,
   usePage,
   type Column,
 } from "../../ui/index.ts";
@@ -23,7 +21,7 @@ const FORMER_SERIES = ["series-3", "series-2", "series-4"];
 
 function caption({ leader }: Period): string {
   if (!leader) return "No leader";
-  return leader.uid === null ? "Left" : `uid ${leader.uid}${leader.name === null ? "" : ` · ${leader.name}`}`;
+  return leader.uid === null ? "Left" : `uid ${leader.uid}`;
 }
 
 function Timeline({ board }: { board: Leaderboard }) {
@@ -38,11 +36,9 @@ function Timeline({ board }: { board: Leaderboard }) {
           <div
             class={classes("timeline-period", series(period, at))}
             style={{ flexGrow: period.epochs }}
-            title={`${clean(caption(period))}: ${plural(period.epochs, "epoch")}`}
+            title={`${caption(period)}: ${plural(period.epochs, "epoch")}`}
           >
-            <span>
-              <Text>{caption(period)}</Text>
-            </span>
+            <span>{caption(period)}</span>
           </div>
         ))}
       </div>

@@ -70,6 +70,7 @@ export function LeaderCard({ board }: { board: Leaderboard }) {
         <p class="row">
           {leader.uid !== null && <UidLink uid={leader.uid} />}
           <Hash value={leader.hotkey} what="hotkey" />
+          {leader.name !== null && <span class="muted">self-declared name</span>}
         </p>
       </div>
       <Figures board={board} leader={leader} />

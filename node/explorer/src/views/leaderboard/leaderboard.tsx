@@ -2,7 +2,18 @@
 import { useBoard } from "../../api/hooks.ts";
 import type { Leaderboard as Board } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
-import { Amount, Card, Empty, EpochLink, Notice, PageHeader, Stat, Stats, Text } from "../../ui/index.ts";
+import {
+  Amount,
+  Card,
+  Empty,
+  EpochLink,
+  NAMES_NOTE,
+  Notice,
+  PageHeader,
+  Stat,
+  Stats,
+  Text,
+} from "../../ui/index.ts";
 import { ChallengersCard } from "./challengers.tsx";
 import { formatPpm, hasLeaderRule, isCompetition } from "./contest.ts";
 import { HistoryCard } from "./history.tsx";
@@ -67,8 +78,7 @@ export function Leaderboard() {
   return (
     <>
       <PageHeader title="Leaderboard">
-        The standings after <EpochLink epoch={board.epoch} />.
-        {hasLeaderRule(board) && " Miners choose their own names."}
+        The standings after <EpochLink epoch={board.epoch} />.{hasLeaderRule(board) && ` ${NAMES_NOTE}`}
       </PageHeader>
       {hasLeaderRule(board) ? <Contest board={board} /> : <Proportional board={board} />}
       {board.payout && (

@@ -1,6 +1,6 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard } from "../../api/hooks.ts";
-import { Badge, CopyButton, formatBytes, Hash, None, Text, UidLink } from "../../ui/index.ts";
+import { Badge, CopyButton, formatBytes, Hash, Named, None, UidLink } from "../../ui/index.ts";
 import { formatLead, placeOf, type Label } from "./contest.ts";
 import "./leaderboard.css";
 
@@ -10,18 +10,11 @@ export interface Entrant {
   name: string | null;
 }
 
-/** Anyone can choose any name, so the uid is always beside it. */
 export function Who({ uid, hotkey, name }: Entrant) {
   return (
     <span class="entrant">
       {uid === null ? <Badge>left</Badge> : <UidLink uid={uid} bare />}
-      {name === null ? (
-        <Hash value={hotkey} copy={false} />
-      ) : (
-        <span class="entrant-name">
-          <Text>{name}</Text>
-        </span>
-      )}
+      <Named hotkey={hotkey} name={name} />
     </span>
   );
 }

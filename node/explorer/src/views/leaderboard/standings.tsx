@@ -1,7 +1,7 @@
 // The standings in the header of an epoch's result.
 import type { ComponentChildren } from "preact";
 import type { Contender, PayoutOutcome, Standings } from "../../api/types.ts";
-import { Amount, Card, plural, Stat, Text, UidLink } from "../../ui/index.ts";
+import { Amount, Card, Named, plural, Stat, UidLink } from "../../ui/index.ts";
 import { burnedPay, formatLead, formatPpm } from "./contest.ts";
 import { formatProgress, HoldGauge } from "./gauges.tsx";
 import "./leaderboard.css";
@@ -12,19 +12,15 @@ export const NOT_COUNTED =
 interface Naming {
   /** False for the uids of another subnet. */
   linked?: boolean;
-  nameOf?: (uid: number) => string | null;
+  identityOf?: (uid: number) => { hotkey: string; name: string | null } | null;
 }
 
-function Name({ uid, linked = true, nameOf }: Naming & Contender) {
-  const name = nameOf?.(uid);
+function Name({ uid, linked = true, identityOf }: Naming & Contender) {
+  const identity = identityOf?.(uid);
   return (
     <span class="entrant">
       {linked ? <UidLink uid={uid} /> : `uid ${uid}`}{" "}
-      {name && (
-        <span class="entrant-name">
-          <Text>{name}</Text>
-        </span>
-      )}
+      {identity?.name && <Named hotkey={identity.hotkey} name={identity.name} />}
     </span>
   );
 }

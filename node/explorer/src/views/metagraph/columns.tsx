@@ -1,10 +1,12 @@
 import { linkedByUid } from "../../api/links.ts";
-import type { Metagraph, MetagraphRow, RecentHistory } from "../../api/types.ts";
+import type { Metagraph, MetagraphRow, RecentHistory, Seats } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
   Badge,
   Hash,
+  Named,
+  namesOf,
   None,
   Percent,
   RoleBadge,
@@ -17,6 +19,7 @@ import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { factorColumn } from "../marking/factor.tsx";
 import { formatDecimal, hasMarking, isPenalised } from "../marking/status.ts";
+import { SeatBadge } from "../network/seats.tsx";
 
 type Row = MetagraphRow;
 type Fraction = "incentive" | "consensus" | "dividends" | "validator_trust";
@@ -60,10 +63,10 @@ function Penalty({ row: { marking } }: { row: Row }) {
   );
 }
 
-function Hotkeys({ row: { uid, hotkey }, linked }: { row: Row; linked?: string }) {
+function Hotkeys({ row: { uid, hotkey }, linked, name }: { row: Row; linked?: string; name?: string }) {
   return (
     <>
-      <Hash value={hotkey} what={`hotkey of uid ${uid}`} />
+      <Named hotkey={hotkey} name={name} what={`hotkey of uid ${uid}`} />
       {linked && (
         <div class="nowrap">
           <Hash value={linked} what={`linked hotkey of uid ${uid}`} />{" "}
@@ -74,9 +77,10 @@ function Hotkeys({ row: { uid, hotkey }, linked }: { row: Row; linked?: string }
   );
 }
 
-function identityColumns(snapshot: Metagraph, ownUid: number | null): Column<Row>[] {
+function identityColumns(snapshot: Metagraph, ownUid: number | null, seats?: Seats): Column<Row>[] {
   const { epoch } = snapshot;
   const linked = linkedByUid(snapshot);
+  const names = namesOf(snapshot);
   return [
     { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare />, sortBy: (row) => row.uid },
     {
@@ -88,6 +92,7 @@ function identityColumns(snapshot: Metagraph, ownUid: number | null): Column<Row
           {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
           <PlaceBadge uid={row.uid} />
           <Flags row={row} epoch={epoch} />
+          <SeatBadge seat={seats?.seats.find(({ hotkey }) => hotkey === row.hotkey)} />
           <Penalty row={row} />
         </span>
       ),
@@ -98,7 +103,7 @@ function identityColumns(snapshot: Metagraph, ownUid: number | null): Column<Row
       label: "Hotkey",
       help: `The key that signs its work${linked.size > 0 ? ", and the Bittensor hotkey linked to it" : ""}`,
       hide: "phone",
-      render: (row) => <Hotkeys row={row} linked={linked.get(row.uid)} />,
+      render: (row) => <Hotkeys row={row} linked={linked.get(row.uid)} name={names.get(row.hotkey)} />,
       sortBy: (row) => row.hotkey,
     },
     {
@@ -171,8 +176,8 @@ const paidColumn = (decimals: number): Column<Row> => ({
 const MANY_UIDS = 256;
 
 /** The columns that can be sorted by. */
-export const sortableColumns = (snapshot: Metagraph, ownUid: number | null) => [
-  ...identityColumns(snapshot, ownUid),
+export const sortableColumns = (snapshot: Metagraph, ownUid: number | null, seats?: Seats) => [
+  ...identityColumns(snapshot, ownUid, seats),
   ...figureColumns(hasMarking(snapshot.rows), Boolean(snapshot.standings)),
   paidColumn(snapshot.rows.length > MANY_UIDS ? 6 : 4),
 ];

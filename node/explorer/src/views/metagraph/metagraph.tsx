@@ -12,6 +12,8 @@ import {
   EpochLink,
   formatCount,
   Icon,
+  NAMES_NOTE,
+  namesOf,
   PageHeader,
   Pager,
   Segmented,
@@ -28,6 +30,7 @@ import { RecordNotice } from "../account/record-notice.tsx";
 import { burnNote, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
+import { useSeats } from "../network/seats.tsx";
 import { sortableColumns, trendColumn } from "./columns.tsx";
 import "./metagraph.css";
 
@@ -35,7 +38,7 @@ const PAGE_SIZE = 50;
 const ROLES = ["all", "miner", "validator"] as const;
 const ROLE_LABELS = { all: "All", miner: "Miners", validator: "Validators" };
 
-/** A number finds that uid; other text finds a part of any of its keys. */
+/** A number finds that uid; other text finds a part of any of its keys, or of its name. */
 function search(snapshot: Snapshot, text: string): MetagraphRow[] {
   const { rows } = snapshot;
   const uid = parseIndex(text.replace(/^uid\s*/i, ""));
@@ -43,7 +46,10 @@ function search(snapshot: Snapshot, text: string): MetagraphRow[] {
   const part = (parseAddress(text) ?? text).toLowerCase();
   const matches = (key: string) => key.toLowerCase().includes(part);
   const byHotkey = new Set(withHotkey(snapshot, matches));
-  return rows.filter((row) => byHotkey.has(row) || matches(row.coldkey));
+  const names = namesOf(snapshot);
+  return rows.filter(
+    (row) => byHotkey.has(row) || matches(row.coldkey) || matches(names.get(row.hotkey) ?? ""),
+  );
 }
 
 const withRole = (rows: MetagraphRow[], role: string) =>
@@ -98,7 +104,7 @@ function Filters({ found }: { found: MetagraphRow[] }) {
       <input
         type="search"
         aria-label="Filter by uid, hotkey or coldkey"
-        placeholder="Uid or key"
+        placeholder="Uid, key or name"
         spellcheck={false}
         value={text}
         onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
@@ -121,7 +127,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
   const ownUid = useStatus().uid;
   const [text] = useParam("q");
   const [role] = useChoice("role", ROLES);
-  const columns = sortableColumns(snapshot, ownUid);
+  const columns = sortableColumns(snapshot, ownUid, useSeats());
   const [sort, onSort] = useSort(columns, { key: "paid", descending: true });
   const found = useMemo(() => search(snapshot, text.trim()), [snapshot, text]);
   const sorted = useMemo(
@@ -163,6 +169,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
         The trend shows incentive or dividends over the last {TREND_EPOCHS} epochs, each row on its own scale
         from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}
         {burnNote(useBoard())}
+        {snapshot.names && <span class="hide-phone"> {NAMES_NOTE}</span>}
       </p>
     </Card>
   );

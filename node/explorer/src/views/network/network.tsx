@@ -20,6 +20,7 @@ import {
 } from "../../ui/index.ts";
 import "./network.css";
 import { PeersCard } from "./peers.tsx";
+import { SeatsCard } from "./seats.tsx";
 
 function reachability({ reach, listen }: Status): [Tone, string, string] {
   if (reach === "public") return ["ok", "Public", "Other nodes can connect to this one directly."];
@@ -108,6 +109,7 @@ export function Network() {
         The subnet as this node sees it. Messages spread by gossip, so a node need not connect to every other.
       </PageHeader>
       {peers.data && <Headline peers={peers.data} />}
+      <SeatsCard />
       <ThisNode />
       <Async of={peers} what="the peers">
         {(data) => <PeersCard peers={data} />}

@@ -21,7 +21,8 @@ import {
 import { operationName, Outcome, Signer } from "./parts.tsx";
 
 function Decided({ id, epoch, outcome }: { id: string; epoch: number; outcome: string }) {
-  const kept = epoch >= useNode().items_from;
+  const { items_from, first_epoch } = useNode();
+  const kept = epoch >= Math.max(items_from, first_epoch);
   const { data: detail } = useApi<EpochDetail>(kept ? `v1/epochs/${epoch}` : null, { live: false });
   const operation = detail?.operations.find((one) => one.id === id);
   return (

@@ -16,7 +16,7 @@ const NAMES = new Map([
 ]);
 
 /** Operations that a hotkey signs although it may have no row in their epoch. */
-const BY_HOTKEY = ["register", "set_record", "submit", "link"];
+const BY_HOTKEY = ["register", "set_record", "submit", "link", "heartbeat"];
 
 export const operationName = (name: string): string =>
   NAMES.get(name) ?? sentence(name.replaceAll("_", " ")).slice(0, -1);

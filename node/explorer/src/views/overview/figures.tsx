@@ -1,31 +1,30 @@
 // The stake that secures the subnet, and the emission that it pays.
-import { useCondition } from "../../api/condition.ts";
-import { useApi, useRecentEpochs, useStatus } from "../../api/hooks.ts";
+import { lacksQuorum } from "../../api/condition.ts";
+import { useApi, useConnected, useRecentEpochs, useStatus } from "../../api/hooks.ts";
 import type { Payouts } from "../../api/types.ts";
-import { Amount, Async, Bar, Card, Empty, EpochLink, formatPercent, ratio } from "../../ui/index.ts";
+import { MissingValidators } from "../../app/halt.tsx";
+import { Amount, Async, Bar, Card, Empty, EpochLink, formatPercent, plural, ratio } from "../../ui/index.ts";
 import { burnedPay } from "../leaderboard/contest.ts";
-import { stakeOnline } from "./summary.ts";
 
 export function Quorum() {
   const status = useStatus();
-  const epochs = useRecentEpochs();
-  const { epoch, stake_total_rao: total, stake_to_certify_rao: needed } = status;
-  const stalled = useCondition() === "stalled";
-  const online = stakeOnline(status, epochs);
+  const { presence, stake_total_rao: total, stake_to_certify_rao: needed } = status;
+  const known = useConnected() && presence;
+  const online = presence?.online_rao ?? 0;
   const [share, quorum] = [ratio(online, total), ratio(needed, total)];
   return (
     <Card title="Stake online" hint="An epoch is certified when more than two thirds of the stake signs it">
-      {epoch === 0 ? (
-        <Empty title="Not measured yet">
-          The first epoch needs <Amount rao={needed} /> of <Amount rao={total} unit />.
+      {!known ? (
+        <Empty title="Not known now">
+          This node cannot tell who is online. An epoch needs <Amount rao={needed} /> of{" "}
+          <Amount rao={total} unit />.
         </Empty>
       ) : (
         <>
           <p class="overview-figure" data-stat="Stake online">
             <span class="stat-value">{formatPercent(share, 1)}</span>{" "}
             <span class="muted">
-              took part in <EpochLink epoch={epoch} />
-              {stalled && "; no quorum has signed since"}
+              now{known.missing.length > 0 && `, without ${plural(known.missing.length, "validator")}`}
             </span>
           </p>
           <Bar
@@ -50,6 +49,7 @@ export function Quorum() {
               </div>
             ))}
           </dl>
+          {known.missing.length > 0 && !lacksQuorum(status) && <MissingValidators missing={known.missing} />}
         </>
       )}
     </Card>

@@ -7,7 +7,9 @@ import {
   Async,
   Card,
   Empty,
-  Hash,
+  Named,
+  NAMES_NOTE,
+  namesOf,
   Percent,
   rewardOf,
   Table,
@@ -51,12 +53,16 @@ function best(rows: readonly MetagraphRow[], role: string): MetagraphRow[] {
     .slice(0, SHOWN);
 }
 
-const columns = (reward: string, history: RecentHistory | undefined): Column<MetagraphRow>[] => [
+const columns = (
+  reward: string,
+  history: RecentHistory | undefined,
+  names: ReadonlyMap<string, string>,
+): Column<MetagraphRow>[] => [
   { key: "uid", label: "Uid", render: (row) => <UidLink uid={row.uid} bare /> },
   {
     key: "hotkey",
     label: "Hotkey",
-    render: (row) => <Hash value={row.hotkey} copy={false} />,
+    render: (row) => <Named hotkey={row.hotkey} name={names.get(row.hotkey)} />,
   },
   {
     key: reward.toLowerCase(),
@@ -75,6 +81,7 @@ const columns = (reward: string, history: RecentHistory | undefined): Column<Met
 
 export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
+  const names = namesOf(metagraph.data);
   const burning = burnUid(useBoard());
   const hintFor = (role: string, hint: string, rows: MetagraphRow[]) => {
     if (role === "miner" && metagraph.data?.standings) return INCENTIVE_IS_NOT_PAY;
@@ -97,13 +104,14 @@ export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
               ) : (
                 <Table
                   label={title}
-                  columns={columns(reward, history)}
+                  columns={columns(reward, history, names)}
                   rows={rows}
                   rowKey={(row) => row.uid}
                 />
               )
             }
           </Async>
+          {rows.some(({ hotkey }) => names.has(hotkey)) && <p class="hint overview-names">{NAMES_NOTE}</p>}
         </Card>
       ))}
     </div>

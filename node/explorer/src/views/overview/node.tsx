@@ -48,6 +48,8 @@ function Readiness() {
 export function NodeHealth() {
   const status = useStatus();
   const node = useNode();
+  const isNoBanner = (warning: string) => !status.notices.some(({ text }) => text === warning);
+  const complete = Math.max(node.items_from, node.first_epoch);
   return (
     <Card title="This node" hint="The node that serves this page" actions={<Readiness />}>
       <Messages tone="warn" texts={node.reasons} />
@@ -71,16 +73,16 @@ export function NodeHealth() {
         )}
         <Fact label="Missed">{plural(status.missed, "epoch")} since it started</Fact>
         <Fact label="History">
-          {node.items_from <= 1 ? (
+          {complete <= 1 ? (
             "Complete since genesis"
           ) : (
             <>
-              Complete from <EpochLink epoch={node.items_from} />
+              Complete from <EpochLink epoch={complete} />
             </>
           )}
         </Fact>
       </Facts>
-      <Messages tone="neutral" texts={node.warnings} />
+      <Messages tone="neutral" texts={node.warnings.filter(isNoBanner)} />
     </Card>
   );
 }

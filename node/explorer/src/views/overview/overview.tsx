@@ -3,6 +3,7 @@ import { useApi, useBoard, useNode, useRecentEpochs, useStatus, useSubnet } from
 import type { Metagraph, MetagraphRow } from "../../api/types.ts";
 import { Badge, useTitle } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
+import { AboutCard, usePackages } from "../join/package.tsx";
 import { hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { EpochDial } from "./dial.tsx";
@@ -38,6 +39,9 @@ function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
         <a class="button" href="#/verify">
           Verify a payout
         </a>
+        <a class="button" href="#/join">
+          How to join
+        </a>
       </div>
     </div>
   );
@@ -53,6 +57,7 @@ export function Overview() {
         <EpochDial />
       </section>
       <RecordNotice />
+      <AboutCard packages={usePackages().data} />
       <CurrentStandings outcome={metagraph.data} />
       <div class="grid-2">
         <Emission />

@@ -41,14 +41,6 @@ export function mechanism({ epoch_ms, external_weights }: Subnet, board: Leaderb
   return `Every ${formatDuration(epoch_ms)}, validators ${test}. ${pay}, and anyone can check each payout.`;
 }
 
-/** The stake that took part in the last epoch. A node that fetched the epoch knows only its signers. */
-export function stakeOnline(status: Status, epochs: readonly EpochSummary[]): bigint {
-  const [seen, signed] = [BigInt(status.stake_seen_rao), BigInt(epochs[0]?.signed_rao ?? 0)];
-  const online = seen > signed ? seen : signed;
-  const total = BigInt(status.stake_total_rao);
-  return online < total ? online : total;
-}
-
 export interface Verdict {
   tone: Tone;
   title: string;
@@ -62,8 +54,13 @@ const TROUBLE: Record<Exclude<Condition, "live">, Verdict> = {
   halted: { tone: "bad", title: "Unknown", reason: "This node has halted and no longer follows the subnet." },
   joining: { tone: "neutral", title: "Unknown", reason: "This node is still joining." },
   catching_up: { tone: "warn", title: "Catching up", reason: "This node has not reached the latest epoch." },
+  cut_off: { tone: "warn", title: "Unknown", reason: "This node may be behind the subnet." },
   waiting: { tone: "neutral", title: "Not started", reason: "The first epoch has not opened." },
-  stalled: { tone: "bad", title: "Stalled", reason: "The open epoch is overdue, so nobody is being paid." },
+  stalled: {
+    tone: "bad",
+    title: "Stalled",
+    reason: "The open epoch has no quorum, so nobody is being paid.",
+  },
 };
 
 /** Scores reach the ledger this many epochs after genesis at the latest, with commit-reveal. */
@@ -79,8 +76,10 @@ export function verdict(
   if (condition !== "live") return TROUBLE[condition];
   if (status.epoch === 0)
     return { tone: "accent", title: "Starting", reason: "The first epoch is under way." };
-  const share = ratio(stakeOnline(status, epochs), status.stake_total_rao);
-  const online = `${formatPercent(share, 0)} of the stake is online`;
+  const { presence } = status;
+  const online = presence
+    ? `${formatPercent(ratio(presence.online_rao, presence.total_rao), 0)} of the stake is online`
+    : "A quorum signed the last epoch";
   if (hasLeaderRule(board) && !board.leader)
     return {
       tone: "accent",

@@ -4,6 +4,8 @@ import type { ParameterRow } from "../../api/types.ts";
 const TOPICS: Record<string, Record<string, string>> = {
   "Rewards and consensus": {
     emission: "Paid out in each epoch.",
+    "rewards.halving_epochs": "Time after which the emission halves. 0 is never.",
+    "rewards.restaking": "Whether validators may have their pay staked automatically.",
     kappa: "Share of the stake that must support a weight.",
     yuma3_enabled: "Bonds change independently (Yuma3) instead of being normalised.",
     bonds_moving_avg: "Share of the previous bonds kept in each epoch.",
@@ -13,6 +15,12 @@ const TOPICS: Record<string, Record<string, string>> = {
     alpha_low: "Lowest rate under liquid alpha.",
     alpha_high: "Highest rate under liquid alpha.",
     alpha_sigmoid_steepness: "How sharply liquid alpha moves between those rates.",
+  },
+  Committee: {
+    "committee.absence_epochs":
+      "Time without a heartbeat after which a validator loses its seat. 0 is never.",
+    "committee.entry_limit": "Stake that would lift a new validator to a third is refunded.",
+    "committee.approval": "A new validator needs the committee’s approval.",
   },
   Payout: {
     "payout.leader": "The miners’ pay goes to one leader, instead of being split by incentive.",
@@ -104,6 +112,11 @@ const SWITCHES = new Map([
   ["payout.burn_uid", 65_535],
   ["records.per_uid", 0],
   ["links.enabled", 0],
+  ["committee.absence_epochs", 0],
+  ["committee.entry_limit", 0],
+  ["committee.approval", 0],
+  ["rewards.halving_epochs", 0],
+  ["rewards.restaking", 0],
 ]);
 
 const tableOf = (name: string) => name.split(".")[0];

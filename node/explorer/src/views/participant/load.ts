@@ -26,6 +26,8 @@ export interface Profile {
   row: MetagraphRow;
   /** The Bittensor hotkey that its key acts for. */
   linked?: string;
+  /** Its self-declared name. */
+  name?: string;
   /** All participants. */
   rows: MetagraphRow[];
   /** Absent at genesis, and in the epoch of its registration. */
@@ -61,5 +63,6 @@ export async function loadProfile(
   const standing = detail && result && { result, detail, matrix: buildMatrix(detail) };
   const rules = new Map(parameters.map(({ name, value }) => [name, Number(value)]));
   const linked = linkedByUid(metagraph).get(row.uid);
-  return { epoch, row, linked, rows, standing, explanation, registration, rules };
+  const name = metagraph.names?.find(({ uid }) => uid === row.uid)?.name;
+  return { epoch, row, linked, name, rows, standing, explanation, registration, rules };
 }

@@ -4,6 +4,7 @@ import { formatFraction, formatPercent, plural, sumRao } from "../../ui/format.t
 import {
   clippedPart,
   formatShare,
+  hasAllWeights,
   influenceOf,
   setsConsensus,
   shareOf,
@@ -172,7 +173,7 @@ function delay({ alpha, commit_reveal, external_weights }: Rules): Finding {
 /** A miner of a competition answers no tasks, and has weight only while it leads or is on trial. */
 function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): Assessment {
   const { status, advice } = entryOf(board, standing.result.uid);
-  const isWeighed = standing.result.consensus > 0 && standing.detail.items_kept;
+  const isWeighed = standing.result.consensus > 0 && hasAllWeights(standing.detail);
   return {
     reasons: present([status, isWeighed && agreed(standing, rules), paid(standing)]),
     advice: present([zeroScore(standing, board), advice]),
@@ -192,7 +193,7 @@ export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboar
     board && hasLeaderRule(board)
       ? streakAdvice(standing, board, rules.external_weights ? null : rules.score_power)
       : nextRank(standing, rules, board);
-  if (!standing.detail.items_kept) {
+  if (!hasAllWeights(standing.detail)) {
     return { reasons: [paid(standing, board)], advice: present([goal, delay(rules)]) };
   }
   if (counted(standing).every(({ shares }) => shares.size === 0)) {

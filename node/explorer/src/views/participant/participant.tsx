@@ -1,22 +1,25 @@
 // One participant, by uid or hotkey: what it earns, and why.
 import { useApi, useBoard, useLoad, useNode, useStatus, useSubnet } from "../../api/hooks.ts";
-import type { MetagraphRow, Rounds } from "../../api/types.ts";
+import type { MetagraphRow, Rounds, Seat } from "../../api/types.ts";
 import { href, parseIndex, type ViewProps } from "../../app/router.ts";
 import {
+  AsOf,
   Async,
   Badge,
   Card,
   Empty,
   formatFraction,
   Hash,
+  Named,
   Notice,
   PageHeader,
   RoleBadge,
   Text,
 } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
-import { burnUid, isCompetition, nameOf } from "../leaderboard/contest.ts";
+import { burnUid, isCompetition } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
+import { SeatBadge, useSeats } from "../network/seats.tsx";
 import { Answers } from "./answers.tsx";
 import { HistoryCard } from "./history.tsx";
 import { loadProfile, type Profile } from "./load.ts";
@@ -24,26 +27,28 @@ import { MarkingCard } from "./marking.tsx";
 import "./participant.css";
 import { replacementRisk } from "./replacement.ts";
 import { RoundsCard } from "./rounds.tsx";
+import { ScoresCard } from "./scores.tsx";
 import { SubmissionCards } from "./submission.tsx";
 import { Headline, MembershipCard } from "./summary.tsx";
 import { WeightsGiven, WeightsReceived } from "./weights.tsx";
 
 const ROUNDS = "v1/rounds?limit=6";
 
-function Badges({ row, own }: { row: MetagraphRow; own: boolean }) {
+function Badges({ row, own, seat }: { row: MetagraphRow; own: boolean; seat?: Seat }) {
   const validator = row.role === "validator";
   return (
     <>
       <RoleBadge role={row.role} />
       <PlaceBadge uid={row.uid} />
       {own && <Badge tone="accent">This node</Badge>}
+      <SeatBadge seat={seat} />
       {validator && !row.permit && <Badge tone="warn">No permit</Badge>}
       {validator && !row.active && <Badge tone="warn">Inactive</Badge>}
     </>
   );
 }
 
-function Registered({ profile, own }: { profile: Profile; own: boolean }) {
+function Registered({ profile, own, seat }: { profile: Profile; own: boolean; seat?: Seat }) {
   const { row, epoch, standing } = profile;
   const full = useNode().access === "full";
   const board = useBoard();
@@ -68,6 +73,7 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
       )}
       <Headline {...profile} />
       <Answers profile={profile} rounds={rounds.data} />
+      {row.role === "miner" && rounds.data && <ScoresCard rounds={rounds.data} />}
       {isEntrant && <SubmissionCards uid={row.uid} />}
       {row.marking && <MarkingCard marking={row.marking} />}
       <HistoryCard row={row} epoch={epoch} />
@@ -78,7 +84,7 @@ function Registered({ profile, own }: { profile: Profile; own: boolean }) {
           <WeightsReceived standing={standing} />
         ))}
       {hasRounds && <RoundsCard rounds={rounds} />}
-      <MembershipCard profile={profile} />
+      <MembershipCard profile={profile} seat={seat} />
     </>
   );
 }
@@ -87,8 +93,9 @@ function Unregistered({ uid }: { uid: number | null }) {
   return (
     <Card>
       <Empty title={uid === null ? "No participant has this hotkey" : `No participant has uid ${uid}`}>
-        It has never been registered, or its participant has left. The{" "}
-        <a href={href("/metagraph")}>metagraph</a> lists all current ones.
+        It has not registered, or its participant has left. The <a href={href("/metagraph")}>metagraph</a>{" "}
+        lists all others.
+        <AsOf />
       </Empty>
     </Card>
   );
@@ -103,23 +110,17 @@ export function Participant({ param }: ViewProps) {
   const linked = profile.data?.linked;
   const uid = row?.uid ?? asked;
   const own = row?.hotkey === hotkey;
-  const board = useBoard();
-  const name = row && nameOf(board, row.uid);
+  const name = profile.data?.name;
+  const seat = useSeats()?.seats.find((one) => one.hotkey === row?.hotkey);
   return (
     <>
       <PageHeader
         title={uid === null ? "Participant" : `Uid ${uid}`}
         eyebrow={<a href={href("/metagraph")}>All participants</a>}
-        badges={row && <Badges row={row} own={own} />}
+        badges={row && <Badges row={row} own={own} seat={seat} />}
       >
-        {name && (
-          <>
-            <strong>
-              <Text>{name}</Text>
-            </strong>{" "}
-          </>
-        )}
-        {row && <Hash value={row.hotkey} what="hotkey" />}
+        {row && <Named hotkey={row.hotkey} name={name} what="hotkey" />}
+        {name && " (self-declared name)"}
         {linked && (
           <>
             {" "}
@@ -134,7 +135,9 @@ export function Participant({ param }: ViewProps) {
         )}
       </PageHeader>
       <Async of={profile} what="the participant">
-        {(data) => (data ? <Registered profile={data} own={own} /> : <Unregistered uid={asked} />)}
+        {(data) =>
+          data ? <Registered profile={data} own={own} seat={seat} /> : <Unregistered uid={asked} />
+        }
       </Async>
     </>
   );

@@ -63,7 +63,10 @@ function Reports({ problem, rounds }: Rounds) {
   return (
     <>
       {problem && (
-        <Notice tone="bad" title="This node cannot work.">
+        <Notice
+          tone="bad"
+          title={problem.cause === "scored_zero" ? "This miner does not earn." : "This node cannot work."}
+        >
           <Text>{sentence(problem.message)}</Text>
         </Notice>
       )}

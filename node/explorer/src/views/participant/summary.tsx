@@ -1,5 +1,6 @@
 // A participant's headline figures, keys and membership.
 import { useBoard } from "../../api/hooks.ts";
+import type { Seat } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
@@ -16,9 +17,11 @@ import {
   Stat,
   Stats,
 } from "../../ui/index.ts";
+import { PerDay } from "../account/earnings.tsx";
 import { shareDecimals } from "../epoch/matrix.ts";
 import { burnUid, hasLeaderRule } from "../leaderboard/contest.ts";
 import { FactorWithStatus } from "../marking/factor.tsx";
+import { Heartbeat, SeatState } from "../network/seats.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
 
@@ -31,6 +34,7 @@ export function Headline({ row, rows, epoch }: Profile) {
       <Stat label="Paid" hint={`In epoch ${epoch}`}>
         <Amount rao={row.paid_rao} unit />
       </Stat>
+      <PerDay coldkey={row.coldkey} uid={row.uid} />
       {row.role === "validator" ? (
         <>
           <Stat label="Dividends" hint={row.marking ? "Before the factor" : "Of validator rewards"}>
@@ -72,7 +76,7 @@ export function Headline({ row, rows, epoch }: Profile) {
   );
 }
 
-export function MembershipCard({ profile }: { profile: Profile }) {
+export function MembershipCard({ profile, seat }: { profile: Profile; seat?: Seat }) {
   const { row, linked, epoch } = profile;
   const risk = replacementRisk(profile, useBoard());
   return (
@@ -106,6 +110,16 @@ export function MembershipCard({ profile }: { profile: Profile }) {
           <Fact label="Risk of replacement" hint={risk.text}>
             <Badge tone={risk.urgent ? "bad" : "neutral"}>{risk.title}</Badge>
           </Fact>
+        )}
+        {seat && (
+          <>
+            <Fact label="Seat">
+              <SeatState seat={seat} />
+            </Fact>
+            <Fact label="Last heartbeat">
+              <Heartbeat seat={seat} />
+            </Fact>
+          </>
         )}
         {row.role === "validator" && (
           <>

@@ -1,6 +1,13 @@
 // Why a validator earned what it did, and what would raise it (docs/spec/yuma.md and ledger.md).
 import { formatFraction, formatPercent, FULL, plural, sumRao } from "../../ui/format.ts";
-import { clippedPart, formatShare, shareOf, validates, type Validator } from "../epoch/matrix.ts";
+import {
+  clippedPart,
+  formatShare,
+  shareOf,
+  unknownWeights,
+  validates,
+  type Validator,
+} from "../epoch/matrix.ts";
 import { isPenalised } from "../marking/status.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Profile, Standing } from "./load.ts";
@@ -25,7 +32,7 @@ function stake({ row }: Profile, own?: Validator): Finding {
 }
 
 function trust({ result, matrix, detail }: Standing, own?: Validator): Finding | undefined {
-  if (!own?.influence || !detail.items_kept) return undefined;
+  if (!own?.influence || !detail.items_kept || unknownWeights(detail).includes(result.uid)) return undefined;
   if (own.shares.size === 0)
     return {
       title: "It had no weights in effect",

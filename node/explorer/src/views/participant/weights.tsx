@@ -19,12 +19,14 @@ import {
 import {
   clippedPart,
   formatShare,
+  hasAllWeights,
   setsConsensus,
   shareDecimals,
   shareOf,
   verdict,
   type Validator,
 } from "../epoch/matrix.ts";
+import { UnknownWeights } from "../epoch/unknown-weights.tsx";
 import type { Standing } from "./load.ts";
 
 interface Pair {
@@ -167,10 +169,12 @@ function WeightTable({
 }
 
 function NoWeights({ detail }: Standing) {
-  return detail.items_kept ? (
+  return hasAllWeights(detail) ? (
     <Empty title="No weights in effect">None counted in epoch {detail.epoch}.</Empty>
   ) : (
-    <Empty title="The weights are not stored">This node lacks the items of epoch {detail.epoch}.</Empty>
+    <Empty title="The weights are not stored">
+      This node lacks weights that counted in epoch {detail.epoch}.
+    </Empty>
   );
 }
 
@@ -184,6 +188,7 @@ export function WeightsReceived({ standing }: { standing: Standing }) {
       hint={`Its consensus weight in epoch ${detail.epoch} is ${formatShare(result.consensus)}.`}
       actions={link}
     >
+      <UnknownWeights detail={detail} />
       {pairs.some(({ validator }) => validator.shares.size > 0) ? (
         <WeightTable label="Weights received" pairs={pairs} leading={FROM} order="stake" />
       ) : (

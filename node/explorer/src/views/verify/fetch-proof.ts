@@ -1,6 +1,6 @@
 // What the Verify view asks of this node. None of it is trusted.
 import { ApiError, get, request } from "../../api/client.ts";
-import type { EpochDetail, EpochSummary, NodeInfo, Subnet } from "../../api/types.ts";
+import type { EpochCut, EpochDetail, NodeInfo, Subnet } from "../../api/types.ts";
 import { parseIndex } from "../../app/router.ts";
 import { formatCount } from "../../ui/format.ts";
 import { decodeAddress, encodeAddress } from "../../verify/address.ts";
@@ -106,6 +106,6 @@ export async function nodeCheckpoint(
 ): Promise<Checkpoint | null> {
   if (epoch === 0n) return { epoch, cut: state.subnet.genesis_cut };
   if (epoch > state.latest) return null;
-  const [found] = await get<EpochSummary[]>(`v1/epochs?from=${epoch}&limit=1`, signal).catch(() => []);
-  return found?.epoch === Number(epoch) ? { epoch, cut: found.cut } : null;
+  const found = await get<EpochCut>(`v1/epochs/${epoch}/cut`, signal).catch(() => null);
+  return found && { epoch, cut: found.cut };
 }

@@ -8,6 +8,9 @@ import { BUNDLE, startProxy } from "./proxy.mjs";
 import { contextOptions, untilLoaded } from "./views.mjs";
 import { TIMEOUT_MS } from "./wait.mjs";
 
+/** The browser logs a 404 as an error, but this one only says that the subnet has no package. */
+const NO_PACKAGE = /status of 404.*v1\/package$/;
+
 /** Runs in the page. */
 function reportViolations() {
   addEventListener("securitypolicyviolation", (event) => {
@@ -59,7 +62,7 @@ export async function visit(t, target, { theme = "light", width = 1440, expected
   const problems = await watch(context, base);
   defer(t, () => t.passed === false && describeFailure(t, context, problems));
   defer(t, () => {
-    const unexpected = problems.filter((problem) => !expected?.test(problem));
+    const unexpected = problems.filter((problem) => !expected?.test(problem) && !NO_PACKAGE.test(problem));
     assert.deepEqual(unexpected, []);
   });
 

@@ -30,6 +30,7 @@ export const VIEWS = [
     route: ({ epoch, miner }) => `/verify?epoch=${epoch}&hotkey=${miner.hotkey}`,
     heading: /^Verify/,
   },
+  { name: "join", route: () => "/join", heading: /^How to join$/ },
 ];
 
 /**

@@ -1,0 +1,108 @@
+// How to take part in the subnet, and what a registration costs.
+import { useApi, useNode, useOptional, type Resource } from "../../api/hooks.ts";
+import type { InvitationReport, Registration } from "../../api/types.ts";
+import {
+  Amount,
+  Async,
+  Card,
+  CopyButton,
+  Empty,
+  Fact,
+  Facts,
+  formatCount,
+  Notice,
+  PageHeader,
+  plural,
+  UidLink,
+} from "../../ui/index.ts";
+import { AboutCard, usePackages } from "./package.tsx";
+import { shellWord } from "./text.ts";
+
+const SCOPES = new Map([
+  ["loopback", "on the machine of this node"],
+  ["private", "within the private network of this node"],
+]);
+
+function Invitation({ line, scope }: InvitationReport) {
+  const command = `ganglion join ${shellWord(line)}`;
+  const only = SCOPES.get(scope);
+  return (
+    <>
+      <div class="join-command">
+        <code>{command}</code>
+        <CopyButton text={command} what="command" />
+      </div>
+      {only && (
+        <Notice tone="warn" title={`This invitation works only ${only}.`}>
+          The node knows no public address. Its operator can name one with the setting <code>external</code>.
+        </Notice>
+      )}
+      <p class="muted">
+        The command checks the subnet against its id, shows what it is, creates keys and starts a node. It
+        runs the subnet’s code only with your consent. <code>ganglion join --help</code> shows how to mine or
+        validate.
+      </p>
+    </>
+  );
+}
+
+function Price({ allowed, burn_price_rao, difficulty, free, replaces, per_epoch }: Registration) {
+  if (!allowed) return <Empty title="Registration is closed">A revision can open it.</Empty>;
+  return (
+    <Facts>
+      <Fact label="Price" hint="Burned from a coldkey’s balance.">
+        <Amount rao={burn_price_rao} unit />
+      </Fact>
+      <Fact label="Or proof of work" hint="Expected number; it needs no balance.">
+        {formatCount(BigInt(difficulty))} hashes
+      </Fact>
+      <Fact label="Free uids">
+        {formatCount(free)}
+        {replaces && (
+          <>
+            ; the next newcomer replaces <UidLink uid={replaces.uid} />
+          </>
+        )}
+      </Fact>
+      <Fact label="Limit">{plural(per_epoch, "registration")} in each epoch</Fact>
+    </Facts>
+  );
+}
+
+function RegistrationCard({ terms }: { terms: Resource<Registration> }) {
+  const hint = terms.data && `As of epoch ${terms.data.epoch}. The cost follows the demand.`;
+  return (
+    <Card title="Registration" hint={hint}>
+      {useNode().registry ? (
+        <Empty title="Register on the chain">This subnet takes its participants from another chain.</Empty>
+      ) : (
+        <Async of={terms} what="the price">
+          {(data) => <Price {...data} />}
+        </Async>
+      )}
+    </Card>
+  );
+}
+
+export function Join() {
+  const invitation = useOptional<InvitationReport>("v1/invitation");
+  const terms = useApi<Registration>(useNode().registry ? null : "v1/registration");
+  return (
+    <>
+      <PageHeader title="How to join">Install Ganglion, and run one command.</PageHeader>
+      <Card title="Invitation">
+        <Async of={invitation} what="the invitation">
+          {(data) =>
+            data ? (
+              <Invitation {...data} />
+            ) : (
+              <Empty title="This node offers no invitation">Ask the subnet’s founders for one.</Empty>
+            )
+          }
+        </Async>
+      </Card>
+      <RegistrationCard terms={terms} />
+      <AboutCard packages={usePackages().data} />
+    </>
+  );
+}

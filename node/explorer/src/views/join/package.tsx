@@ -1,0 +1,94 @@
+// What the subnet's package says about the subnet, and its next upgrade.
+import { useCondition } from "../../api/condition.ts";
+import { useOptional, useStatus } from "../../api/hooks.ts";
+import type { PackageStatus, PackageUpgrade, SubnetPackages } from "../../api/types.ts";
+import {
+  Card,
+  CopyButton,
+  Fact,
+  Facts,
+  formatBytes,
+  formatDuration,
+  Hash,
+  Notice,
+  Text,
+} from "../../ui/index.ts";
+import "./join.css";
+import { httpsUrl } from "./text.ts";
+
+/** Fetching and preparing go on between epochs. */
+const INTERVAL_MS = 10_000;
+
+export const usePackages = () => useOptional<SubnetPackages>("v1/package", { everyMs: INTERVAL_MS });
+
+function Digest({ digest, size }: PackageStatus) {
+  return (
+    <>
+      <Hash value={digest} what="package digest" /> <span class="muted">{formatBytes(size)}</span>
+    </>
+  );
+}
+
+function Upgrade({ upcoming }: { upcoming: PackageUpgrade }) {
+  const { closing, epoch_ms } = useStatus();
+  const ahead = useCondition() === "live" ? upcoming.from_epoch - closing : 0;
+  const when = ahead > 0 ? `, in about ${formatDuration(ahead * epoch_ms)}` : "";
+  return (
+    <Notice tone="warn" title={`An upgrade takes effect in epoch ${upcoming.from_epoch}${when}.`}>
+      <a href="#/parameters">Revision {upcoming.revision}</a> changes the task’s code to{" "}
+      <Digest {...upcoming} />. Miners with their own code may have to adapt it.
+      {upcoming.description && (
+        <p class="package-text">
+          <Text>{upcoming.description}</Text>
+        </p>
+      )}
+    </Notice>
+  );
+}
+
+function Current({ current }: { current: PackageStatus }) {
+  const { description, links, state } = current;
+  return (
+    <>
+      {description && (
+        <p class="package-text">
+          <Text>{description}</Text>
+        </p>
+      )}
+      {!description && (state === "fetching" || state === "failed") && (
+        <p class="muted">The description is unknown, because this node could not read the package yet.</p>
+      )}
+      <Facts>
+        {links.map(({ name, url }) => {
+          const address = httpsUrl(url);
+          return (
+            address && (
+              <div key={name}>
+                <dt>
+                  <Text>{name}</Text>
+                </dt>
+                <dd>
+                  <Text>{address}</Text> <CopyButton text={address} what="link" />
+                </dd>
+              </div>
+            )
+          );
+        })}
+        <Fact label="Package">
+          <Digest {...current} />
+        </Fact>
+      </Facts>
+    </>
+  );
+}
+
+/** Renders nothing in a subnet without a package. */
+export function AboutCard({ packages }: { packages: SubnetPackages | null | undefined }) {
+  if (!packages) return null;
+  return (
+    <Card title="About this subnet" hint="In the words of those who publish its package">
+      {packages.upcoming && <Upgrade upcoming={packages.upcoming} />}
+      {packages.current && <Current current={packages.current} />}
+    </Card>
+  );
+}

@@ -1,0 +1,171 @@
+// Notices, halts, packages, names, scores and seats, added to a real node's answers; and an account's history.
+
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+
+import { audit } from "./support/audit.mjs";
+import { echo } from "./support/fixtures.mjs";
+import { assertInert, MARKUP } from "./support/markup.mjs";
+import { card, figure, go, notices, readTable, untilCondition, visit } from "./support/pages.mjs";
+
+const UNIT = 1e9;
+const HOSTILE = `${MARKUP.name}\u202e\u001b[2J`;
+const SHOWN = `${MARKUP.name}\ufffd\ufffd[2J`;
+
+/** Opens the miner's own explorer at phone width. Each function of `changes` rewrites the answers of a route. */
+async function openWith(t, changes, route) {
+  const { miner } = (await echo()).nodes;
+  const { context, open } = await visit(t, miner, { width: 390, expected: /404.*v1\/accounts\// });
+  // Without the worker, the page itself polls the status.
+  await context.addInitScript(() => delete window.SharedWorker);
+  for (const [path, change] of Object.entries(changes)) {
+    await context.route(
+      (url) => url.pathname === `/${path}`,
+      async (request) => {
+        const real = await miner.get(path).catch(() => ({}));
+        await request.fulfill({ json: { ...real, ...change(real) } });
+      },
+    );
+  }
+  return open(route);
+}
+
+async function rows() {
+  const { miner, validator } = (await echo()).nodes;
+  return { miner: await miner.row(), validator: await validator.row() };
+}
+
+const named = (uid) => ({ "v1/metagraph": () => ({ names: [{ uid, name: HOSTILE }] }) });
+
+describe("the life of a subnet", () => {
+  test("a halt names the missing validators and the stake that is online", async (t) => {
+    const { uid, hotkey } = (await rows()).validator;
+    const missing = [{ uid, hotkey, stake_rao: 40 * UNIT }];
+    const status = () => ({
+      current: true,
+      presence: { online_rao: 60 * UNIT, total_rao: 100 * UNIT, missing },
+      notices: [
+        { code: "halted", level: "problem", text: "Halted." },
+        { code: "revision_pending", level: "warning", text: HOSTILE },
+      ],
+    });
+    const page = await openWith(t, { "v1/status": status, ...named(uid) }, "/");
+    await notices(page).getByText("The subnet has halted.").waitFor();
+    assert.equal(await figure(page, "Stake online").textContent(), "60.0%");
+    const conditions = page.getByRole("complementary", { name: "Current conditions" });
+    const listed = conditions.getByRole("listitem").filter({ hasText: SHOWN });
+    assert.match(await listed.textContent(), new RegExp(`uid ${uid} ${hotkey.slice(0, 6)}.*40.00 units`));
+    await conditions.getByText(`${SHOWN}.`, { exact: true }).waitFor();
+    await assertInert(page);
+    await audit(page);
+  });
+
+  test("a node that is cut off marks its views, and claims no stake online", async (t) => {
+    const status = () => ({ current: false, presence: null, behind: null, phase: "window" });
+    const page = await openWith(t, { "v1/status": status }, "/");
+    await untilCondition(page, "Not current");
+    await card(page, "Stake online").getByText("Not known now").waitFor();
+    for (const route of ["/uid/4000", `/account/${"ab".repeat(32)}`]) {
+      await go(page, route);
+      await notices(page).getByText("These figures are not current.").waitFor();
+      await page.getByText(/As of epoch \d+. This node is not current/).waitFor();
+    }
+  });
+
+  test("the invitation, the price and the package are shown, and links are https text", async (t) => {
+    const links = [
+      { name: "docs", url: "https://example.org/docs" },
+      { name: "plain", url: "http://example.org/" },
+      { name: "script", url: "javascript:1" },
+    ];
+    const current = { digest: "ab".repeat(32), size: 4_096, state: "ready", description: HOSTILE, links };
+    const upcoming = { ...current, description: null, from_epoch: 9_000, revision: 2 };
+    const page = await openWith(t, { "v1/package": () => ({ current, upcoming }) }, "/join");
+    const { miner } = (await echo()).nodes;
+    const { line } = await miner.get("v1/invitation");
+    await page.evaluate(() => (navigator.clipboard.writeText = async (text) => void (window.copied = text)));
+    await card(page, "Invitation").getByRole("button", { name: "Copy command" }).click();
+    assert.equal(await page.evaluate(() => window.copied), `ganglion join ${line}`);
+    const price = await figure(page, "Price").locator("data").getAttribute("value");
+    assert.equal(price, String((await miner.get("v1/registration")).burn_price_rao));
+
+    const about = card(page, "About this subnet");
+    await about.getByText("An upgrade takes effect in epoch 9000").waitFor();
+    const text = await about.textContent();
+    assert.ok(text.includes(SHOWN) && text.includes("https://example.org/docs"), text);
+    assert.doesNotMatch(text, /http:|javascript:/);
+    assert.equal(await about.locator('a:not([href^="#"])').count(), 0);
+    await assertInert(page);
+    await audit(page);
+  });
+
+  test("a miner's page has its name beside its hotkey, and each validator's score and reasons", async (t) => {
+    const { miner, validator } = await rows();
+    const reasons = [{ text: HOSTILE, count: 2 }];
+    const scores = [{ validator: validator.hotkey, uid: validator.uid, mean: 0, tasks: 2, reasons }];
+    const rounds = (real) => ({ rounds: [{ ...real.rounds[0], scores }] });
+    const page = await openWith(t, { "v1/rounds": rounds, ...named(miner.uid) }, `/uid/${miner.uid}`);
+    const [score, ...others] = await readTable(page, "Scores");
+    assert.deepEqual(
+      [score.validator, score.mean, score.reasons, others],
+      [`uid ${validator.uid}`, "0", `${SHOWN} (2 tasks)`, []],
+    );
+    const header = await page.locator(".lede").textContent();
+    assert.ok(header.startsWith(miner.hotkey.slice(0, 6)), header);
+    assert.ok(header.includes(`“${SHOWN}” (self-declared name)`), header);
+    await assertInert(page);
+    await audit(page);
+  });
+
+  test("validators without a seat come first, with their last heartbeat", async (t) => {
+    const { uid, hotkey } = (await rows()).validator;
+    const seat = {
+      stake_rao: UNIT,
+      seated: true,
+      admitted: true,
+      approvals_rao: 0,
+      loses_seat_in_epoch: null,
+    };
+    const seats = [
+      { ...seat, uid: 7, hotkey: "seven", last_heard: 2, loses_seat_in_epoch: 302 },
+      { ...seat, uid, hotkey, seated: false, absent: true, last_heard: 1 },
+      { ...seat, uid: 8, hotkey: "eight", seated: false, admitted: false, last_heard: null },
+    ];
+    const all = () => ({ epoch: 3, absence_epochs: 300, approval: true, seats });
+    const page = await openWith(t, { "v1/seats": all }, "/network");
+    assert.deepEqual(
+      (await readTable(page, "Seats")).map((row) => [row.seat, row.heard]),
+      [
+        ["unseated", "epoch 1"],
+        ["awaiting admission0 units approve", "None yet"],
+        ["seated", "epoch 2"],
+      ],
+    );
+    await audit(page);
+    await go(page, `/uid/${uid}`);
+    assert.equal(await figure(page, "Seat").textContent(), "unseated");
+  });
+
+  test("an account has its earnings and history, and says what the node has pruned", async (t) => {
+    const { coldkey } = (await rows()).miner;
+    const path = `v1/accounts/${coldkey}`;
+    const { miner } = (await echo()).nodes;
+    const [earnings, history] = await Promise.all([
+      miner.get(`${path}/earnings`),
+      miner.get(`${path}/history`),
+    ]);
+    const changes = {
+      [`${path}/earnings`]: () => earnings,
+      [`${path}/history`]: () => ({ ...history, from: 2, next: null, results_from: 2, operations_from: 3 }),
+    };
+    const page = await openWith(t, changes, `/account/${coldkey}`);
+    const [{ span }] = await readTable(page, "Earnings");
+    assert.match(span, new RegExp(`^Epochs 1 to ${earnings.epoch} `));
+    const perDay = await card(page, "Earnings").locator('[data-column="day"] data').getAttribute("value");
+    assert.equal(perDay, String(earnings.sources[0].per_day_rao));
+    assert.equal((await readTable(page, "Payments"))[0].epoch, String(history.payments[0].epoch));
+    await page.getByText("Operations before epoch 3 are unknown").waitFor();
+    await page.getByText("This node keeps nothing before epoch 2").waitFor();
+    await audit(page);
+  });
+});
