@@ -23,6 +23,8 @@ from typing import Any
 PATIENCE = 120
 UNIT = 10**9
 NAME = "<b>Axon</b> $(id)"
+# Shortens the proofs of work and the wait for a trial.
+QUICK = {"min_difficulty": 100_000, "work": 100_000, "fetch_epochs": 1, "trials": 1}
 HOSTS = ("founder", "miner", "validator")
 
 
@@ -119,23 +121,30 @@ class Host:
         return next((row for row in rows if row["hotkey"] == hotkey), {})
 
 
-def launch(founder: Host, name: str, rules: str, settings: str) -> str:
-    """Starts a subnet of one validator, and returns its invitation."""
+def launch(founder: Host, name: str, rules: str, port: int) -> str:
+    """Starts a subnet of one validator from the project `name`, and returns its invitation."""
     founder.run(f"keys new --name {name} --no-password")
     entry = founder.run(
         f"subnet entry --role validator --hotkey {name} --coldkey bank --stake 1000"
     )
-    bank = founder.ask("keys show bank")["address"]
+    bank = founder.ask("keys show bank")["keys"][0]["address"]
     account = f'\n[[account]]\ncoldkey = "{bank}"\nbalance = "500"\n'
     (founder.home / "genesis.toml").write_text(entry + account)
     founder.run(
         f"subnet new --name {name} --task {name} --param noise=10 --participants genesis.toml "
-        f"--genesis-in 1s {rules}"
+        f"--genesis-in 1s --package {name} {rules}"
     )
-    founder.run(f"init --manifest {name}.toml --hotkey {name} {settings}")
-    node = shlex.split(settings)[1]
-    if "--package" in rules:
-        founder.run(f"package allow --all --node {node}")
+    manifest = founder.home / f"{name}.toml"
+    text = manifest.read_text()
+    for key, value in QUICK.items():
+        text = re.sub(rf"^{key} = .*$", f"{key} = {value}", text, flags=re.M)
+    manifest.write_text(text)
+    node = name if founder.running else "default"
+    founder.run(
+        f"init --manifest {name}.toml --hotkey {name} --node {node} --package-worker validator "
+        f"--listen /ip4/0.0.0.0/tcp/{port} --api 127.0.0.1:0"
+    )
+    founder.run(f"package allow --all --node {node}")
     founder.start(name, f"run --node {node}")
     founder.expect(f"{name} is running", lambda: founder.ask(f"status --node {node}").get("epoch"))
     line = founder.run(f"subnet invite --node {node}").strip()
@@ -189,13 +198,7 @@ def validate(founder: Host, validator: Host, line: str) -> None:
 
 def compete(founder: Host, miner: Host) -> None:
     founder.run("new --competition contest")
-    line = launch(
-        founder,
-        "contest",
-        "--competition --time-limit 2s --trials 1 --batch-size 16",
-        "--node contest --listen /ip4/0.0.0.0/tcp/7801 --api 127.0.0.1:0 --worker-command "
-        "'python3 contest/validator.py' --runner-command 'python3 contest/runner.py'",
-    )
+    line = launch(founder, "contest", "--competition --time-limit 2s --batch-size 16", 7801)
     (miner.home / "entry.py").write_text("def forecast(series):\n    return series[-1]\n")
     miner.start("competing", f"join {line} --submit entry.py --yes")
     miner.expect_logged("the miner's home enters it with one command", "competing", "Joined.")
@@ -224,12 +227,7 @@ def main() -> None:
         founder, miner, validator = (Host(root, host) for host in HOSTS)
         founder.run("keys new --role coldkey --name bank --no-password")
         founder.run("new demo")
-        line = launch(
-            founder,
-            "demo",
-            "--package demo --answer-time 2s --scoring-time 1s --batch-size 8",
-            "--node default --listen /ip4/0.0.0.0/tcp/7800 --package-worker validator",
-        )
+        line = launch(founder, "demo", "--answer-time 2s --scoring-time 1s --batch-size 8", 7800)
         mine(founder, miner, line)
         validate(founder, validator, line)
         compete(founder, miner)

@@ -68,6 +68,8 @@ struct Shared {
     store: Store,
     /// The setting `package_worker`.
     package_worker: Option<Role>,
+    /// The role of a hotkey that is not registered yet.
+    intended_role: Option<Role>,
     /// Whether the node hosts a competition's leader and has no runner of its own.
     hosts_leader: bool,
     sandbox: Settings,
@@ -106,6 +108,7 @@ impl Packages {
             view: view.clone(),
             network: network.clone(),
             package_worker: config.package_worker(),
+            intended_role: ganglion_config::intended_role::read(&config.data_dir),
             hosts_leader: competition.host_leader && competition.runner_command.is_empty(),
             sandbox: settings_of(config),
             worker: OnceLock::new(),
@@ -173,6 +176,7 @@ impl Packages {
         let worker = match (self.0.package_worker, command) {
             (Some(preferred), _) => Worker::Package(role.unwrap_or(preferred)),
             (None, Some(command)) => {
+                let role = role.or(self.0.intended_role);
                 Worker::Own { command, is_validator: role == Some(Role::Validator) }
             }
             (None, None) => Worker::None,

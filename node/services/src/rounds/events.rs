@@ -195,6 +195,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let mut rounds = view.rounds().rounds();
     let faultless = |round: &&Round| round.mined.answered > 0 && round.has_only(Cause::NoIncentive);
     let streak = rounds.iter().rev().take_while(faultless).count();
+    let is_newcomer = rounds.iter().all(|round| round.role.is_none());
     let Some(round) = rounds.back_mut() else { return };
     round.finished = true;
     let idle = round.mined.batches == 0 && round.validated.tasks == 0;
@@ -205,6 +206,8 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         finish_mining(round, unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE);
     }
     let (summary, mut problems) = (round.summary(), round.problems());
+    // Only a node that has lost its uid is warned: a newcomer may be registering right now.
+    let is_expected = is_newcomer && round.has_only(Cause::NotRegistered);
     drop(rounds);
     update_notice(view);
     problems.extend(zero_problem(view));
@@ -212,7 +215,12 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         tracing::info!(target: LOG, %epoch, "round: {summary}");
     } else {
         let problems: Vec<String> = problems.into_iter().map(|one| one.message).collect();
-        tracing::warn!(target: LOG, %epoch, "round: {summary}; {}", problems.join("; "));
+        let line = format!("round: {summary}; {}", problems.join("; "));
+        if is_expected {
+            tracing::info!(target: LOG, %epoch, "{line}");
+        } else {
+            tracing::warn!(target: LOG, %epoch, "{line}");
+        }
     }
 }
 

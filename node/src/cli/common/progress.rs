@@ -1,12 +1,20 @@
 //! One line of progress on standard error.
 
 use std::io::{IsTerminal as _, Write as _};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::cli::output;
 
 /// Pause between two lines in a log file.
 const LOG_EVERY: Duration = Duration::from_secs(10);
+
+static BESIDE_LOG: AtomicBool = AtomicBool::new(false);
+
+/// From now on this process also logs to standard error, so no line can be written over.
+pub(crate) fn share_with_log() {
+    BESIDE_LOG.store(true, Ordering::Relaxed);
+}
 
 /// A line on a terminal that is written over; in a log file, a line now and then.
 pub(crate) struct ProgressLine {
@@ -17,7 +25,8 @@ pub(crate) struct ProgressLine {
 
 impl ProgressLine {
     pub(crate) fn new() -> Self {
-        Self { terminal: std::io::stderr().is_terminal(), logged: None, shown: false }
+        let terminal = std::io::stderr().is_terminal() && !BESIDE_LOG.load(Ordering::Relaxed);
+        Self { terminal, logged: None, shown: false }
     }
 
     pub(crate) fn show(&mut self, text: &str) {

@@ -108,7 +108,7 @@ impl Enrollment {
             Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
         })?;
         // A participant keeps running: others may depend on it.
-        match self.take_part(&client, &status) {
+        match self.take_part(&client) {
             Err(failure) if status.uid.is_some() && self.args.submit.is_none() => {
                 self.warn(&failure)
             }
@@ -122,11 +122,11 @@ impl Enrollment {
         output::note("The node keeps running.");
     }
 
-    fn take_part(&self, client: &Client, status: &Status) -> Result<(), Failure> {
-        let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
+    fn take_part(&self, client: &Client) -> Result<(), Failure> {
         let package = package::fetched(self, client)?;
+        let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
-        rows.extend(summary::ledger_rows(client, status, &registration)?);
+        rows.extend(summary::ledger_rows(client, &registration)?);
         output::note(&summary::columns(&rows));
         package::obtain_consent(self, package.as_ref())?;
         match (self.member(client)?, self.role) {
@@ -174,7 +174,10 @@ impl Enrollment {
         if chosen.is_some_and(|coldkey| coldkey.to_string() != row.coldkey) {
             output::note(&format!("Warning: its rewards go to the coldkey {}.", row.coldkey));
         }
-        let Some(role) = self.role.filter(|role| role.name() != row.role) else { return Ok(()) };
+        let is_given = self.args.mine || self.args.validate || self.args.submit.is_some();
+        let Some(role) = self.role.filter(|role| is_given && role.name() != row.role) else {
+            return Ok(());
+        };
         let sentence = format!("the hotkey is registered as a {}, not a {}", row.role, role.name());
         Err(Failure::check(Code::JOIN_CONFLICT, sentence)
             .with_hint("Run `ganglion serve` to change its role, or join with another --node."))

@@ -29,7 +29,7 @@ use ganglion_types::{Manifest, Role};
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
 use self::nodes::LocalNode;
-use crate::cli::common::address;
+use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::operate::{self, init, run};
 use crate::cli::subnet::relaunch::handover;
@@ -79,6 +79,7 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
         role,
         has_registry: manifest.registry.is_some(),
     };
+    progress::share_with_log();
     let start = Start { config, manifest, hotkey, behaviour: Behaviour::Honest };
     run::serve(global, start, run::Options::default(), enrollment.failure())
 }

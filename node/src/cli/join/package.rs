@@ -40,6 +40,11 @@ pub(super) fn select_worker(
     let is_wanted = (args.mine || args.validate) && !super::has_own_worker(config);
     let Some(role) = role.filter(|_| is_wanted) else { return Ok(()) };
     let (params, rules) = (manifest.task.params.as_ref(), manifest.hyperparameters.extensions);
+    if role == Role::Miner && rules.competition.is_some() {
+        let sentence = "the subnet is a competition: its miners submit files, and run no worker";
+        let failure = Failure::input(Code::JOIN_CONFLICT, sentence);
+        return Err(failure.with_hint("Use --submit PATH instead of --mine."));
+    }
     let needs_none = match role {
         Role::Validator => {
             rules.external_weights || crate::models::builtin(&manifest.task.scorer).is_ok()

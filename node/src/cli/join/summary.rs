@@ -54,9 +54,9 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
 /// What the synced ledger says.
 pub(super) fn ledger_rows(
     client: &Client,
-    status: &Status,
     registration: &Registration,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
+    let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let report: SubnetReport = unless_busy(|| client.get("/v1/subnet"))?;
     let Metagraph { rows: mut members, .. } = unless_busy(|| client.get("/v1/metagraph"))?;
     let miners = members.iter().filter(|row| row.role == "miner").count();
