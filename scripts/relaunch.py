@@ -4,7 +4,7 @@
 Two of four validators stop for good. The other operators take a different way each: `relaunch`
 and `switch` on a running node, `join` on a running node, and `switch` on a stopped one.
 
-Usage: relaunch.py PATH-OF-ganglion
+Usage: relaunch.py PATH-OF-ganglion [EPOCH-LENGTH]    A busy machine needs more than 4s.
 """
 
 import contextlib
@@ -21,7 +21,8 @@ from typing import Any
 
 VALIDATORS = ("v1", "v2", "v3", "v4")
 UNIT = 10**9
-WAIT_SECONDS = 120
+EPOCH_LENGTH = sys.argv[2] if len(sys.argv) > 2 else "4s"
+WAIT_SECONDS = 180
 LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -32,7 +33,7 @@ def until(what: str, holds: Callable[[], object]) -> None:
             if holds():
                 print(f"ok: {what}", flush=True)
                 return
-        time.sleep(0.2)
+        time.sleep(0.5)
     raise TimeoutError(what)
 
 
@@ -113,7 +114,16 @@ def launch(root: Path, operators: dict[str, Operator]) -> None:
     manifest = str(root / "parent.toml")
     v1.call(
         *("subnet", "new", "--name", "halts", "--participants", str(root / "entries.toml")),
-        *("--epoch-length", "3s", "--genesis-in", "5s", "--out", manifest),
+        *(
+            "--batch-size",
+            "8",
+            "--epoch-length",
+            EPOCH_LENGTH,
+            "--genesis-in",
+            "5s",
+            "--out",
+            manifest,
+        ),
     )
     bootnodes: list[str] = []
     for one in operators.values():

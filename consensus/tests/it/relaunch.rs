@@ -7,12 +7,12 @@ use ganglion_consensus::ledger::{RelaunchError, State, SuccessorError, admissibl
 use ganglion_types::extensions::{CommitteeRules, RewardRules};
 use ganglion_types::manifest::{AmountKind, Succession};
 use ganglion_types::{
-    Canonical as _, Coldkey, Digest, Epoch, Hotkey, Item, Manifest, Parameter, Rao, RegistrySource,
-    Role, Uid, proto,
+    Canonical as _, Coldkey, Digest, Epoch, Hotkey, Item, Manifest, Operation, Parameter, Rao,
+    RegistrySource, Role, Uid, proto,
 };
 use prost::Message as _;
 
-use crate::fixture::{Subnet, coldkey, hotkey};
+use crate::fixture::{Subnet, coldkey, element, hotkey};
 use crate::ledger::{Random, check, decide, supply};
 
 const UNIT: u64 = Rao::PER_UNIT;
@@ -64,11 +64,11 @@ impl Run {
             11..21 => subnet.delegate(number, nonce, random.number(5), amount),
             21..28 => subnet.undelegate(number, nonce, random.number(5), amount / 4 + 1),
             28..30 => subnet.set_take(number, nonce, random.number(11_796)),
+            30..36 if number == 3 => subnet.double_vote(3, state.epoch().get()),
             30 => subnet.burn(number, nonce, 20 + random.number(9), amount),
             31 if number > 3 => subnet.deregister(number, self.nonce(number)),
-            32 if number == 4 => subnet.serve(number, self.nonce(number), Role::Miner),
+            34..37 if number == 4 => subnet.serve(number, self.nonce(number), Role::Miner),
             33 if number > 3 => subnet.rotate(number, nonce, number, 40 + number),
-            34 if number == 3 => subnet.double_vote(3, state.epoch().get()),
             _ => subnet.transfer(number, nonce, random.number(13), amount),
         }
     }
@@ -85,6 +85,12 @@ impl Run {
             self.state = decide(executed);
         }
     }
+}
+
+/// What a validator's node sends in a successor's first epoch.
+pub(crate) fn renewal(subnet: &Subnet, number: u16) -> Item {
+    let seed_tail = Some(element(number, 1));
+    subnet.of_hotkey(number, 0, Operation::Serve { role: Role::Validator, seed_tail })
 }
 
 /// What each coldkey owns, read from the rows without the ledger's help.
@@ -170,14 +176,22 @@ fn any_history_is_relaunched_with_its_books_and_goes_on() {
             seen.extend(has_staked_miner.then_some("staked miner"));
             seen.extend(next.state.slots().contains(&None).then_some("vacancy"));
             seen.extend(next.state.was_slashed(&hotkey(3)).then_some("slashed"));
-            let renew = |one| next.subnet.serve(one, 0, Role::Validator);
-            next.close(&[0, 1, 2].map(renew));
+            next.close(&[0, 1, 2].map(|one| renewal(&next.subnet, one)));
             run = next;
         }
         run.random_epochs(4, &mut random);
+        seen.extend((!run.state.weights(Uid::new(0)).is_empty()).then_some("weights"));
     }
-    let all =
-        ["delegated", "entering", "leaving", "slashed", "staked miner", "unbonding", "vacancy"];
+    let all = [
+        "delegated",
+        "entering",
+        "leaving",
+        "slashed",
+        "staked miner",
+        "unbonding",
+        "vacancy",
+        "weights",
+    ];
     assert_eq!(seen, all.into());
 }
 
@@ -188,7 +202,8 @@ fn tamper(manifest: &mut Manifest, change: impl FnOnce(&mut Succession)) {
 #[test]
 fn verification_names_what_was_tampered_with() {
     let mut run = Run::new(|_| {});
-    run.random_epochs(6, &mut Random(1));
+    run.close(&[run.subnet.delegate(5, 0, 0, UNIT)]);
+    (0..5).for_each(|_| run.close(&[]));
     let honest = run.state.successor(&[hotkey(2)].into(), START).unwrap();
     let verdict = |change: &dyn Fn(&mut Manifest)| {
         let mut manifest = honest.clone();

@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, OnTrial, Queued, Replaced};
-use ganglion_types::{ExtensionOp, Operation, Role, Uid};
+use ganglion_types::{ExtensionOp, Operation, Uid};
 
 use super::{A, B, C, Contest, D};
+use crate::relaunch::renewal;
 
 #[test]
 fn a_successor_keeps_the_leader_the_records_and_the_order_of_the_queue() {
@@ -32,10 +33,12 @@ fn a_successor_keeps_the_leader_the_records_and_the_order_of_the_queue() {
     assert_eq!([A, C, D].map(|uid| contest.status(uid)), [Leading, Queued, Queued]);
     assert_eq!(contest.state.records(Uid::new(D)).next().unwrap().1.value, b"Ada");
 
-    let mut items = [0, 1, 2, 3].map(|one| contest.subnet.serve(one, 0, Role::Validator)).to_vec();
+    let mut items = [0, 1, 2, 3].map(|one| renewal(&contest.subnet, one)).to_vec();
     items.push(contest.submit(B, 3));
     contest.close(&items);
-    assert_eq!((contest.paid(A), contest.state.queue()), (50, [D, C, B].map(Uid::new).to_vec()));
+    assert_eq!(contest.state.queue(), [D, C, B].map(Uid::new));
+    contest.run(2, &scores);
+    assert_eq!(contest.paid(A), 50);
     contest.run(10, &scores);
     assert_eq!([A, D].map(|uid| contest.status(uid)), [Replaced, Leading]);
 }
