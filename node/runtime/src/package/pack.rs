@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_api::package::PackageStatus;
 use ganglion_base::files::{self, Access};
-use ganglion_config::package::{PackageError, Project, Selection, saved_archive};
+use ganglion_config::package::{FILE_NAME, PackageError, Project, Selection, saved_archive};
 use ganglion_sandbox::archive;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
@@ -28,6 +28,12 @@ impl Packed {
     /// If `ganglion.toml` or a chosen file breaks a rule, or the archive is too large.
     pub fn of(dir: &Path) -> Result<Self, PackageError> {
         let project = Project::read(dir)?;
+        let programs = [&project.validator, &project.miner, &project.runner];
+        if project.description.is_none() && programs.iter().all(|command| command.is_empty()) {
+            return Err(PackageError::Content(format!(
+                "{FILE_NAME} has no program and no description"
+            )));
+        }
         let (selection, mut bytes) = (project.select(dir)?, Vec::new());
         archive::pack_files(dir, &selection.files, &mut bytes, BYTES_MAX)
             .map_err(|error| PackageError::Content(error.about("the package")))?;

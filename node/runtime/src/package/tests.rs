@@ -159,6 +159,7 @@ fn equal_files_give_an_equal_digest_and_the_size_is_bounded() {
     assert!(id(one.path()).unwrap_err().starts_with("the package takes at least"));
     std::os::unix::fs::symlink(one.path().join("b.py"), other.path().join("c.py")).unwrap();
     assert!(id(other.path()).unwrap_err().contains("a link"));
+    assert!(id(project(&[("ganglion.toml", "")]).path()).unwrap_err().contains("no program"));
 }
 
 #[tokio::test]

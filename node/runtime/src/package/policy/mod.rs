@@ -15,6 +15,7 @@ use super::schedule::Schedule;
 
 /// Epochs before an upgrade at which its program is started, so that it loads in time.
 const PRELOAD_EPOCHS: u64 = 3;
+const BEING_FETCHED: &str = "the subnet's package is being fetched";
 
 /// How far the node is with one package.
 #[derive(Clone, Debug, Default)]
@@ -92,7 +93,7 @@ impl Situation<'_> {
             Some(Progress { project: Some(_), .. }) => {
                 Err(Launch::Wait("the subnet's package is being prepared".into()))
             }
-            _ => Err(Launch::Wait("the subnet's package is being fetched".into())),
+            _ => Err(Launch::Wait(BEING_FETCHED.into())),
         }
     }
 
@@ -115,6 +116,13 @@ impl Situation<'_> {
         is_validator && !is_known && project.is_none_or(|project| !project.validator.is_empty())
     }
 
+    /// Whether a package is on its way, so that what it asks of this node is not known yet.
+    fn is_arriving(&self, id: PackageId) -> bool {
+        self.progress(id).is_none_or(|known| {
+            known.project.is_none() && known.failure.is_none() && known.transfer_problem.is_none()
+        })
+    }
+
     pub(super) fn launch(&self) -> Launch {
         match (self.worker, self.schedule.current) {
             (Worker::Package(role), Some(id)) => {
@@ -127,6 +135,9 @@ impl Situation<'_> {
                     .into(),
             ),
             (Worker::Own { .. }, Some(id)) if self.needs_confirmation(id) => {
+                if self.is_arriving(id) {
+                    return Launch::Wait(BEING_FETCHED.into());
+                }
                 Launch::Refuse(format!(
                     "the subnet was upgraded, and this validator runs its own worker. Update the \
                      worker, then confirm with `ganglion package allow {}`",
@@ -175,7 +186,7 @@ impl Situation<'_> {
 
     pub(super) fn upgrade_needs_consent(&self) -> Notice {
         let lacks = |id: &PackageId| {
-            self.needs_confirmation(*id)
+            (self.needs_confirmation(*id) && !self.is_arriving(*id))
                 || (self.runs_package() && !self.consents.allows(&id.digest))
         };
         let id = self.schedule.decided().find(lacks)?;

@@ -114,3 +114,15 @@ fn a_validators_own_worker_needs_the_digest_of_each_upgrade() {
     assert!(runs(&case.at(10, own(true))).is_some());
     assert_ne!(case.at(9, own(true)).launch(), case.at(10, own(true)).launch(), "it is restarted");
 }
+
+#[test]
+fn a_package_without_a_validator_needs_no_confirmation_and_raises_no_alarm_while_it_arrives() {
+    let (command, mut case) = (vec!["own".to_owned()], Case::new(&[]));
+    let own = Worker::Own { command: &command, is_validator: true };
+    case.progress.clear();
+    assert!(matches!(case.at(10, own).launch(), Launch::Wait(_)));
+    assert_eq!(case.at(10, own).upgrade_needs_consent(), None);
+    case.progress
+        .insert(id(2).digest, Progress { project: Some(Arc::default()), ..Progress::default() });
+    assert!(runs(&case.at(10, own)).is_some());
+}
