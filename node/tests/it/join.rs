@@ -103,6 +103,9 @@ impl Drop for Joining {
 fn a_line_is_enough_to_register_but_not_without_a_yes() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     subnet_of_two(&founder, "2s");
+    let manifest = fs::read_to_string(founder.path("s.toml")).unwrap();
+    let easy = manifest.replace("min_difficulty = 10000000", "min_difficulty = 1000");
+    founder.file("s.toml", &easy, 0o600);
     let (_, api) = Node::init(&founder, "v", "default", &[]);
     let node = Node::run(&founder, "default", &api, &[]);
     node.until_epoch(1);

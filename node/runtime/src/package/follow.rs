@@ -210,9 +210,15 @@ impl Packages {
             let remedy = "Remove the file, then run `ganglion package allow` again.";
             (Level::Problem, format!("No package is allowed: {problem}. {remedy}"))
         });
+        // A worker without a uid loses nothing yet, and `ganglion join` is about to ask.
+        let is_newcomer =
+            self.provides_worker() && state.uid_of(&self.0.network.local_hotkey()).is_none();
+        let needs_consent = situation.upgrade_needs_consent();
+        let needs_consent = needs_consent
+            .map(|(level, text)| (if is_newcomer { Level::Info } else { level }, text));
         let all = [
             ("upgrade_pending", situation.upgrade_pending()),
-            ("upgrade_needs_consent", unreadable.or_else(|| situation.upgrade_needs_consent())),
+            ("upgrade_needs_consent", unreadable.or(needs_consent)),
             ("package_failed", situation.package_failed()),
         ];
         let (next, is_current) = (situation.preload(), !self.is_syncing());

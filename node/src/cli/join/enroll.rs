@@ -28,8 +28,8 @@ use crate::units::{now_ms, show_time};
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// How long a worker may keep failing before the command gives up.
 const WORKER_FAILING_MAX: Duration = Duration::from_secs(20);
-/// How often a registration is repeated because others used up the epoch's registrations.
-const REGISTRATIONS_MAX: u32 = 20;
+/// How often a registration is tried, an epoch apart, while the node or the epoch's limit refuses it.
+const REGISTRATIONS_MAX: u32 = 10;
 
 /// A node that is to take part.
 pub(super) struct Enrollment {
@@ -41,6 +41,8 @@ pub(super) struct Enrollment {
     pub(super) role: Option<Role>,
     /// Whether another chain registers the participants.
     pub(super) has_registry: bool,
+    /// The least that opens an account.
+    pub(super) min_balance: Rao,
 }
 
 /// What a step is waiting for.
@@ -200,7 +202,9 @@ impl Enrollment {
             // A validator without stake could lose its uid while it waits for funds.
             let stake = self.args.stake.map_or(0, Rao::get);
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
-            wait_for_funds(client, &coldkey, Rao::new(needed))?;
+            if needed > 0 {
+                wait_for_funds(client, &coldkey, Rao::new(needed).max(self.min_balance))?;
+            }
         }
         poll(client, |report| match report.status.genesis_time {
             time if time > now_ms() => {
@@ -208,26 +212,28 @@ impl Enrollment {
             }
             _ => Ok(Step::Done(())),
         })?;
-        let mut attempts = 1;
+        let mut attempts = 0;
         loop {
-            let epoch = client.get::<Status>("/v1/status")?.epoch;
             let Err(failure) = self.send_registration(client, (role, &coldkey), max_price) else {
                 return Ok(());
             };
-            // The registration of an interrupted run may have come first.
-            if self.member(client)?.is_some() {
-                return Ok(());
+            attempts += 1;
+            // The node refuses a second registration while that of an interrupted run is pending.
+            let may_pass =
+                failure.has_code(Code::RULE_EPOCH_LIMIT) || failure.has_code(Code::REFUSED);
+            if may_pass {
+                let epoch = client.get::<Status>("/v1/status")?.epoch;
+                poll(client, |report| match report.status.epoch > epoch {
+                    true => Ok(Step::Done(())),
+                    false => Ok(Step::Waiting("waiting for the next epoch to register".into())),
+                })?;
             }
-            if attempts == REGISTRATIONS_MAX || !failure.has_code(Code::RULE_EPOCH_LIMIT) {
+            if let Some(row) = self.member(client)? {
+                return self.check_member(&row);
+            }
+            if !may_pass || attempts == REGISTRATIONS_MAX {
                 return Err(failure);
             }
-            attempts += 1;
-            poll(client, |report| match report.status.epoch > epoch {
-                true => Ok(Step::Done(())),
-                false => {
-                    Ok(Step::Waiting("this epoch's registrations are used up; waiting".into()))
-                }
-            })?;
         }
     }
 

@@ -77,6 +77,7 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
         config: config.clone(),
         hotkey: hotkey.hotkey(),
         role,
+        min_balance: manifest.hyperparameters.min_balance,
         has_registry: manifest.registry.is_some(),
     };
     progress::share_with_log();
