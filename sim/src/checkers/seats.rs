@@ -146,6 +146,8 @@ impl Seats {
         let interval = u64::from(before.committee().absence_epochs.div_ceil(4));
         for (id, one) in &before.participants {
             let presence = self.presence.entry(id.clone()).or_default();
+            // Genesis stands in for a heartbeat only while the permit lasts.
+            presence.heard = presence.heard.filter(|heard| *heard > 0 || one.permit);
             let is_due = presence.heard.is_some_and(|heard| heard + interval <= self.epoch);
             presence.signed +=
                 u64::from(is_due && signatures.iter().any(|by| by.signer == one.hotkey));
@@ -179,7 +181,8 @@ impl Seats {
                 (true, true, true) => spared.push((was.stake, who)),
                 (false, true, true) => facts.push(format!("{who} is seated without a heartbeat")),
                 (false, true, false) => self.events.count("validators seated", 1),
-                (_, false, false) if has_room => {
+                // Serving as a miner and as a validator again in one cut also ends a permit.
+                (_, false, false) if has_room && was.nonce == now.nonce => {
                     facts.push(format!("{who} is heard, but unseated"))
                 }
                 _ => {}
