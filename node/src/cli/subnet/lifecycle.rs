@@ -46,6 +46,8 @@ impl LifecycleFlags {
         let fitted = has_own_stake.then(|| fitted_emission(manifest));
         let rules = &mut manifest.hyperparameters;
         rules.emission = self.emission.or(fitted).unwrap_or(rules.emission);
+        // An account must be able to act after one epoch's pay, such as the owner's part.
+        rules.min_balance = rules.min_balance.min(Rao::new((rules.emission.get() / 10).max(1)));
         let (mut committee, mut rewards) = (CommitteeRules::NEW, RewardRules::NEW);
         committee.absence_epochs = self.absence_epochs;
         committee.entry_limit = has_own_stake && !self.no_entry_limit;
