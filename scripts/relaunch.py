@@ -129,7 +129,7 @@ def launch(root: Path, operators: dict[str, Operator]) -> None:
     for one in operators.values():
         settings = ("--hotkey", "h", "--listen", one.listen, "--api", "127.0.0.1:0", *bootnodes)
         worker = ("--worker", "digits-knn") if one is operators["miner"] else ()
-        one.call("init", "--manifest", manifest, *settings, *worker)
+        one.call("init", "--manifest", manifest, "--snapshot-every", "2", *settings, *worker)
         one.start("run")
         if one is v1:
             until("the first node runs", lambda: v1.get("status")["listen"])
@@ -201,7 +201,7 @@ def scenario(root: Path, operators: dict[str, Operator]) -> None:
     )
     expect("the first epoch replays", v2.json("epoch", "replay", "1")["holds"], True)
     (root / "proof.json").write_text(v2.call("epoch", "prove", str(now["epoch"]), miner.hotkey))
-    v1.call("verify", str(root / "proof.json"), "--manifest", "successor.toml")
+    v1.call("verify", str(root / "proof.json"), "--genesis", "successor.toml")
 
     kept = next((v2.home / "nodes/default").glob("parent-*"))
     old = v2.attempt("run", "--data-dir", str(kept), "--listen", v3.listen, "--api", "127.0.0.1:0")
