@@ -10,7 +10,9 @@ use crate::cli::output;
 /// finish syncing in between.
 #[derive(Debug, Default)]
 pub(crate) struct Freshness {
-    warning: Option<String>,
+    /// Why it is not, as the rest of a sentence about the node.
+    cause: Option<String>,
+    epoch: u64,
 }
 
 impl Freshness {
@@ -20,21 +22,33 @@ impl Freshness {
     }
 
     pub(crate) fn from_status(status: &Value) -> Self {
-        Self { warning: warning(status) }
+        Self { cause: cause(status), epoch: status["epoch"].as_u64().unwrap_or_default() }
+    }
+
+    /// Names the epoch of the figures themselves, which may be later than that of the status.
+    pub(crate) fn at(self, epoch: u64) -> Self {
+        Self { epoch, ..self }
+    }
+
+    fn warning(&self) -> Option<String> {
+        let (cause, epoch) = (self.cause.as_ref()?, self.epoch);
+        Some(format!(
+            "Not current: this node {cause}.\nIts figures are as of epoch {epoch}; see `ganglion status`."
+        ))
     }
 
     pub(crate) const fn is_current(&self) -> bool {
-        self.warning.is_none()
+        self.cause.is_none()
     }
 
     /// Writes the warning, if there is one, to standard error.
     pub(crate) fn warn(&self) {
-        self.warning.iter().for_each(|warning| output::note(warning));
+        self.warning().iter().for_each(|warning| output::note(warning));
     }
 
     /// Prints figures, after the warning.
     pub(crate) fn print(&self, text: &str) -> Result<(), Failure> {
-        match &self.warning {
+        match self.warning() {
             Some(warning) => output::print(&format!("{warning}\n\n{text}")),
             None => output::print(text),
         }
@@ -43,30 +57,26 @@ impl Freshness {
     /// Prints figures as JSON. An object gains `"current": false` if there is a warning.
     pub(crate) fn print_json(&self, mut value: Value) -> Result<(), Failure> {
         self.warn();
-        if let (Some(fields), Some(_)) = (value.as_object_mut(), &self.warning) {
+        if let (Some(fields), Some(_)) = (value.as_object_mut(), &self.cause) {
             fields.insert("current".into(), false.into());
         }
         output::print_json(&value)
     }
 }
 
-fn warning(status: &Value) -> Option<String> {
+fn cause(status: &Value) -> Option<String> {
     // Nodes of earlier releases lack this field.
     if status["current"] == true {
         return None;
     }
     let is_joining = status["phase"] == "joining" || status["joining"].is_object();
-    let cause = match status["behind"].as_u64() {
+    Some(match status["behind"].as_u64() {
         _ if is_joining => "is still joining from a snapshot".into(),
         Some(best) => format!("is still syncing, up to epoch {best}"),
         None if status["phase"] == "catching_up" => "is still syncing".into(),
         None if status["current"] == false => "is out of contact with its subnet".to_owned(),
         None => return None,
-    };
-    Some(format!(
-        "Not current: this node {cause}.\nIts figures are as of epoch {}; see `ganglion status`.",
-        status["epoch"].as_u64()?
-    ))
+    })
 }
 
 #[cfg(test)]
@@ -77,6 +87,7 @@ mod tests {
 
     #[test]
     fn only_a_node_that_is_in_step_gives_no_warning() {
+        let warning = |status: &Value| Freshness::from_status(status).warning();
         assert_eq!(warning(&json!({"epoch": 7, "phase": "window", "behind": null})), None);
         assert_eq!(warning(&json!({"epoch": 7, "current": true, "behind": 8})), None);
         for (status, cause) in [

@@ -147,6 +147,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         Some(epoch) => epoch,
         None => client.get::<Status>("/v1/status")?.epoch,
     };
+    let freshness = freshness.at(epoch);
     let (path, explain) = (format!("/v1/epochs/{epoch}"), args.explain);
     let path = if explain { format!("{path}/explain") } else { path };
     let value = client.get_value(&path);

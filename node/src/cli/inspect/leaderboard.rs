@@ -46,7 +46,7 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
         return freshness.print_json(value);
     }
     let board: Leaderboard = client.typed(output::escaped(value))?;
-    freshness.print(&Page { board: &board, long: args.long }.text())
+    freshness.at(board.epoch).print(&Page { board: &board, long: args.long }.text())
 }
 
 /// A miner's uid, hotkey and name, and its submission's commitment and size.

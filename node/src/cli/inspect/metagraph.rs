@@ -45,7 +45,9 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
         return freshness.print_json(value);
     }
     let graph: MetagraphReport = client.typed(output::escaped(value))?;
-    freshness.print(&(text(&graph, args.long) + registry::units_note(&client)))
+    freshness
+        .at(graph.metagraph.epoch)
+        .print(&(text(&graph, args.long) + registry::units_note(&client)))
 }
 
 fn text(report: &MetagraphReport, long: bool) -> String {

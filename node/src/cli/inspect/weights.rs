@@ -37,6 +37,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         Some(epoch) => epoch,
         None => client.get::<Status>("/v1/status")?.epoch,
     };
+    let freshness = freshness.at(epoch);
     let pruned = || {
         let sentence = format!("the weights of epoch {epoch} are no longer kept by this node");
         Failure::input(Code::WEIGHTS_PRUNED, sentence)

@@ -76,7 +76,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
         section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
     }
-    freshness.print(&(text + units_note(&client)))
+    freshness.at(account.epoch).print(&(text + units_note(&client)))
 }
 
 fn text(account: &Account, pace: Pace, long: bool) -> String {
