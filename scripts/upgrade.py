@@ -198,6 +198,8 @@ def check_switch(nodes: dict[str, Operator], switch: int) -> None:
     expect("the validator without consent stops scoring", max(versions(v4)), switch - 1)
     expect("its rounds say why", "no consent" in str(rounds(v4)[switch]["problems"]), True)
     expect("so does its status", "does not score" in v4.call("status"), True)
+    kinds = v1.get(f"epochs/{switch + 2}")["item_kinds"]
+    expect("it publishes no weights", kinds["weight_commit"], 3)
     expect("it keeps voting", v4.get("status")["signing"], True)
 
     def means(name: str) -> list[float]:

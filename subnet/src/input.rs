@@ -153,6 +153,9 @@ pub enum InputExtension {
         /// The job that scores.
         job: JobId,
     },
+    /// In place of [`Input::TasksMade`]: the worker may not run, so the validator sets no weights in
+    /// this epoch. Its averages would come from code that the subnet no longer uses.
+    Abstain,
 }
 
 /// Names one job of the worker.

@@ -109,6 +109,7 @@ impl Participant {
                 self.supplied.get_or_insert_default().valid_until = valid_until;
                 self.save_supplied();
             }
+            InputExtension::Abstain => self.round.abstains = true,
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.
                 if self.begin_weighing(job) && self.supplied.is_none() {

@@ -53,6 +53,8 @@ pub struct Round {
     pub(crate) evaluated: Option<Vec<(u16, u16)>>,
     /// Validator: whether the scorer has the method `weigh`.
     pub(crate) is_weighed: bool,
+    /// Validator: whether its worker may not run.
+    pub(crate) abstains: bool,
     /// Validator: whether the time to publish weights has passed.
     pub(crate) is_published: bool,
     /// Miner: batches to answer.
@@ -106,6 +108,7 @@ impl Round {
             scored: Vec::new(),
             evaluated: None,
             is_weighed: false,
+            abstains: false,
             is_published: false,
             asked: BTreeMap::new(),
             committed: None,

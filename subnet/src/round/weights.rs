@@ -18,7 +18,9 @@ impl Participant {
         if !injected::is(Bug::CommitMadeAnew) && self.commit_again() {
             return;
         }
-        let Some(task_preimage) = self.seed_element() else { return };
+        let Some(task_preimage) = self.seed_element().filter(|_| !self.round.abstains) else {
+            return;
+        };
         let Some((uid, _)) = self.own_entry() else { return };
         if self.is_marking() {
             return self.commit_to_sheet(uid, task_preimage);

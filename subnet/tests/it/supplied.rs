@@ -126,3 +126,16 @@ fn a_subnet_with_rounds_ignores_a_posted_vector() {
     run(&mut cluster, 2);
     assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 2));
 }
+
+#[test]
+fn a_validator_whose_worker_may_not_run_does_not_repeat_its_old_weights() {
+    let mut manifest = manifest(&[30, 30, 30], 2);
+    manifest.hyperparameters.commit_reveal_weights_enabled = false;
+    let mut cluster = Cluster::new(5, manifest, &[90, 60], 0);
+    run(&mut cluster, 3);
+    cluster.give(0, Input::Extension(InputExtension::Abstain));
+    run(&mut cluster, 4);
+    assert_eq!(weights(&cluster).1, 3);
+    run(&mut cluster, 5);
+    assert_eq!(weights(&cluster).1, 5);
+}

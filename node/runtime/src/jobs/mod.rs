@@ -20,9 +20,9 @@ use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
-use ganglion_subnet::{Input, Job, Schedule};
+use ganglion_subnet::{Input, InputExtension, Job, Schedule};
 use ganglion_types::{Epoch, Payload, TaskSpec};
-use ganglion_worker::{WorkerError, WorkerHandle};
+use ganglion_worker::{Launch, WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
@@ -110,7 +110,12 @@ impl JobContext {
             Job::MakeTasks { job, seed, round, count } => {
                 let deadline = after(self.schedule().commit);
                 let inputs = self.make_tasks(job, (seed, round), count, deadline).await;
-                Input::TasksMade { job, inputs }
+                let launch = self.workers.scorer().map(WorkerHandle::launch);
+                if inputs.is_empty() && launch.is_some_and(|one| !matches!(one, Launch::Run(_))) {
+                    Input::Extension(InputExtension::Abstain)
+                } else {
+                    Input::TasksMade { job, inputs }
+                }
             }
             Job::Forward { job, caller, inputs, deadline_ms } => {
                 let outputs = self.answer_batch(&caller, &inputs, after(deadline_ms)).await;
