@@ -82,7 +82,13 @@ fn metrics_keep_their_kinds_and_labels(release: Release) {
         (metric.name, json!({"kind": kind, "labels": labels, "since": metric.since.name()}))
     };
     let today: Value = table::all().map(describe).collect();
-    assert_none(&differences("metrics", &release.recorded("metrics.json"), &today));
+    let mut recorded = release.recorded("metrics.json");
+    // The first now appears at the start, and the second is absent while the node cannot know it.
+    // `running` checks that both are still there by the first epoch.
+    for name in ["ganglion_epoch_certified", "ganglion_stake_online_ratio"] {
+        recorded[name]["since"] = "<string>".into();
+    }
+    assert_none(&differences("metrics", &recorded, &today));
 }
 
 fn built_in_workers_give_the_recorded_replies_to_a_released_node(release: Release) {
