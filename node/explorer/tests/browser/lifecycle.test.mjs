@@ -9,6 +9,7 @@ import { assertInert, MARKUP } from "./support/markup.mjs";
 import { card, figure, go, notices, readTable, untilCondition, visit } from "./support/pages.mjs";
 
 const UNIT = 1e9;
+const STRANGER = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 const HOSTILE = `${MARKUP.name}\u202e\u001b[2J`;
 const SHOWN = `${MARKUP.name}\ufffd\ufffd[2J`;
 
@@ -65,7 +66,7 @@ describe("the life of a subnet", () => {
     const page = await openWith(t, { "v1/status": status }, "/");
     await untilCondition(page, "Not current");
     await card(page, "Stake online").getByText("Not known now").waitFor();
-    for (const route of ["/uid/4000", `/account/${"ab".repeat(32)}`]) {
+    for (const route of ["/uid/4000", `/account/${STRANGER}`]) {
       await go(page, route);
       await notices(page).getByText("These figures are not current.").waitFor();
       await page.getByText(/As of epoch \d+. This node is not current/).waitFor();
@@ -103,7 +104,7 @@ describe("the life of a subnet", () => {
     const { miner, validator } = await rows();
     const reasons = [{ text: HOSTILE, count: 2 }];
     const scores = [{ validator: validator.hotkey, uid: validator.uid, mean: 0, tasks: 2, reasons }];
-    const rounds = (real) => ({ rounds: [{ ...real.rounds[0], scores }] });
+    const rounds = (real) => ({ rounds: [{ ...real.rounds[0], scores }], latest_scores: undefined });
     const page = await openWith(t, { "v1/rounds": rounds, ...named(miner.uid) }, `/uid/${miner.uid}`);
     const [score, ...others] = await readTable(page, "Scores");
     assert.deepEqual(
@@ -147,7 +148,16 @@ describe("the life of a subnet", () => {
   });
 
   test("an account has its earnings and history, and says what the node has pruned", async (t) => {
-    const { coldkey } = (await rows()).miner;
+    const { miner: row, validator } = await rows();
+    const { coldkey } = row;
+    const transfer = {
+      epoch: 3,
+      time: Date.now(),
+      id: "ab".repeat(32),
+      operation: "transfer",
+      outcome: "done",
+    };
+    const operations = [{ ...transfer, signer: validator.coldkey, target: coldkey, amount_rao: 5 * UNIT }];
     const path = `v1/accounts/${coldkey}`;
     const { miner } = (await echo()).nodes;
     const [earnings, history] = await Promise.all([
@@ -156,7 +166,14 @@ describe("the life of a subnet", () => {
     ]);
     const changes = {
       [`${path}/earnings`]: () => earnings,
-      [`${path}/history`]: () => ({ ...history, from: 2, next: null, results_from: 2, operations_from: 3 }),
+      [`${path}/history`]: () => ({
+        ...history,
+        from: 2,
+        next: null,
+        results_from: 2,
+        operations_from: 3,
+        operations,
+      }),
     };
     const page = await openWith(t, changes, `/account/${coldkey}`);
     const [{ span }] = await readTable(page, "Earnings");
@@ -164,6 +181,8 @@ describe("the life of a subnet", () => {
     const perDay = await card(page, "Earnings").locator('[data-column="day"] data').getAttribute("value");
     assert.equal(perDay, String(earnings.sources[0].per_day_rao));
     assert.equal((await readTable(page, "Payments"))[0].epoch, String(history.payments[0].epoch));
+    const [received] = await readTable(page, "Operations");
+    assert.match(received.operation, new RegExp(`^Transfer from ${validator.coldkey.slice(0, 6)}`));
     await page.getByText("Operations before epoch 3 are unknown").waitFor();
     await page.getByText("This node keeps nothing before epoch 2").waitFor();
     await audit(page);

@@ -8,6 +8,7 @@ import {
   Pager,
   Stat,
   Table,
+  toUnits,
   UidLink,
   usePage,
   type Column,
@@ -25,7 +26,7 @@ export function PerDay({ coldkey, uid }: { coldkey: string; uid: number }) {
   if (!earnings || !source) return null;
   return (
     <Stat label="Earned per day" hint={measuredOver(source, earnings.epoch)}>
-      <Amount rao={source.per_day_rao} unit />
+      <Amount rao={source.per_day_rao} decimals={toUnits(source.per_day_rao) < 1_000 ? 4 : 0} unit />
     </Stat>
   );
 }

@@ -24,7 +24,7 @@ export const usePackages = () => useOptional<SubnetPackages>("v1/package", { eve
 function Digest({ digest, size }: PackageStatus) {
   return (
     <>
-      <Hash value={digest} what="package digest" /> <span class="muted">{formatBytes(size)}</span>
+      <Hash value={digest} what="package digest" /> <span class="muted nowrap">{formatBytes(size)}</span>
     </>
   );
 }

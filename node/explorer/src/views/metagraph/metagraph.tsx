@@ -104,7 +104,7 @@ function Filters({ found }: { found: MetagraphRow[] }) {
       <input
         type="search"
         aria-label="Filter by uid, hotkey or coldkey"
-        placeholder="Uid, key or name"
+        placeholder="Uid or key"
         spellcheck={false}
         value={text}
         onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
