@@ -16,6 +16,9 @@ _ganglion() {
             ",$1")
                 cmd="ganglion"
                 ;;
+            ganglion,admit)
+                cmd="ganglion__subcmd__admit"
+                ;;
             ganglion,anchor)
                 cmd="ganglion__subcmd__anchor"
                 ;;
@@ -55,6 +58,9 @@ _ganglion() {
             ganglion,init)
                 cmd="ganglion__subcmd__init"
                 ;;
+            ganglion,join)
+                cmd="ganglion__subcmd__join"
+                ;;
             ganglion,keys)
                 cmd="ganglion__subcmd__keys"
                 ;;
@@ -72,6 +78,9 @@ _ganglion() {
                 ;;
             ganglion,operation)
                 cmd="ganglion__subcmd__operation"
+                ;;
+            ganglion,package)
+                cmd="ganglion__subcmd__package"
                 ;;
             ganglion,peers)
                 cmd="ganglion__subcmd__peers"
@@ -94,6 +103,9 @@ _ganglion() {
             ganglion,registry)
                 cmd="ganglion__subcmd__registry"
                 ;;
+            ganglion,restake)
+                cmd="ganglion__subcmd__restake"
+                ;;
             ganglion,rotate)
                 cmd="ganglion__subcmd__rotate"
                 ;;
@@ -102,6 +114,9 @@ _ganglion() {
                 ;;
             ganglion,run)
                 cmd="ganglion__subcmd__run"
+                ;;
+            ganglion,seats)
+                cmd="ganglion__subcmd__seats"
                 ;;
             ganglion,serve)
                 cmd="ganglion__subcmd__serve"
@@ -316,6 +331,9 @@ _ganglion() {
             ganglion__subcmd__epoch__subcmd__help,show)
                 cmd="ganglion__subcmd__epoch__subcmd__help__subcmd__show"
                 ;;
+            ganglion__subcmd__help,admit)
+                cmd="ganglion__subcmd__help__subcmd__admit"
+                ;;
             ganglion__subcmd__help,anchor)
                 cmd="ganglion__subcmd__help__subcmd__anchor"
                 ;;
@@ -355,6 +373,9 @@ _ganglion() {
             ganglion__subcmd__help,init)
                 cmd="ganglion__subcmd__help__subcmd__init"
                 ;;
+            ganglion__subcmd__help,join)
+                cmd="ganglion__subcmd__help__subcmd__join"
+                ;;
             ganglion__subcmd__help,keys)
                 cmd="ganglion__subcmd__help__subcmd__keys"
                 ;;
@@ -372,6 +393,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help,operation)
                 cmd="ganglion__subcmd__help__subcmd__operation"
+                ;;
+            ganglion__subcmd__help,package)
+                cmd="ganglion__subcmd__help__subcmd__package"
                 ;;
             ganglion__subcmd__help,peers)
                 cmd="ganglion__subcmd__help__subcmd__peers"
@@ -394,6 +418,9 @@ _ganglion() {
             ganglion__subcmd__help,registry)
                 cmd="ganglion__subcmd__help__subcmd__registry"
                 ;;
+            ganglion__subcmd__help,restake)
+                cmd="ganglion__subcmd__help__subcmd__restake"
+                ;;
             ganglion__subcmd__help,rotate)
                 cmd="ganglion__subcmd__help__subcmd__rotate"
                 ;;
@@ -402,6 +429,9 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help,run)
                 cmd="ganglion__subcmd__help__subcmd__run"
+                ;;
+            ganglion__subcmd__help,seats)
+                cmd="ganglion__subcmd__help__subcmd__seats"
                 ;;
             ganglion__subcmd__help,serve)
                 cmd="ganglion__subcmd__help__subcmd__serve"
@@ -553,6 +583,21 @@ _ganglion() {
             ganglion__subcmd__help__subcmd__keys__subcmd__history,reinstate)
                 cmd="ganglion__subcmd__help__subcmd__keys__subcmd__history__subcmd__reinstate"
                 ;;
+            ganglion__subcmd__help__subcmd__package,allow)
+                cmd="ganglion__subcmd__help__subcmd__package__subcmd__allow"
+                ;;
+            ganglion__subcmd__help__subcmd__package,download)
+                cmd="ganglion__subcmd__help__subcmd__package__subcmd__download"
+                ;;
+            ganglion__subcmd__help__subcmd__package,pack)
+                cmd="ganglion__subcmd__help__subcmd__package__subcmd__pack"
+                ;;
+            ganglion__subcmd__help__subcmd__package,show)
+                cmd="ganglion__subcmd__help__subcmd__package__subcmd__show"
+                ;;
+            ganglion__subcmd__help__subcmd__package,withdraw)
+                cmd="ganglion__subcmd__help__subcmd__package__subcmd__withdraw"
+                ;;
             ganglion__subcmd__help__subcmd__receipt,verify)
                 cmd="ganglion__subcmd__help__subcmd__receipt__subcmd__verify"
                 ;;
@@ -595,11 +640,17 @@ _ganglion() {
             ganglion__subcmd__help__subcmd__subnet,id)
                 cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__id"
                 ;;
+            ganglion__subcmd__help__subcmd__subnet,invite)
+                cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__invite"
+                ;;
             ganglion__subcmd__help__subcmd__subnet,new)
                 cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__new"
                 ;;
             ganglion__subcmd__help__subcmd__subnet,parameters)
                 cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__parameters"
+                ;;
+            ganglion__subcmd__help__subcmd__subnet,relaunch)
+                cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__relaunch"
                 ;;
             ganglion__subcmd__help__subcmd__subnet,revise)
                 cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__revise"
@@ -609,6 +660,12 @@ _ganglion() {
                 ;;
             ganglion__subcmd__help__subcmd__subnet,show)
                 cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__show"
+                ;;
+            ganglion__subcmd__help__subcmd__subnet,switch)
+                cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__switch"
+                ;;
+            ganglion__subcmd__help__subcmd__subnet,verify-successor)
+                cmd="ganglion__subcmd__help__subcmd__subnet__subcmd__verify__subcmd__successor"
                 ;;
             ganglion__subcmd__help__subcmd__task,submit)
                 cmd="ganglion__subcmd__help__subcmd__task__subcmd__submit"
@@ -736,6 +793,42 @@ _ganglion() {
             ganglion__subcmd__keys__subcmd__history__subcmd__help,reinstate)
                 cmd="ganglion__subcmd__keys__subcmd__history__subcmd__help__subcmd__reinstate"
                 ;;
+            ganglion__subcmd__package,allow)
+                cmd="ganglion__subcmd__package__subcmd__allow"
+                ;;
+            ganglion__subcmd__package,download)
+                cmd="ganglion__subcmd__package__subcmd__download"
+                ;;
+            ganglion__subcmd__package,help)
+                cmd="ganglion__subcmd__package__subcmd__help"
+                ;;
+            ganglion__subcmd__package,pack)
+                cmd="ganglion__subcmd__package__subcmd__pack"
+                ;;
+            ganglion__subcmd__package,show)
+                cmd="ganglion__subcmd__package__subcmd__show"
+                ;;
+            ganglion__subcmd__package,withdraw)
+                cmd="ganglion__subcmd__package__subcmd__withdraw"
+                ;;
+            ganglion__subcmd__package__subcmd__help,allow)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__allow"
+                ;;
+            ganglion__subcmd__package__subcmd__help,download)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__download"
+                ;;
+            ganglion__subcmd__package__subcmd__help,help)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__help"
+                ;;
+            ganglion__subcmd__package__subcmd__help,pack)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__pack"
+                ;;
+            ganglion__subcmd__package__subcmd__help,show)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__show"
+                ;;
+            ganglion__subcmd__package__subcmd__help,withdraw)
+                cmd="ganglion__subcmd__package__subcmd__help__subcmd__withdraw"
+                ;;
             ganglion__subcmd__receipt,help)
                 cmd="ganglion__subcmd__receipt__subcmd__help"
                 ;;
@@ -844,11 +937,17 @@ _ganglion() {
             ganglion__subcmd__subnet,id)
                 cmd="ganglion__subcmd__subnet__subcmd__id"
                 ;;
+            ganglion__subcmd__subnet,invite)
+                cmd="ganglion__subcmd__subnet__subcmd__invite"
+                ;;
             ganglion__subcmd__subnet,new)
                 cmd="ganglion__subcmd__subnet__subcmd__new"
                 ;;
             ganglion__subcmd__subnet,parameters)
                 cmd="ganglion__subcmd__subnet__subcmd__parameters"
+                ;;
+            ganglion__subcmd__subnet,relaunch)
+                cmd="ganglion__subcmd__subnet__subcmd__relaunch"
                 ;;
             ganglion__subcmd__subnet,revise)
                 cmd="ganglion__subcmd__subnet__subcmd__revise"
@@ -858,6 +957,12 @@ _ganglion() {
                 ;;
             ganglion__subcmd__subnet,show)
                 cmd="ganglion__subcmd__subnet__subcmd__show"
+                ;;
+            ganglion__subcmd__subnet,switch)
+                cmd="ganglion__subcmd__subnet__subcmd__switch"
+                ;;
+            ganglion__subcmd__subnet,verify-successor)
+                cmd="ganglion__subcmd__subnet__subcmd__verify__subcmd__successor"
                 ;;
             ganglion__subcmd__subnet__subcmd__help,approve)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__approve"
@@ -871,11 +976,17 @@ _ganglion() {
             ganglion__subcmd__subnet__subcmd__help,id)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__id"
                 ;;
+            ganglion__subcmd__subnet__subcmd__help,invite)
+                cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__invite"
+                ;;
             ganglion__subcmd__subnet__subcmd__help,new)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__new"
                 ;;
             ganglion__subcmd__subnet__subcmd__help,parameters)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__parameters"
+                ;;
+            ganglion__subcmd__subnet__subcmd__help,relaunch)
+                cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__relaunch"
                 ;;
             ganglion__subcmd__subnet__subcmd__help,revise)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__revise"
@@ -885,6 +996,12 @@ _ganglion() {
                 ;;
             ganglion__subcmd__subnet__subcmd__help,show)
                 cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__show"
+                ;;
+            ganglion__subcmd__subnet__subcmd__help,switch)
+                cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__switch"
+                ;;
+            ganglion__subcmd__subnet__subcmd__help,verify-successor)
+                cmd="ganglion__subcmd__subnet__subcmd__help__subcmd__verify__subcmd__successor"
                 ;;
             ganglion__subcmd__task,help)
                 cmd="ganglion__subcmd__task__subcmd__help"
@@ -1007,12 +1124,54 @@ _ganglion() {
 
     case "${cmd}" in
         ganglion)
-            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take operation task chat api-key receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
+            opts="-v -q -h -V --home --json --verbose --quiet --help --version new keys subnet join package init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__admit)
+            opts="-v -q -h --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --coldkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --nonce)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --home)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -1693,7 +1852,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__config__subcmd__show)
-            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
+            opts="-v -q -h --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1844,6 +2003,10 @@ _ganglion() {
                     return 0
                     ;;
                 --snapshot-every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package-worker)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2181,7 +2344,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__doctor)
-            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
+            opts="-v -q -h --offline --strict --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2332,6 +2495,10 @@ _ganglion() {
                     return 0
                     ;;
                 --snapshot-every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package-worker)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2709,7 +2876,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__explain)
-            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden refused internal unavailable leader-not-hosted timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
+            opts="-v -q -h --home --json --verbose --quiet --help usage unexpected output system-refused no-randomness feature-missing file-missing file-exists file-open-to-others file-too-large file-not-text file-unusable file-rules phrase-length phrase-word phrase-checksum soft-step empty-step development-phrase secret-on-command-line seed-form seed-passphrase key-name no-such-key key-form key-version key-kind wrong-password key-damaged key-without-address no-password empty-password passwords-differ no-terminal nothing-to-import no-such-wallet wallet-damaged wallet-encryption wallet-scheme wallet-public-only wallet-memory address-form history-form history-changed history-newer history-subnet history-key history-not-later history-kept reinstate-unsure watermark-unknown settings manifest manifest-no-subnet init-no-manifest behaviour-outside-testnet miner-stake change-form change-unknown change-value change-twice invitation-form invitation-address inviters-unreachable manifest-mismatch join-unconfirmed join-worker join-conflict not-halted no-successor successor-mismatch successor-move relaunched not-initialised already-initialised data-locked other-subnet newer-format damaged no-room disk-failing store-failed restart-failed no-snapshot join-failed retired network-start api-port token-form cannot-reproduce driver-stopped task-ended node-has-epochs node-hindered doctor-warnings key key-password data mute forked disk-full disk-low read-only disk-network disk-memory disk-container not-writable directory-open memory open-files clock clock-free held other-node version not-ready not-well stake-concentrated api-open listen-loopback external-private nat hidden port-taken address-foreign port-forbidden no-bootnodes bootnode-unreachable bootnode-other-subnet subnet-halted notice bootnode-stranger api-address api-unreachable api-foreign node-answer node-not-started bad-request unauthorized not-found gone method-not-allowed conflict too-large unsupported-media-type wrong-host forbidden refused internal unavailable leader-not-hosted timeout operation-expired epoch-stalled outcome-unknown operation-pending already-done signer-busy address-cannot-sign address-role not-confirmed not-done nonces-taken no-submission submission-archive submission-files submission-node submission-storage submission-unfetched submission-unavailable submission-mismatch work-overtaken rule-subnet rule-cannot-sign rule-kind rule-epoch rule-mechanism rule-not-registered rule-not-validator rule-no-permit rule-stake-threshold rule-too-few-weights rule-not-rising rule-uid-out-of-range rule-self-weight rule-not-upscaled rule-max-weight rule-preimage rule-weights-mode rule-rate-limit rule-no-commit rule-committer rule-commitment rule-sheet rule-evidence-epoch rule-not-slashable rule-already-slashed rule-nothing-to-lose rule-expired rule-too-far-ahead rule-no-account rule-nonce rule-min-balance rule-registration-closed rule-full rule-already-registered rule-former-hotkey rule-take rule-change rule-effective rule-no-voice rule-registration-nonce rule-registered-elsewhere rule-no-registry rule-other-registry rule-registry-size rule-old-registry rule-no-seat rule-weak-key rule-seed-tail rule-stale-work rule-little-work rule-no-task-params rule-no-records rule-record-limit rule-record-rate rule-no-competition rule-submission-size rule-not-miner rule-frozen rule-no-links rule-already-linked rule-not-linked rule-link-too-soon rule-link-unregistered rule-not-on-chain rule-key-in-use rule-link-slashed rule-last-link rule-no-heartbeat rule-no-approval rule-not-admitted rule-already-admitted rule-no-restaking rule-not-owned rule-balance rule-stake rule-receiver rule-rest rule-last-member rule-hotkey-taken rule-too-soon rule-epoch-limit rule-price rule-own rule-small-delegation rule-delegators rule-take-raise rule-rules rule-own-revisions rule-revisions rule-no-revision rule-approved rule-gap rule-unknown epoch-not-here epoch-pruned epoch-unreadable epoch-not-executable epoch-unsigned epoch-diverged replay-differs epochs-differ dump-form dump-epoch weights-invalid weights-not-external weights-no-permit weights-pruned checkpoint-form proof-too-far proof-no-row proof-form proof-refused snapshot-missing snapshot-refused snapshot-trust fork-unknown votes-lost archive-file archive-empty archive-no-snapshot archive-form archive-newer archive-subnet archive-damaged archive-untrusted archive-wrong archive-gap archive-signed-later anchor-key anchor-chain anchor-poor anchor-form anchor-refused chain-value chain-unnamed chain-address chain-unreachable chain-other chain-mismatch chain-refused chain-consensus deploy-failed worker-unnamed worker-unknown worker-task worker-missing worker-not-executable worker-silent worker-seed worker-feature worker-score worker-slow worker-zero worker-failed sandbox runner evaluation-files submission-failed model-server calibration api-key-name api-key-file chat-failed receipt-invalid worker-pipe command-form task-timeout task-missing task-form task-other sample-unknown nobody-answered package-project package-content package-unknown package-transfer package-consent upgrade-conflict vectors-open vectors-cut vectors-line vectors-form vectors-step vectors-state vectors-empty vectors-differ testnet-running testnet-foreign testnet-service testnet-model testnet-no-worker testnet-worker testnet-launcher testnet-script testnet-link testnet-node-ended testnet-node-silent testnet-system testnet-flags testnet-short testnet-not-running testnet-refused testnet-broken testnet-state testnet-ports testnet-missing testnet-lingers testnet-node testnet-failed testnet-json handout-not-empty handout-dishonest handout-owner"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2727,8 +2894,22 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help)
-            opts="new keys subnet init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take operation task chat api-key receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers weights config yuma worker reference completions help"
+            opts="new keys subnet join package init run testnet register submit submission record set-weights deregister serve rotate link wallet stake unstake transfer delegate undelegate take restake admit operation task chat api-key receipt status rounds metagraph leaderboard epoch anchor registry verify snapshot db recover doctor explain peers seats weights config yuma worker reference completions help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__admit)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
@@ -3216,6 +3397,20 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__join)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__keys)
             opts="new import show list seed-tail export history"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -3440,6 +3635,90 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__package)
+            opts="show download allow withdraw pack"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__package__subcmd__allow)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__package__subcmd__download)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__package__subcmd__pack)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__package__subcmd__show)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__package__subcmd__withdraw)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__peers)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -3622,6 +3901,20 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__restake)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__rotate)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -3651,6 +3944,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__run)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__seats)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -3833,7 +4140,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__subnet)
-            opts="new show id entry parameters revise revisions approve"
+            opts="new show id invite entry parameters revise revisions approve relaunch verify-successor switch"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3888,6 +4195,20 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__help__subcmd__subnet__subcmd__invite)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__help__subcmd__subnet__subcmd__new)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
@@ -3903,6 +4224,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__subnet__subcmd__parameters)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__subnet__subcmd__relaunch)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -3945,6 +4280,34 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__help__subcmd__subnet__subcmd__show)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__subnet__subcmd__switch)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__help__subcmd__subnet__subcmd__verify__subcmd__successor)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -4323,12 +4686,16 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__init)
-            opts="-v -q -h --force --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
+            opts="-v -q -h --force --role --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --role)
+                    COMPREPLY=($(compgen -W "miner validator" -- "${cur}"))
+                    return 0
+                    ;;
                 --node)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -4474,6 +4841,228 @@ _ganglion() {
                     return 0
                     ;;
                 --snapshot-every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package-worker)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --runner-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --runner-path)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --sandbox-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --host-leader)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --submission-quota)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__join)
+            opts="-y -v -q -h --mine --validate --stake --submit --name --coldkey --no-password --allow-code --yes --burn --max-price --threads --no-run --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --stake)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --submit)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --name)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --coldkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --allow-code)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-price)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --threads)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --manifest)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --hotkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --listen)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --external)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --nat)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --relay)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --bootnode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --log-level)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --log-format)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-command)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-startup-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-url)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-api-key-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-model)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --worker-concurrency)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --call-time-limit)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --gateway)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --gateway-queue-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --gateway-stall-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cors-origin)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --audit-gateway)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --audit-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-host)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --explorer-playground)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-connections)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --metrics-uids)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --checkpoint)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --archive)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --history-epochs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --snapshot-every)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package-worker)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5194,6 +5783,264 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__package)
+            opts="-v -q -h --home --json --verbose --quiet --help show download allow withdraw pack help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__allow)
+            opts="-v -q -h --all --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__download)
+            opts="-o -v -q -h --out --output --api --node --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --output)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --out)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help)
+            opts="show download allow withdraw pack help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__allow)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__download)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__help)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__pack)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__show)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__help__subcmd__withdraw)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__pack)
+            opts="-v -q -h --save --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__show)
+            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__package__subcmd__withdraw)
+            opts="-v -q -h --all --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__peers)
             opts="-v -q -h --api --node --api-token-file --long --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
@@ -5776,6 +6623,52 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__restake)
+            opts="-v -q -h --hotkey --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help on off"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --hotkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --coldkey)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --nonce)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__rotate)
             opts="-v -q -h --from --to --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --hotkey-password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
@@ -5865,7 +6758,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__run)
-            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
+            opts="-v -q -h --init --exit-with-stdin --behaviour --node --data-dir --manifest --hotkey --password-file --listen --external --nat --relay --bootnode --api --log-level --log-format --worker --worker-command --worker-startup-timeout --worker-url --worker-api-key-file --worker-model --worker-concurrency --call-time-limit --gateway --gateway-queue-time --gateway-stall-timeout --api-host --cors-origin --audit-gateway --audit-token-file --explorer --explorer-host --explorer-playground --max-connections --metrics-uids --checkpoint --archive --history-epochs --snapshot-every --package-worker --runner-command --runner-path --sandbox-command --host-leader --submission-quota --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6023,6 +6916,10 @@ _ganglion() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --package-worker)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --runner-command)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -6040,6 +6937,36 @@ _ganglion() {
                     return 0
                     ;;
                 --submission-quota)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__seats)
+            opts="-v -q -h --api --node --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7009,7 +7936,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet)
-            opts="-v -q -h --home --json --verbose --quiet --help new show id entry parameters revise revisions approve help"
+            opts="-v -q -h --home --json --verbose --quiet --help new show id invite entry parameters revise revisions approve relaunch verify-successor switch help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7111,7 +8038,7 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__help)
-            opts="new show id entry parameters revise revisions approve help"
+            opts="new show id invite entry parameters revise revisions approve relaunch verify-successor switch help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7180,6 +8107,20 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__subnet__subcmd__help__subcmd__invite)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__subnet__subcmd__help__subcmd__new)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
@@ -7195,6 +8136,20 @@ _ganglion() {
             return 0
             ;;
         ganglion__subcmd__subnet__subcmd__help__subcmd__parameters)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__subnet__subcmd__help__subcmd__relaunch)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -7250,6 +8205,34 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__subnet__subcmd__help__subcmd__switch)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__subnet__subcmd__help__subcmd__verify__subcmd__successor)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__subnet__subcmd__id)
             opts="-v -q -h --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -7268,8 +8251,46 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__subnet__subcmd__invite)
+            opts="-v -q -h --address --checkpoint --no-checkpoint --api --node --api-token-file --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --address)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --checkpoint)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__subnet__subcmd__new)
-            opts="-v -q -h --name --out --force --genesis-in --genesis-time --epoch-length --participants --owner --task --scorer --liquid-alpha-consensus-mode --marking --batch-size --max-input-bytes --max-output-bytes --param --answer-time --scoring-time --leader --margin --hold --burn --burn-uid --external-weights --links --competition --time-limit --max-submission-bytes --registry-netuid --registry-genesis --registry-every --home --json --verbose --quiet --help"
+            opts="-v -q -h --name --out --force --genesis-in --genesis-time --epoch-length --participants --owner --task --scorer --liquid-alpha-consensus-mode --marking --package --batch-size --max-input-bytes --max-output-bytes --param --answer-time --scoring-time --leader --margin --hold --burn --burn-uid --external-weights --links --competition --time-limit --max-submission-bytes --emission --halving-epochs --absence-epochs --no-entry-limit --approval --registry-netuid --registry-genesis --registry-every --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7312,6 +8333,10 @@ _ganglion() {
                     return 0
                     ;;
                 --liquid-alpha-consensus-mode)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7360,6 +8385,18 @@ _ganglion() {
                     return 0
                     ;;
                 --max-submission-bytes)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --emission)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --halving-epochs)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --absence-epochs)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7416,8 +8453,46 @@ _ganglion() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        ganglion__subcmd__subnet__subcmd__relaunch)
+            opts="-v -q -h --without --out --genesis-time --force --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --without)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --out)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --genesis-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         ganglion__subcmd__subnet__subcmd__revise)
-            opts="-v -q -h --params --param --unset-param --effective --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
+            opts="-v -q -h --params --param --unset-param --package --effective --coldkey --api --node --api-token-file --dry-run --force --no-wait --nonce --password-file --home --json --verbose --quiet --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7432,6 +8507,10 @@ _ganglion() {
                     return 0
                     ;;
                 --unset-param)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --package)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7520,6 +8599,58 @@ _ganglion() {
                     return 0
                     ;;
                 --api-token-file)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__subnet__subcmd__switch)
+            opts="-v -q -h --no-run --force --unverified --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --home)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        ganglion__subcmd__subnet__subcmd__verify__subcmd__successor)
+            opts="-v -q -h --node --data-dir --home --json --verbose --quiet --help"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --node)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --data-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
