@@ -69,6 +69,7 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
     run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
+    run cargo run "${SIM[@]}" -- seats
     run cargo test "${SIM_TEST[@]}" --test slow
     # A seed gives the same trace with and without optimisation and the injected bugs' code.
     local optimised plain
@@ -116,6 +117,38 @@ step_operators() {
     run shellcheck .ci/run .ci/rustdoc .ci/*.sh examples/run_competition.sh
     need_binary
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
+}
+
+# The alerts on halts, sync and workers fire in a real Prometheus, and resolve.
+step_alerts() {
+    need promtool prometheus
+    need_binary
+    limited 900 python3 scripts/deploy/live_alerts.py "$binary"
+}
+
+# Sets `sdk_path` to a PATH whose Python has the SDK and nothing else.
+need_sdk_wheel() {
+    [[ -n $wheels_built ]] || step_wheels
+    venv "$OUT/python-sdk"
+    run "$OUT/python-sdk/bin/pip" install --quiet --force-reinstall "$OUT"/wheels/ganglion_sdk-*.whl
+    sdk_path="$OUT/python-sdk/bin:$PATH"
+}
+
+# Real processes lose and regain seats, learn their scores, upgrade, and relaunch after a halt.
+step_lifecycle() {
+    need_sdk_wheel
+    local script
+    for script in seats scores upgrade relaunch; do
+        limited 900 env PATH="$sdk_path" python3 "scripts/lifecycle/$script.py" "$binary"
+    done
+}
+
+# Hosts in network namespaces join with nothing but an invitation.
+step_strangers() {
+    need ip iproute2
+    need bwrap bubblewrap
+    need_sdk_wheel
+    limited 900 env PATH="$sdk_path" python3 scripts/joining/strangers.py "$binary"
 }
 
 # `cargo install` of the committed tree gives a binary that runs outside the checkout.

@@ -1,4 +1,5 @@
-//! `subnet relaunch`, `verify-successor` and `switch` on stopped nodes. `scripts/relaunch.py` covers running ones.
+//! `subnet relaunch`, `verify-successor` and `switch` on stopped nodes. `scripts/lifecycle/relaunch.py`
+//! covers running ones.
 
 use std::fs;
 use std::path::PathBuf;

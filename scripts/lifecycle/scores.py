@@ -19,7 +19,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-SDK = Path(__file__).resolve().parents[1] / "sdk/python"
+SDK = Path(__file__).resolve().parents[2] / "sdk/python"
 WAIT_SECONDS = 120
 LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 UPGRADE_EPOCH, REPAIR_EPOCH = 3, 6

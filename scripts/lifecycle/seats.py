@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from relaunch import UNIT, Operator, expect, until
+from operators import UNIT, Operator, expect, until
 
 FOUNDERS = ("v1", "v2", "v3", "v4")
 
@@ -54,7 +54,10 @@ def absence(v1: Operator, v4: Operator) -> None:
     expect("it is not slashed", seat(v1, v4)["stake_rao"], 1000 * UNIT)
     v4.start("run")
     until("it regains the seat by itself", lambda: seat(v1, v4)["seated"])
-    until("its log says why it earned nothing", lambda: "lost its seat" in (v4.home / "log").read_text())
+    until(
+        "its log says why it earned nothing",
+        lambda: "lost its seat" in (v4.home / "log").read_text(),
+    )
 
 
 def admission(founders: list[Operator], new: Operator) -> None:

@@ -15,7 +15,7 @@ import zipfile
 from pathlib import Path
 from typing import Any
 
-from relaunch import Operator, expect, until
+from operators import Operator, expect, until
 
 CONSENTING = ("v1", "v2", "v3")
 VALIDATORS = (*CONSENTING, "v4")
