@@ -230,6 +230,6 @@ impl Seats {
         let (was, now) = (before.rules.emission, self.view.rules.emission);
         self.events.count("halvings", usize::from(is_due && now == was / 2));
         let is_wrong = if is_due { now == was } else { now == was / 2 };
-        is_wrong.then(|| format!("the emission went from {was} to {now}"))
+        (is_wrong && was > 0).then(|| format!("the emission went from {was} to {now}"))
     }
 }
