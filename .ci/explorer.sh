@@ -28,12 +28,16 @@ step_explorer_lint() {
     done
 }
 
-step_explorer() {
+# browser_tests SCRIPT
+browser_tests() {
     need_binary
     need_explorer_packages
     [[ -n ${CHROMIUM:-} ]] || need chromium chromium
     export_proofs
     [[ -e $GANGLION_TEST_PROOFS/index.json && -e $GANGLION_TEST_PROOFS/leader/index.json ]] ||
         run cargo test --workspace "${CLIPPY[@]}" --test it proof::both_verifiers_take_good_files
-    limited 1200 env GANGLION="$binary" npm --prefix "$EXPLORER" run test:browser
+    limited 1200 env GANGLION="$binary" npm --prefix "$EXPLORER" run "$1"
 }
+
+step_explorer() { browser_tests test:browser:quick; }
+step_explorer_all() { browser_tests test:browser; }
