@@ -42,6 +42,8 @@ fn subnet() -> (Ganglion, String) {
     ganglion.ok(&[
         "subnet",
         "new",
+        "--emission",
+        "100",
         "--name",
         "demo",
         "--participants",

@@ -55,7 +55,9 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
     ] {
         let shown = ganglion.json(&["subnet", "show", &write(&ganglion, &manifest, tables)]);
         let found = shown["warnings"].as_array().unwrap().iter().map(|one| one.as_str().unwrap());
-        let found: Vec<&str> = found.filter(|warning| !warning.starts_with("uid ")).collect();
+        let found: Vec<&str> = found
+            .filter(|one| !one.starts_with("uid ") && !one.starts_with("the emission"))
+            .collect();
         assert_eq!(found.len(), expected.iter().len(), "{tables}: {found:?}");
         assert!(expected.is_none_or(|part| found[0].contains(part)), "{tables}: {found:?}");
     }
@@ -78,7 +80,8 @@ fn new_writes_valid_tables_and_an_epoch_in_which_the_trials_fit() {
         manifest::parse("a.toml", &ganglion.ok(&[&args[..], more].concat())).unwrap()
     };
     let plain = new(&[]);
-    assert_eq!((plain.epoch_ms, plain.hyperparameters.extensions), (10_000, Extensions::default()));
+    let Extensions { payout, competition, .. } = plain.hyperparameters.extensions;
+    assert_eq!((plain.epoch_ms, payout, competition), (10_000, None, None));
     let burn = new(&["--burn", "0.25"]).hyperparameters.extensions.payout.unwrap();
     assert_eq!((burn.burn, burn.leader), (250_000, false));
     let chat = new(&["--leader", "--task", "chat"]);

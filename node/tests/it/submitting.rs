@@ -13,9 +13,6 @@ const RULES: &str = r#"
 [payout]
 leader = true
 
-[records]
-per_uid = 1
-
 [competition]
 max_bytes = "2MiB"
 trials = 1

@@ -95,7 +95,7 @@ fn what_a_node_no_longer_has_an_archive_or_a_snapshot_replaces() {
     pruned.until_epoch(LAST);
     pruned.until_logged("rebuilt from a snapshot");
     let shown = home.ok(&["epoch", "show", "50", "--api", &short.api]);
-    assert!(shown.contains("no longer kept by this node"), "{shown}");
+    assert!(shown.contains("does not keep the result"), "{shown}");
     let joiner = place(&home, "h3", &boot);
     let joined = Node::run(&home, "h3", &joiner.api, &["--checkpoint", "genesis"]);
     joined.until_epoch(LAST);

@@ -34,19 +34,15 @@ impl Manifest {
     }
 
     fn check_lifecycle(&self, found: &mut Vec<Violation>) {
-        let Extensions { committee, rewards, .. } = self.hyperparameters.extensions;
+        let committee = self.hyperparameters.extensions.committee;
         let periods = CommitteeRules::ABSENCE_MIN..=CommitteeRules::ABSENCE_MAX;
         if committee.absence_epochs > 0 && !periods.contains(&committee.absence_epochs) {
             let rule = "must be 0, or 8 to 1000000 epochs";
             reject(found, "committee.absence_epochs", rule, "use 100");
         }
-        for (field, is_on) in
-            [("committee.approval", committee.approval), ("rewards.restaking", rewards.restaking)]
-        {
-            if is_on && self.registry.is_some() {
-                let rule = "cannot be combined with [registry], whose chain decides the stake";
-                reject(found, field, rule, "set it to false");
-            }
+        if committee.approval && self.registry.is_some() {
+            let rule = "cannot be combined with [registry], whose chain decides the stake";
+            reject(found, "committee.approval", rule, "set it to false");
         }
     }
 

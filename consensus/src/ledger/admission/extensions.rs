@@ -56,6 +56,9 @@ pub(super) fn admit_extension(
             ExtensionOp::Admit { .. } => {
                 require(rules.committee.approval, ExtensionRefusal::NoApproval)
             }
+            ExtensionOp::Restake { .. } if state.follows() => {
+                Err(Inadmissible::RegisteredElsewhere)
+            }
             ExtensionOp::Restake { .. } => {
                 require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
             }

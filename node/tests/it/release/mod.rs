@@ -60,7 +60,12 @@ impl Release {
 
     /// The recorded commands of a group, in order.
     fn steps(self, group: &str) -> Vec<Value> {
-        let steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
+        let mut steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
+        // The releases wrongly gave the signers' stake of today for past epochs.
+        let rows = steps.iter_mut().filter_map(|step| step["output"].as_array_mut()).flatten();
+        for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {
+            *stake = "<number>".into();
+        }
         assert!(!steps.is_empty(), "no commands in group {group}");
         steps
     }
