@@ -14,8 +14,8 @@ pub mod yuma;
 
 pub use ganglion_api as api;
 pub use ganglion_base::{document, files, units};
-pub use ganglion_config::{invitation, package};
 pub use ganglion_config::{address, home, keys, manifest, parameters, pow, settings as config};
+pub use ganglion_config::{invitation, package};
 pub use ganglion_http as http;
 pub use ganglion_packs as models;
 pub use ganglion_runtime::{blobs, bridge, driver, host, jobs, node, snapshots, workers};
