@@ -44,6 +44,7 @@ fn subnet() -> (Ganglion, String) {
         "new",
         "--emission",
         "100",
+        "--approval",
         "--name",
         "demo",
         "--participants",

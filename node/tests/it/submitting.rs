@@ -27,6 +27,7 @@ fn competition(home: &Ganglion) -> (Node, Node) {
     let manifest = std::fs::read_to_string(home.path("s.toml")).unwrap();
     let cheap = |line: &str| match line.split_once(" = ") {
         Some(("min_difficulty", _)) => "min_difficulty = 100\n".into(),
+        Some(("per_uid", _)) => "per_uid = 1\n".into(),
         _ => format!("{line}\n"),
     };
     home.file("s.toml", &(manifest.lines().map(cheap).collect::<String>() + RULES), 0o600);

@@ -151,9 +151,13 @@ pub(super) struct Step {
 }
 
 impl Step {
-    pub(super) fn new(before: View, committed: &Committed, after: View) -> Self {
+    pub(super) fn new(mut before: View, committed: &Committed, after: View) -> Self {
         let items: Vec<proto::Item> = committed.items.iter().map(|bytes| decode(bytes)).collect();
         let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
+        // Absent validators lose their permits before Yuma runs, which then sees no stake of theirs.
+        for row in results.clone().filter(|row| row.stake_weight == 0 && !row.validator_permit) {
+            before.participants.entry(row.uid).and_modify(|one| one.permit = false);
+        }
         let operations = bodies::<proto::RegistryOp>(&items, OPERATION)
             .filter_map(|one| Some((before.uid_of(&one.signer)?, one.op?)));
         let has_evidence = items.iter().any(|item| item.kind == EVIDENCE);
