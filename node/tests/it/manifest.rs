@@ -42,9 +42,6 @@ fn subnet() -> (Ganglion, String) {
     ganglion.ok(&[
         "subnet",
         "new",
-        "--emission",
-        "100",
-        "--approval",
         "--name",
         "demo",
         "--participants",
@@ -314,6 +311,8 @@ const BAD: [Bad; 26] = [
 #[test]
 fn a_bad_manifest_gets_the_line_the_rule_and_the_cure() {
     let (ganglion, text) = subnet();
+    let fitted = text.lines().find(|line| line.starts_with("emission = ")).unwrap();
+    let text = text.replace(fitted, "emission = 100");
     for (good, bad, sentence, hint) in BAD {
         let at = text.find(&format!("\n{good}")).unwrap_or_else(|| panic!("{good}")) + 1;
         let edited = format!("{}{bad}{}", &text[..at], &text[at + good.len()..]);
