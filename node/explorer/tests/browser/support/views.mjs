@@ -25,12 +25,12 @@ export const VIEWS = [
   { name: "network", route: () => "/network", heading: /^Network$/ },
   { name: "parameters", route: () => "/parameters", heading: /^Parameters$/ },
   { name: "playground", route: () => "/playground", heading: /^Playground$/ },
+  { name: "join", route: () => "/join", heading: /^How to join$/ },
   {
     name: "verify",
     route: ({ epoch, miner }) => `/verify?epoch=${epoch}&hotkey=${miner.hotkey}`,
     heading: /^Verify/,
   },
-  { name: "join", route: () => "/join", heading: /^How to join$/ },
 ];
 
 /**
