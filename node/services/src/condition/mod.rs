@@ -41,7 +41,7 @@ const CLOCK_EPOCHS: u32 = 3;
 pub struct Condition {
     /// Whether the node's state is the subnet's latest, as far as it can tell.
     pub current: bool,
-    /// Who is online, if that is known.
+    /// The stake online and the missing validators, if known.
     pub presence: Option<Presence>,
 }
 

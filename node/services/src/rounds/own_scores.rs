@@ -69,7 +69,7 @@ fn reported_stake(round: &Round) -> u128 {
 }
 
 /// The recent rounds with reports, newest first. One that only a little of the stake has reported on is
-/// left out, so that a liar cannot hide the others' word by reporting first.
+/// left out, so that a dishonest validator cannot hide other reports by being first.
 fn reported_rounds(rounds: &VecDeque<Round>) -> impl Iterator<Item = &Round> {
     let recent = || rounds.iter().rev().take(ROUNDS_WITH_REASONS);
     let most = recent().map(reported_stake).max().unwrap_or(0);
