@@ -7,18 +7,22 @@ use prost::Message as _;
 
 use crate::snapshots::serve;
 
+/// Bundles that one request for items can make a node read. An honest peer asks for the items of one cut.
+const BUNDLES_READ_MAX: usize = 16;
+
 /// The answer to a request for items, epochs, snapshots or cuts; a refusal to any other.
 #[must_use]
 pub fn stored_answer(reader: &Reader, request: proto::Request) -> Response {
     match request.request {
         Some(Request::Items(asked)) => {
-            let mut bytes = 0;
+            let (mut bytes, mut bundles, mut last) = (0, 0, None);
             let items = asked.ids.iter().take(limits::REQUEST_IDS).filter_map(|id| {
-                if bytes >= limits::RESPONSE_ITEMS_BYTES {
+                if bytes >= limits::RESPONSE_ITEMS_BYTES || bundles >= BUNDLES_READ_MAX {
                     return None;
                 }
                 let id: [u8; 32] = id.as_slice().try_into().ok()?;
-                let (_, item) = reader.item(&id).ok()??;
+                let (epoch, item) = reader.item(&id).ok()??;
+                bundles += usize::from(last.replace(epoch) != Some(epoch));
                 bytes += item.len();
                 proto::Item::decode(item.as_slice()).ok()
             });

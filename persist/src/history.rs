@@ -11,7 +11,7 @@ use crate::restart::is_fresh;
 pub const HISTORY_EPOCHS: u64 = 10_000;
 /// The local value that marks a data directory as one that began with retention.
 const LOCAL_MARK: &str = "retention";
-/// Epochs between removals. Each one rewrites the same few pages, however much it removes.
+/// Epochs between removals. Each one lists the snapshots, however little it removes.
 const PRUNE_EVERY: u64 = 16;
 /// Rows that a removal takes for each epoch since the last one: twice what the largest subnet adds, so a backlog shrinks.
 const ROWS_PER_EPOCH: usize = 8_192;
@@ -48,7 +48,6 @@ pub(crate) fn prune(
             rows => budget = budget.saturating_sub(rows),
         }
     }
-    // A restart reads the committees of the last epoch and of the next.
     let root = |epoch| {
         let cut =
             Cut::from_bytes(&store.reader().cut(epoch).ok()??, limits::AGREEMENT_BYTES).ok()?;

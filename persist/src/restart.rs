@@ -107,8 +107,8 @@ pub fn recover(
     Ok(state)
 }
 
-/// The state of the oldest snapshot here from which on the log has all items, so that as many results as can be come back.
-/// Of the epochs before, cuts and certificates do.
+/// The state of the oldest snapshot here from which on the log has all items, so that as many damaged results as possible
+/// are computed again. Earlier epochs keep the results that are intact.
 fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
     let reader = store.reader().clone();
     let (first, _) = reader.certified().ok_or(RestartError::NoSnapshot)?;
@@ -314,7 +314,10 @@ fn last_decided(
     let certificate = reader.certificate(epoch.get())?.unwrap_or_default();
     let certificate =
         Certificate::from_bytes(&certificate, limits::AGREEMENT_BYTES).map_err(stored)?;
-    let committee = match reader.committee(root.as_bytes())? {
+    let noted = reader.committee_of_epoch(epoch.get())?;
+    let committee = match noted
+        .map_or_else(|| reader.committee(root.as_bytes()), |one| Ok(Some(one)))?
+    {
         Some(bytes) => {
             let members = CommitteeMembers::from_bytes(&bytes, limits::AGREEMENT_BYTES);
             members.ok().and_then(|members| proof::committee_of(&members).ok())

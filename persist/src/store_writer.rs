@@ -1,5 +1,6 @@
 //! Writes a participant's durable effects to the store.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -120,7 +121,7 @@ impl StoreWriter {
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
         }
-        self.store.commit_epoch(epoch_commit(commit))
+        self.store.commit_epoch(EpochCommit { state: changes(&[commit]), ..logged_parts(commit) })
     }
 
     /// See [`ganglion_subnet::runner::Host::commit_group`].
@@ -129,7 +130,12 @@ impl StoreWriter {
     /// What the store says.
     pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
         for group in commits.chunks(GROUP_EPOCHS_MAX) {
-            self.store.commit_epochs(group.iter().map(|commit| epoch_commit(commit)).collect())?;
+            let mut epochs: Vec<_> = group.iter().map(|commit| logged_parts(commit)).collect();
+            // The store applies a group in one step.
+            if let Some(last) = epochs.last_mut() {
+                last.state = changes(group);
+            }
+            self.store.commit_epochs(epochs)?;
         }
         let mut epochs = commits.iter().map(|commit| commit.bundle.cut.epoch.get());
         let first = epochs.next().unwrap_or(0);
@@ -207,8 +213,8 @@ impl StoreWriter {
         }
     }
 
-    /// Keeps the members that close the next epoch, so that proofs need no execution. One that is
-    /// lost is computed again when it is asked for.
+    /// Keeps the members that close the next epoch under their root. A node has no need for this,
+    /// because every commit stores them by epoch.
     pub fn keep_committee(&mut self, state: &State) {
         let Some(committee) = committee_of(state) else { return };
         let root = *committee.digest().as_bytes();
@@ -238,23 +244,34 @@ pub fn committee_of(state: &State) -> Option<Committee> {
 /// A decided epoch as the store wants it.
 #[must_use]
 pub fn epoch_commit(commit: &Commit) -> EpochCommit {
+    let items = commit.bundle.items.iter().map(|item| (*item.id().as_bytes(), item.to_bytes()));
+    EpochCommit { state: changes(&[commit]), items: items.collect(), ..logged_parts(commit) }
+}
+
+/// The last change of each ledger row in consecutive epochs.
+fn changes(commits: &[&Commit]) -> Vec<StateChange> {
+    let mut last = BTreeMap::new();
+    for (table, key, value) in commits.iter().flat_map(|commit| &commit.rows) {
+        last.insert((*table, key), value);
+    }
+    let change = |((table, key), value): ((u8, &Vec<u8>), &Option<Vec<u8>>)| StateChange {
+        table,
+        key: key.clone(),
+        value: value.clone(),
+    };
+    last.into_iter().map(change).collect()
+}
+
+/// The parts of an epoch that go to append-only files. The bundle has the items.
+fn logged_parts(commit: &Commit) -> EpochCommit {
     let bundle = &commit.bundle;
     EpochCommit {
         epoch: bundle.cut.epoch.get(),
         bundle: bundle.to_bytes(),
         cut: bundle.cut.to_bytes(),
         certificate: bundle.certificate.to_bytes(),
-        state: commit
-            .rows
-            .iter()
-            .map(|(table, key, value)| StateChange {
-                table: *table,
-                key: key.clone(),
-                value: value.clone(),
-            })
-            .collect(),
         results: stored::result_rows(commit),
-        items: bundle.items.iter().map(|item| (*item.id().as_bytes(), item.to_bytes())).collect(),
         next_committee: snapshots::committee_of(&commit.state),
+        ..EpochCommit::default()
     }
 }

@@ -1,4 +1,4 @@
-//! Encoding of an epoch's result in the tables.
+//! Encoding of an epoch's result as rows of the store.
 //!
 //! ```text
 //! (epoch, uid)      result row of that uid

@@ -14,7 +14,7 @@ use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::stages::{RESULT, Stage};
 use ganglion_consensus::proof;
-use ganglion_storage::{Logged, Reader, StoreError};
+use ganglion_storage::{Logged, Part, Reader, StoreError};
 use ganglion_types::{
     Canonical as _, Certificate, CommitteeMembers, Cut, EpochBundle, Item, Manifest, limits, proto,
 };
@@ -289,6 +289,9 @@ fn tables(
             Err(what) => wrong(verified, TABLES, epoch, what),
         }
     }
+    if let Err(what) = told(reader.committee_of_epoch(epoch.saturating_add(1)))? {
+        wrong(verified, TABLES, epoch, what);
+    }
     match told(StoredResult::read(reader, book.cut.epoch))? {
         Err(what) => wrong(verified, TABLES, epoch, what),
         Ok(StoredResult { header, rows, .. }) => {
@@ -336,6 +339,26 @@ fn state(
     }
     progress(Walk::State, 1, 1);
     Ok(())
+}
+
+/// The first damage to the stored results, which a rebuild of the tables repairs.
+///
+/// # Errors
+/// An error of the disk.
+pub fn damaged_results(reader: &Reader) -> Result<Option<String>, StoreError> {
+    let first = reader.certified().map_or(1, |(first, _)| first);
+    for epoch in first..=reader.applied()?.unwrap_or(0) {
+        let next = epoch.saturating_add(1);
+        match reader.results(epoch).and_then(|_| reader.committee_of_epoch(next)) {
+            Err(StoreError::Damaged { part: Part::State, .. }) => {
+                return Ok(Some(format!("the results of epoch {epoch} are damaged or missing")));
+            }
+            // The certificate log is checked by itself.
+            Ok(_) | Err(StoreError::Damaged { .. }) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(None)
 }
 
 /// How tables are told that lost epochs, which a database does that opens at an earlier state.

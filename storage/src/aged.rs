@@ -15,7 +15,7 @@ pub const LISTS_BYTES_MAX: u64 = 64 << 20;
 /// Bytes of blobs kept.
 pub const BLOBS_BYTES_MAX: u64 = 512 << 20;
 /// Rows removed by one call of [`AgedTable::prune`], so that a step stays one batch.
-pub(crate) const PRUNED_AT_ONCE: usize = 128;
+const PRUNED_AT_ONCE: usize = 128;
 /// Index rows looked at together when making room.
 const PAGE: usize = 64;
 

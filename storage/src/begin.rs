@@ -1,9 +1,11 @@
 //! Initialises a store from the state after a given epoch instead of genesis.
 
 use crate::{
+    bundle::Parts,
     certificate_log::Logged,
     error::StoreError,
-    schema::{CERTIFICATES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, STATE, StateKey},
+    results::Record,
+    schema::{CERTIFICATES, COMMITTEES_BY_EPOCH, CUTS, META, MetaKey, STATE, StateKey},
     store::{EpochCommit, StateChange, Store},
     table::Step,
 };
@@ -22,13 +24,22 @@ impl Store {
             let mut state = store.without_state()?;
             state.append(&mut commit.state);
             commit.state = state;
-            let cut = Logged::Cut(std::mem::take(&mut commit.bundle));
-            store.apply(commit, Some(cut).filter(|_| !store.is_logged(epoch)))
+            let mut step = Step::default();
+            // The results files outlive the tables, and tell how far retention had come.
+            let kept_from = store.results_kept_from().map_or(epoch, |first| first.min(epoch));
+            if store.log.first().is_some_and(|first| first < kept_from) {
+                step.put(&META, &MetaKey::ResultsFrom, kept_from.to_be_bytes().to_vec());
+            }
+            let logged = Logged::Cut(match store.reader.logged(epoch)? {
+                Some(Logged::Whole(bytes) | Logged::Cut(bytes)) => bytes,
+                None => std::mem::take(&mut commit.bundle),
+            });
+            store.apply(step, commit, &logged)
         })
     }
 
     /// Puts back what the log still says about an epoch before the first whose step will be in the tables: for a store
-    /// whose tables are made again from a snapshot. Durable with [`Store::commit_snapshot`], which comes last.
+    /// whose tables are made again from a snapshot. Intact results of the epoch are kept. Durable with [`Store::commit_snapshot`], which comes last.
     ///
     /// # Errors
     /// [`StoreError::OutOfOrder`] if an epoch was certified here already; [`StoreError::TooLarge`]; what the database says.
@@ -41,17 +52,36 @@ impl Store {
     ) -> Result<(), StoreError> {
         self.write(|store| {
             store.may_begin_with(epoch)?;
-            let mut step = Step::default();
-            step.put(&CUTS, &epoch, cut);
-            if epoch > 0 {
-                step.put(&CERTIFICATES, &epoch, certificate);
+            let logged = store.reader.logged(epoch)?;
+            let parts = logged.as_ref().map(Logged::bytes);
+            let parts = parts.and_then(|bytes| Parts::matching(bytes, &cut, &certificate));
+            let is_pruned =
+                logged.is_some() && store.results_kept_from().is_none_or(|first| epoch < first);
+            if epoch > 0 && !is_pruned && !store.reader.has_intact_results(epoch)? {
+                if logged.is_some() {
+                    tracing::warn!(epoch, "the results of an epoch without items are missing");
+                }
+                let prefix = parts.and_then(|parts| parts.prefix());
+                store.results.put(&Record::new(epoch, prefix, Vec::new(), Vec::new())?)?;
             }
-            step.put(&EPOCHS, &epoch, 0_u32.to_be_bytes().to_vec());
-            if let Some(committee) = committee {
+            let mut step = Step::default();
+            if parts.is_none() {
+                step.put(&CUTS, &epoch, cut);
+                if epoch > 0 {
+                    step.put(&CERTIFICATES, &epoch, certificate);
+                }
+            }
+            let is_cut = matches!(logged, Some(Logged::Cut(_)));
+            let in_log = parts.filter(|_| is_cut).and_then(Parts::committee);
+            if let Some(committee) = committee.filter(|members| Some(&**members) != in_log) {
                 step.put(&COMMITTEES_BY_EPOCH, &epoch, committee);
             }
             store.reader.tables.commit(step)
         })
+    }
+
+    fn results_kept_from(&self) -> Option<u64> {
+        self.reader.results.first_epoch()
     }
 
     /// A node that was started and has certified nothing has genesis in its tables, and may still begin with a snapshot.

@@ -1,7 +1,6 @@
-//! Group commit: stores consecutive epochs with one sync of the log and one of the tables.
+//! Group commit: stores consecutive epochs with one sync each of the log, the results and the tables.
 
 use crate::{
-    backend::BATCH_OPERATIONS_MAX,
     certificate_log::{BUNDLE_BYTES_MAX, Logged},
     error::StoreError,
     schema::{META, MetaKey},
@@ -14,14 +13,22 @@ pub const GROUP_EPOCHS_MAX: usize = 64;
 
 impl Store {
     /// Writes consecutive epochs durably, as [`Store::commit_epoch`] would one by one. After a crash
-    /// the store ends with any one of them, or before them.
+    /// the log ends with any one of them, or before them. The tables apply all of them in one step, so a
+    /// ledger row that changes in each epoch is written once.
     ///
     /// # Errors
     /// [`StoreError::OutOfOrder`] unless they follow the last epoch of both the tables and the log;
     /// [`StoreError::TooLarge`]; what disk and database say.
-    pub fn commit_epochs(&mut self, mut commits: Vec<EpochCommit>) -> Result<(), StoreError> {
+    pub fn commit_epochs(&mut self, commits: Vec<EpochCommit>) -> Result<(), StoreError> {
         self.write(|store| {
             store.check_group(&commits)?;
+            let Some(last) = commits.last().map(|commit| commit.epoch) else { return Ok(()) };
+            let (mut step, mut epochs) = (Step::default(), Vec::with_capacity(commits.len()));
+            for mut commit in commits {
+                let (epoch, logged) =
+                    (commit.epoch, Logged::Whole(std::mem::take(&mut commit.bundle)));
+                epochs.push((epoch, store.add_to_step(&mut step, commit, &logged)?, logged));
+            }
             if !store.grouping {
                 // Tells the next start that a gap in the log's unapplied records is no damage.
                 let mut step = Step::default();
@@ -30,14 +37,17 @@ impl Store {
                 store.reader.tables.flush()?;
                 store.grouping = true;
             }
-            for commit in &mut commits {
-                store
-                    .log
-                    .append(commit.epoch, &Logged::Whole(std::mem::take(&mut commit.bundle)))?;
+            for (epoch, _, logged) in &epochs {
+                store.log.append(*epoch, logged)?;
             }
             store.log.sync()?;
-            store.apply_group(commits)?;
-            store.reader.tables.flush()
+            for (_, record, _) in &epochs {
+                store.results.put(record)?;
+            }
+            store.results.sync()?;
+            store.reader.tables.commit(step)?;
+            store.applied = Some(last);
+            store.flush_tables()
         })
     }
 
@@ -58,24 +68,4 @@ impl Store {
         }
         Ok(())
     }
-
-    /// Several epochs share a step while it stays one batch, so a ledger row that changes in each of
-    /// them is written once.
-    fn apply_group(&mut self, commits: Vec<EpochCommit>) -> Result<(), StoreError> {
-        let (mut step, mut commits) = (Step::default(), commits.into_iter().peekable());
-        while let Some(commit) = commits.next() {
-            let epoch = commit.epoch;
-            self.add_to_step(&mut step, commit)?;
-            if commits.peek().is_none_or(|next| step.len() + rows(next) > BATCH_OPERATIONS_MAX) {
-                self.reader.tables.commit(std::mem::take(&mut step))?;
-                self.applied = Some(epoch);
-            }
-        }
-        Ok(())
-    }
-}
-
-/// An estimate of the rows that an epoch changes.
-const fn rows(commit: &EpochCommit) -> usize {
-    commit.state.len() + commit.results.len() + 2 * commit.items.len() + 16
 }

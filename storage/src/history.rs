@@ -1,12 +1,10 @@
-//! Retention: removes old epochs from the tables, so that the database stops growing.
-//!
-//! Results are lost. Cuts, certificates and committees are removed only where the certificate log
-//! has all three, and the [`Reader`](crate::Reader) then finds them there.
+//! Retention: removes the results of old epochs, and rows that the certificate log has made redundant.
 
 use crate::{
-    backend::BATCH_OPERATIONS_MAX,
     error::StoreError,
-    schema::{CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, META, MetaKey, RESULTS},
+    schema::{
+        CERTIFICATES, COMMITTEE_EPOCHS, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, META, MetaKey,
+    },
     store::Store,
     table::Step,
 };
@@ -28,31 +26,52 @@ impl Store {
     }
 
     /// Removes the results of some of the oldest epochs before `before`, each as a whole. Returns the
-    /// number of rows removed; 0 if none is left.
+    /// number of rows and epochs removed; 0 if none is left.
+    ///
+    /// The results are no longer served. A file is deleted once that holds for all its epochs, and the
+    /// certificate log has taken over their committees.
     ///
     /// # Errors
-    /// What the database says.
+    /// An error of the disk or the database.
     pub fn prune_history(&mut self, before: u64) -> Result<usize, StoreError> {
-        self.write(|store| {
-            let (tables, mut step) = (&store.reader.tables, Step::default());
-            // Genesis stays.
-            let after = store.reader.results_from()?.saturating_sub(1);
-            let epochs = tables.scan(&EPOCHS, &[], Some(&after), PAGE)?;
-            for (epoch, _) in epochs.into_iter().take_while(|(epoch, _)| *epoch < before) {
-                let rows = tables.scan(&RESULTS, &epoch.to_be_bytes(), None, usize::MAX)?;
-                if step.len() > 0 && step.len() + rows.len() + 1 > BATCH_OPERATIONS_MAX {
-                    break;
-                }
-                rows.iter().for_each(|(key, _)| step.remove(&RESULTS, key));
-                step.remove(&EPOCHS, &epoch);
-                step.put(&META, &MetaKey::ResultsFrom, (epoch + 1).to_be_bytes().to_vec());
-            }
-            let removed = step.len().saturating_sub(1);
-            tables.commit(step).map(|()| removed)
-        })
+        self.write(|store| store.remove_results(before)).map(|(epochs, rows)| epochs + rows)
     }
 
-    /// Removes some of the oldest cuts, certificates and committees that the log has without items.
+    /// Like [`Store::prune_history`], but counts rows only. Cuts and certificates stay.
+    ///
+    /// # Errors
+    /// An error of the disk or the database.
+    pub fn prune_results(&mut self, before: u64) -> Result<usize, StoreError> {
+        loop {
+            match self.write(|store| store.remove_results(before))? {
+                (1.., 0) => {}
+                (_, rows) => return Ok(rows),
+            }
+        }
+    }
+
+    /// Returns the numbers of epochs and rows removed.
+    fn remove_results(&mut self, before: u64) -> Result<(usize, usize), StoreError> {
+        let Some(oldest) = self.reader.results.first_epoch() else { return Ok((0, 0)) };
+        let from = self.reader.results_from()?.max(oldest);
+        let end = before.min(self.applied.map_or(0, |applied| applied + 1));
+        let (mut epochs, mut rows, mut step) = (0, 0, Step::default());
+        for epoch in (from..end).take(PAGE) {
+            let count = self.reader.results.record(epoch)?.map_or(0, |one| one.row_count());
+            (epochs, rows) = (epochs + 1, rows + usize::try_from(count).unwrap_or(0));
+            step.put(&META, &MetaKey::ResultsFrom, (epoch + 1).to_be_bytes().to_vec());
+        }
+        self.reader.tables.commit(step)?;
+        let files = self.results.files_before(self.reader.needed_results_from()?);
+        if !files.is_empty() {
+            // Otherwise a power loss could make the deleted results look lost.
+            self.reader.tables.flush()?;
+        }
+        files.into_iter().try_for_each(|first| self.results.remove(first))?;
+        Ok((epochs, rows))
+    }
+
+    /// Removes some of the oldest cuts, certificates and committees in the tables that the log has without items.
     /// Returns the number of rows removed; 0 if none is left.
     ///
     /// # Errors
@@ -82,9 +101,11 @@ impl Store {
     pub fn prune_committees(&mut self, roots: &[[u8; 32]]) -> Result<(), StoreError> {
         self.write(|store| {
             let (tables, mut step) = (&store.reader.tables, Step::default());
-            let kept = tables.scan(&COMMITTEES, &[], None, PAGE)?.into_iter().map(|(root, _)| root);
-            kept.filter(|root| !roots.contains(root))
-                .for_each(|root| step.remove(&COMMITTEES, &root));
+            for table in [&COMMITTEES, &COMMITTEE_EPOCHS] {
+                let kept = tables.scan(table, &[], None, PAGE)?.into_iter().map(|(root, _)| root);
+                kept.filter(|root| !roots.contains(root))
+                    .for_each(|root| step.remove(table, &root));
+            }
             tables.commit(step)
         })
     }

@@ -89,7 +89,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "lock" => "lock",
         "ballast" => "ballast",
         "watermark" | "retired" | "signer" => "watermark",
-        "state" | "state.journal" => "tables",
+        "state" | "state.journal" | "results" => "tables",
         "snapshots" => "snapshots",
         "certificates.log" => "certificate log",
         "node.toml"
@@ -106,7 +106,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "anchors" => "anchors",
         "worker" => "worker",
         "log" => "log",
-        "certificates.mended" => "unfinished",
+        "certificates.mended" | "state.next" | "state.old" => "unfinished",
         _ => "",
     };
     if !exact.is_empty() {
@@ -139,7 +139,7 @@ pub(crate) fn is_made_by_store(name: &str) -> bool {
 }
 
 /// Files and bytes under a path.
-fn size_of(path: &Path) -> io::Result<(u64, u64)> {
+pub(crate) fn size_of(path: &Path) -> io::Result<(u64, u64)> {
     let meta = match fs::symlink_metadata(path) {
         // It went while we looked.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((0, 0)),

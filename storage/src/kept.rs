@@ -1,13 +1,11 @@
 //! Bounded auxiliary data of a store: node-local values, items, list bodies, blobs and peer
 //! records.
 
-use std::collections::BTreeMap;
-
 use crate::{
-    aged::{AgedTable, PRUNED_AT_ONCE},
+    aged::AgedTable,
     error::StoreError,
     local_file,
-    schema::{EPOCHS, PEERS, RESULTS},
+    schema::PEERS,
     store::{PEER_BYTES_MAX, PEERS_MAX, Store},
     table::Step,
 };
@@ -118,7 +116,7 @@ impl Store {
     }
 
     /// Removes items, list bodies and blobs of epochs before `before`, at most 128 of each; how many. Call again, between
-    /// other work, until it is 0.
+    /// other work, until it is 0. Items in the certificate log stay until it is compacted.
     ///
     /// # Errors
     /// What the database says.
@@ -135,39 +133,11 @@ impl Store {
         })
     }
 
-    /// Removes result rows of epochs before `before`, at most 128 at once; how many. Cuts and certificates stay.
-    ///
-    /// # Errors
-    /// What the database says.
-    pub fn prune_results(&mut self, before: u64) -> Result<usize, StoreError> {
-        self.write(|store| {
-            let tables = &store.reader.tables;
-            let page = tables.scan(&RESULTS, &[], None, PRUNED_AT_ONCE)?;
-            let keys: Vec<_> =
-                page.into_iter().map(|(key, _)| key).filter(|(epoch, _)| *epoch < before).collect();
-            let mut step = Step::default();
-            let mut left: BTreeMap<u64, u32> = BTreeMap::new();
-            for key in &keys {
-                step.remove(&RESULTS, key);
-                let count = match left.get(&key.0) {
-                    Some(count) => *count,
-                    None => store.reader.result_count(key.0)?,
-                };
-                left.insert(key.0, count.saturating_sub(1));
-            }
-            for (epoch, count) in left {
-                step.put(&EPOCHS, &epoch, count.to_be_bytes().to_vec());
-            }
-            tables.commit(step)?;
-            Ok(keys.len())
-        })
-    }
-
     /// Makes everything put so far durable. Committing an epoch does so too.
     ///
     /// # Errors
     /// What disk and database say.
     pub fn flush(&mut self) -> Result<(), StoreError> {
-        self.write(|store| store.reader.tables.flush())
+        self.write(Self::flush_tables)
     }
 }

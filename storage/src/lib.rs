@@ -1,6 +1,6 @@
 //! Crash-safe storage for a node.
 //!
-//! It stores opaque bytes; higher layers interpret items, votes and ledger rows. It reads no clock,
+//! It stores opaque bytes, and only locates the parts of a bundle; higher layers interpret them. It reads no clock,
 //! draws no entropy and spawns no thread of its own beyond the one that opens sled.
 //!
 //! Read [`Store`] first (one data directory, one writer), then [`Recovered`] (the result of recovery), then [`Reader`] (any
@@ -11,37 +11,20 @@
 //!               driver thread                          other threads (HTTP, peers)
 //!                     │                                          │
 //!                   Store ───────────── gives ───────────────► Reader
-//!    ┌───────────┬────┴──────┬──────────────┐                    │ only what is durable
-//!    ▼           ▼           ▼              ▼                    ▼
-//!  watermark  agreement  certificates-n  tables ◄──────────────┘
-//!    └───────────┴─── Disk ──┘              └ Backend: sled, or memory over a Disk
+//!    ┌───────────┬────┴──────┬─────────────┬─────────┐           │ only what is durable
+//!    ▼           ▼           ▼             ▼         ▼           │
+//!  watermark  agreement  certificates-n  results   tables ◄──────┘
+//!    └───────────┴───── Disk ┴─────────────┘         └ Backend: sled, or memory over a Disk
 //! ```
 //!
-//! # Tables
-//! All in one sled tree, so that one batch is atomic over all of them. Keys begin with the table's byte; numbers are
-//! big-endian. The schema number is 1 ([`SCHEMA`]).
-//!
-//! | byte | table | key | value |
-//! |---|---|---|---|
-//! | 00 | meta | name | `schema` u32, `subnet` 32 bytes, `applied` u64, `item-seq` u64, `state-sum` u64 and 16 bytes |
-//! | 01 | state | caller's table u8, key | ledger row |
-//! | 02 | cuts | epoch u64 | encoded cut |
-//! | 03 | certificates | epoch u64 | encoded certificate |
-//! | 04 | epochs | epoch u64 | number of result rows u32 |
-//! | 05 | results | epoch u64, uid u16 | result row |
-//! | 06, 07 | items | id; epoch u64, id | epoch u64, item; size u64 |
-//! | 08, 09 | lists | digest; epoch u64, digest | epoch u64, list body; size u64 |
-//! | 0a, 0b | blobs | digest; epoch u64, digest | epoch u64, blob; size u64 |
-//! | 0c | peers | hotkey | expiry u64, signed record |
-//! | 0e | committees by epoch | epoch u64 | committee that certifies it |
-//! | 18 | committees | committee root | encoded members |
-//! | f0 | (pieces) | whole key, number u32 | piece of a value over 6 KiB |
-//! | f1 | (journal) | none | a step too large for one batch |
+//! The tables have only live data: the ledger, peers and a few numbers. They share one sled tree, so that a batch is atomic
+//! over all of them; their layout has the number [`SCHEMA`]. Cuts, certificates and items are read from the certificate log,
+//! and results from append-only files.
 //!
 //! # Invariants
 //! - The unit of atomicity is the step: one call that writes. It is atomic whatever its size.
 //! - Data for which [`Store::commit_epoch`] or [`Store::persist`] returned `Ok` survives a power loss.
-//! - The certificate log is ahead of the tables by at most one epoch, never behind.
+//! - The certificate log is ahead of the tables by at most one epoch or one group, never behind. So are the results.
 //! - After a failed write or sync nothing more is written ([`StoreError::Poisoned`]).
 //! - Whatever the disk returns, callers get a value or an error, never a panic and never other bytes than were written.
 
@@ -54,8 +37,10 @@ mod aged;
 pub mod agreement_log;
 pub mod backend;
 mod begin;
+mod bundle;
 pub mod certificate_log;
 mod codec;
+mod database;
 pub mod disk;
 mod error;
 pub mod faulty;
@@ -67,14 +52,17 @@ pub mod inspect;
 mod kept;
 mod local_file;
 mod lock;
+mod logged_items;
 mod look;
 pub mod memory;
 mod migrate;
+mod migrate_tables;
 mod open;
 mod partial;
 mod reader;
 mod relocate;
 mod repair;
+mod results;
 mod schema;
 mod signer;
 mod signing;

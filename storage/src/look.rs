@@ -11,12 +11,12 @@ use std::{
 };
 
 use crate::{
+    database::Database,
     disk::{ReadOnlyDisk, RealDisk, takes_no_writes},
     error::OpenError,
     migrate,
-    open::{STATE_DIR, find},
+    open::find,
     reader::Reader,
-    sled_backend::SledBackend,
     store::{Paths, Recovered, Store},
 };
 
@@ -35,8 +35,7 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
     let found = if migrate::is_due(&paths)? {
         in_a_copy(dir, subnet)
     } else {
-        let state = dir.join(STATE_DIR);
-        find(paths, None, &|_| Ok(Arc::new(SledBackend::open_copy(&state)?)))
+        find(paths, None, |paths| Database::open_copy(paths, None), &mut |_, _| ())
     };
     let (store, found) = found.map_err(|error| match error {
         // Nothing but the copy is written to.
@@ -50,15 +49,11 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
 
 /// A directory of an older layout, as a start would bring it up to date.
 fn in_a_copy(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
-    let copy = Arc::new(Copy::of(dir)?);
+    let copy = Copy::of(dir)?;
     let paths = Paths::new(Arc::new(RealDisk), &copy.dir, subnet);
     migrate::bring_up(&paths)?;
-    find(paths, None, &|dir| {
-        let mut tables = SledBackend::open(&dir.join(STATE_DIR))?;
-        // All of it goes with the tables, which every reader holds.
-        tables._copy = Some(Arc::clone(&copy));
-        Ok(Arc::new(tables))
-    })
+    // The copy is removed with the database, which every reader holds.
+    find(paths, None, |paths| Database::open_copy(paths, Some(copy)), &mut |_, _| ())
 }
 
 /// A copy of a directory among the temporary files, gone with this value.

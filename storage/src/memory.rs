@@ -2,7 +2,7 @@
 //!
 //! Rows live in a map; every batch is one frame of a journal that is replayed at open. With
 //! [`FaultyDisk`](crate::faulty::FaultyDisk) underneath it crashes exactly as its disk does, which is what tests and the
-//! simulator want. The journal only grows, so a node uses sled.
+//! simulator want. It keeps every row in memory, so a node uses sled.
 
 use std::{
     collections::BTreeMap,

@@ -4,27 +4,22 @@ use std::{io, path::Path, sync::Arc};
 
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
-    backend::Backend,
     certificate_log::{CertificateLog, Opening, SEGMENT_EPOCHS},
+    database::{Database, Engine, STATE_DIR, STATE_JOURNAL},
     disk::{Disk, EIO, RealDisk},
     error::{Damage, OpenError, Part, StoreError},
     lock::DirectoryLock,
-    memory::MemoryBackend,
     migrate,
     reader::Reader,
+    results::{ResultFiles, ResultWriter},
     schema::{META, MetaKey, SCHEMA},
     signer,
-    sled_backend::{SledBackend, means_failing},
+    sled_backend::means_failing,
     snapshots::SnapshotFiles,
-    store::{OpenBackend, Paths, Recovered, SigningStatus, Store, aged_tables, agreement_epochs},
+    store::{Paths, Recovered, SigningStatus, Store, aged_tables, agreement_epochs},
     table::{Step, Tables},
     watermark::{Watermark, WatermarkFile},
 };
-
-/// The state database, in the data directory.
-pub(crate) const STATE_DIR: &str = "state";
-/// The same for a store on a disk that is not the machine's.
-const STATE_JOURNAL: &str = "state.journal";
 
 impl Store {
     /// Makes `dir` the data directory of a new node of `subnet`, with its first watermark, so that it is not mute.
@@ -50,8 +45,21 @@ impl Store {
     /// # Errors
     /// See [`OpenError`]; never a panic, whatever is on the disk.
     pub fn open(dir: &Path, subnet: [u8; 32]) -> Result<(Self, Recovered), OpenError> {
-        let lock = lock(dir)?;
-        open_locked(Paths::new(Arc::new(RealDisk), dir, subnet), lock)
+        Self::open_with_progress(dir, subnet, &mut |_, _| ())
+    }
+
+    /// Like [`Store::open`]. If the tables of an older release must be migrated, `progress` gets the number of epochs
+    /// done and of all epochs.
+    ///
+    /// # Errors
+    /// As [`Store::open`].
+    pub fn open_with_progress(
+        dir: &Path,
+        subnet: [u8; 32],
+        progress: &mut dyn FnMut(u64, u64),
+    ) -> Result<(Self, Recovered), OpenError> {
+        let lock = Arc::new(lock(dir)?);
+        open(Paths::new(Arc::new(RealDisk), dir, subnet), Some(lock), Engine::Sled, progress)
     }
 
     /// The same for a node that signs with this hotkey: it goes on from what that key signed here, and no other.
@@ -67,7 +75,7 @@ impl Store {
         let lock = lock(dir)?;
         let paths = Paths { quick: true, ..Paths::new(Arc::new(RealDisk), dir, subnet) };
         signer::serve(&paths, hotkey)?;
-        open_locked(paths, lock)
+        open(paths, Some(Arc::new(lock)), Engine::Sled, &mut |_, _| ())
     }
 
     /// [`Store::init`] on another disk: no lock.
@@ -79,7 +87,7 @@ impl Store {
         init(&Paths::new(disk, dir, subnet))
     }
 
-    /// [`Store::open`] on another disk: no lock, and the state in a [`MemoryBackend`] on that disk.
+    /// [`Store::open`] on another disk: no lock, and the state in a [`MemoryBackend`](crate::memory::MemoryBackend) on that disk.
     ///
     /// # Errors
     /// As there.
@@ -104,14 +112,11 @@ impl Store {
         segment_epochs: u64,
     ) -> Result<(Self, Recovered), OpenError> {
         let quick = hotkey.is_some();
-        let paths = Paths { segment_epochs, quick, ..Paths::new(Arc::clone(&disk), dir, subnet) };
+        let paths = Paths { segment_epochs, quick, ..Paths::new(disk, dir, subnet) };
         if let Some(hotkey) = hotkey {
             signer::serve(&paths, hotkey)?;
         }
-        open(paths, None, &|dir| {
-            let backend = MemoryBackend::open(disk.as_ref(), &dir.join(STATE_JOURNAL))?;
-            Ok(Arc::new(backend) as Arc<dyn Backend>)
-        })
+        open(paths, None, Engine::Journal, &mut |_, _| ())
     }
 }
 
@@ -121,10 +126,6 @@ fn lock(dir: &Path) -> Result<DirectoryLock, OpenError> {
     } else {
         Err(OpenError::NotInitialised { dir: dir.to_owned() })
     }
-}
-
-fn open_locked(paths: Paths, lock: DirectoryLock) -> Result<(Store, Recovered), OpenError> {
-    open(paths, Some(Arc::new(lock)), &|dir| Ok(Arc::new(SledBackend::open(&dir.join(STATE_DIR))?)))
 }
 
 /// Which parts of a node are in a directory.
@@ -180,10 +181,12 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
 fn open(
     paths: Paths,
     lock: Option<Arc<DirectoryLock>>,
-    open_backend: OpenBackend<'_>,
+    engine: Engine,
+    progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Store, Recovered), OpenError> {
     migrate::bring_up(&paths)?;
-    let (mut store, recovered) = find(paths, lock, open_backend)?;
+    let (mut store, recovered) =
+        find(paths, lock, |paths| Database::open(paths, engine), progress)?;
     if let (SigningStatus::Whole { .. }, Some((file, watermark))) =
         (&recovered.standing, &mut store.watermark)
         && file.is_doubtful()
@@ -194,15 +197,10 @@ fn open(
     Ok((store, recovered))
 }
 
-/// What is in a data directory of the present layout. Of its files only torn tails are cut.
-pub(crate) fn find(
-    paths: Paths,
-    lock: Option<Arc<DirectoryLock>>,
-    open_backend: OpenBackend<'_>,
-) -> Result<(Store, Recovered), OpenError> {
-    let dir = paths.dir.clone();
-    let disk = Arc::clone(&paths.disk);
-    let traces = Traces::find(&paths).map_err(OpenError::io(&dir))?;
+/// Refuses a directory that has no certificate log of this subnet, before anything is written.
+fn check_initialised(paths: &Paths) -> Result<(), OpenError> {
+    let (dir, disk) = (paths.dir.clone(), &paths.disk);
+    let traces = Traces::find(paths).map_err(OpenError::io(&dir))?;
     if !traces.certificates {
         return Err(if traces.lived() {
             OpenError::damaged(&dir, Part::CertificateLog, Damage::Missing)
@@ -210,37 +208,52 @@ pub(crate) fn find(
             OpenError::NotInitialised { dir }
         });
     }
-    // Before anything is written: a directory of another subnet must stay as it is.
     CertificateLog::check_header(disk.as_ref(), &dir, &paths.subnet)?;
     if !traces.lived() {
-        let log = open_log(&paths, Opening::default())?;
+        let log = open_log(paths, Opening::default())?;
         if log.last().is_none() {
             return Err(OpenError::NotInitialised { dir });
         }
     }
+    Ok(())
+}
+
+/// Opens a data directory whose certificate log has the current format. It truncates torn tails, and migrates the tables
+/// unless they are a temporary copy.
+pub(crate) fn find(
+    paths: Paths,
+    lock: Option<Arc<DirectoryLock>>,
+    open_database: impl FnOnce(&Paths) -> Result<Database, OpenError>,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(Store, Recovered), OpenError> {
+    let (dir, disk) = (paths.dir.clone(), Arc::clone(&paths.disk));
+    check_initialised(&paths)?;
     // What a killed process left can be read and may still be lost. All that follows builds on it, so names are synced here, and
     // each file as it is opened.
     disk.sync_dir(&dir).map_err(OpenError::io(&dir))?;
     let watermark = WatermarkFile::open(disk.as_ref(), &paths.watermark())?;
     let in_state = |error| from_store(&dir, error);
-    let tables = Tables::new(open_backend(&dir)?);
-    let applied = open_tables(&paths, &tables)?;
+    let database = Arc::new(open_database(&paths)?);
+    let tables = Tables::new(database.clone());
+    let (schema, applied) = open_tables(&paths, &tables)?;
     let here = watermark.as_ref().filter(|(_, watermark)| !watermark.ahead);
     let decided = here.and_then(|(_, watermark)| watermark.epoch.checked_sub(1));
     let durable = applied.max(decided);
     let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(in_state)?;
     let log = open_log(&paths, Opening { durable, grouped, quick: paths.quick })?;
-    if let (Some(applied), Some(from)) = (applied, log.reader().whole_from())
-        && applied.saturating_add(1) < from
-    {
-        let damage = Damage::Behind { applied, from };
-        return Err(OpenError::damaged(&dir, Part::State, damage));
-    }
     let (standing, agreement, mute_through) = judge(&paths, watermark.as_ref())?;
     let (items, lists, blobs) = aged_tables(&tables).map_err(in_state)?;
-    let snapshots = SnapshotFiles::new(Arc::clone(&disk), &dir);
-    let certificates = log.reader();
-    let reader = Reader { paths: paths.clone(), tables, certificates, snapshots, _lock: lock };
+    let results = ResultFiles::open(&paths).map_err(in_state)?;
+    let reader = Reader {
+        paths: paths.clone(),
+        tables,
+        schema,
+        certificates: log.reader(),
+        results: results.clone(),
+        item_index: Arc::default(),
+        snapshots: SnapshotFiles::new(disk, &dir),
+        _lock: lock,
+    };
     let peers = reader.peers().map_err(in_state)?;
     log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(in_state)?);
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
@@ -252,10 +265,13 @@ pub(crate) fn find(
         certified: log.last(),
         applied,
     };
-    let store = Store {
+    let mut store = Store {
+        results: ResultWriter::new(results, paths.segment_epochs),
         paths,
         reader,
         log,
+        database,
+        rewrite_at: 0,
         agreement,
         watermark,
         mute_through,
@@ -271,7 +287,23 @@ pub(crate) fn find(
         logs_listed: false,
         history_epochs: None,
     };
+    // First, so that the results are saved even if the ledger rows turn out to be damaged.
+    if let Some(engine) = store.database.engine().filter(|_| schema < SCHEMA) {
+        store.migrate_tables(engine, progress).map_err(in_state)?;
+    }
+    verify_applied(&store.reader).map_err(in_state)?;
     Ok((store, recovered))
+}
+
+/// Checks the ledger rows and the results of the applied epoch, and that the log's items continue from it.
+fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
+    reader.tables.verify_state()?;
+    let Some(applied) = reader.applied()? else { return Ok(()) };
+    if let Some(from) = reader.complete_from().filter(|from| applied.saturating_add(1) < *from) {
+        let damage = Damage::Behind { applied, from };
+        return Err(StoreError::Damaged { part: Part::State, damage });
+    }
+    reader.results(applied).map(drop)
 }
 
 /// A crash leaves at most `expected` epochs unapplied; more means that the database opened at an earlier state than it once had.
@@ -292,8 +324,8 @@ fn open_log(paths: &Paths, opening: Opening) -> Result<CertificateLog, OpenError
     CertificateLog::open_with(disk, dir, subnet, *segment_epochs, opening)
 }
 
-/// Checks schema and subnet, finishes an interrupted step, verifies the ledger rows; the applied epoch.
-pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<Option<u64>, OpenError> {
+/// Checks schema and subnet, and finishes an interrupted step. Returns the schema and the applied epoch.
+pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option<u64>), OpenError> {
     let dir = &paths.dir;
     let in_state = |error| from_store(dir, error);
     let Some(schema) = tables.get(&META, &MetaKey::Schema).map_err(in_state)? else {
@@ -304,13 +336,13 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<Option<u64>,
         step.put(&META, &MetaKey::Schema, SCHEMA.to_be_bytes().to_vec());
         step.put(&META, &MetaKey::Subnet, paths.subnet.to_vec());
         tables.commit(step).and_then(|()| tables.flush()).map_err(in_state)?;
-        return Ok(None);
+        return Ok((SCHEMA, None));
     };
     let found = schema.try_into().map_or(0, u32::from_be_bytes);
     if found > SCHEMA {
         return Err(OpenError::Newer { part: Part::State, found, known: SCHEMA });
     }
-    if found < SCHEMA {
+    if found == 0 {
         return Err(OpenError::damaged(dir, Part::State, Damage::Schema));
     }
     match tables.get(&META, &MetaKey::Subnet).map_err(in_state)? {
@@ -318,10 +350,11 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<Option<u64>,
         Some(_) => return Err(OpenError::OtherSubnet { dir: dir.clone() }),
         None => return Err(OpenError::damaged(dir, Part::State, Damage::Schema)),
     }
-    tables.redo_journal().and_then(|()| tables.verify_state()).map_err(in_state)?;
+    tables.redo_journal().map_err(in_state)?;
     let applied = tables.get(&META, &MetaKey::Applied).map_err(in_state)?;
     let damaged = || OpenError::damaged(dir, Part::State, Damage::Row { table: META.name });
-    applied.map(|bytes| bytes.try_into().map(u64::from_be_bytes).map_err(|_| damaged())).transpose()
+    let applied = applied.map(|bytes| bytes.try_into().map(u64::from_be_bytes));
+    Ok((found, applied.transpose().map_err(|_| damaged())?))
 }
 
 pub(crate) type Judgement = (SigningStatus, Option<AgreementLog>, Option<u64>);

@@ -1,21 +1,21 @@
 //! Read access to a store from any thread.
 
-use std::sync::Arc;
-
-use ganglion_types::proto;
-use prost::Message as _;
+use std::sync::{Arc, Mutex};
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS},
+    bundle::Parts,
     certificate_log::{CertificateReader, Logged},
     codec::Fields,
     error::{Damage, Part, StoreError},
     group::GROUP_EPOCHS_MAX,
     local_file,
     lock::DirectoryLock,
+    logged_items::ItemIndex,
+    results::ResultFiles,
     schema::{
-        CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, META, MetaKey, PEERS, RESULTS,
-        STATE, StateKey, Table,
+        CERTIFICATES, COMMITTEE_EPOCHS, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, Key, META,
+        MetaKey, PEERS, RESULTS, STATE, StateKey, Table,
     },
     snapshots::SnapshotFiles,
     store::Paths,
@@ -31,7 +31,11 @@ use crate::{
 pub struct Reader {
     pub(crate) paths: Paths,
     pub(crate) tables: Tables,
+    /// With schema 1 the tables have the results.
+    pub(crate) schema: u32,
     pub(crate) certificates: CertificateReader,
+    pub(crate) results: ResultFiles,
+    pub(crate) item_index: Arc<Mutex<ItemIndex>>,
     pub(crate) snapshots: SnapshotFiles,
     // Last, so that the database is closed before another process may open it.
     pub(crate) _lock: Option<Arc<DirectoryLock>>,
@@ -66,6 +70,12 @@ impl Reader {
         self.number(&META, &MetaKey::Applied)
     }
 
+    /// The schema of the tables: [`SCHEMA`](crate::SCHEMA), unless this is a [look](crate::look) at those of an older release.
+    #[must_use]
+    pub const fn schema(&self) -> u32 {
+        self.schema
+    }
+
     /// The most epochs that a crash can have left in the log but not in the tables.
     pub fn unapplied_max(&self) -> Result<u64, StoreError> {
         let is_grouping = self.tables.contains(&META, &MetaKey::Grouping)?;
@@ -80,7 +90,7 @@ impl Reader {
 
     /// The encoded cut of an applied epoch; `None` for a later one.
     pub fn cut(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        self.of_epoch_or_log(&CUTS, epoch, |record| Some(record.cut?.encode_to_vec()))
+        self.part(&CUTS, epoch, |parts| parts.cut)
     }
 
     /// The encoded certificate of an applied epoch; `None` for a later one and for genesis.
@@ -88,9 +98,7 @@ impl Reader {
         if epoch == 0 {
             return Ok(None);
         }
-        self.of_epoch_or_log(&CERTIFICATES, epoch, |record| {
-            Some(record.certificate?.encode_to_vec())
-        })
+        self.part(&CERTIFICATES, epoch, |parts| parts.certificate)
     }
 
     /// The encoded committee that certifies an epoch, if it was noted.
@@ -98,7 +106,17 @@ impl Reader {
         if let Some(members) = self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)? {
             return Ok(Some(members));
         }
-        Ok(self.certified_cut(epoch)?.and_then(|record| Some(record.committee?.encode_to_vec())))
+        let noted = match epoch.checked_sub(1) {
+            Some(before) if self.is_applied(before)? => self.results.record(before)?,
+            _ => None,
+        };
+        let noted = noted.map_or(Ok(None), |record| record.next_committee());
+        if matches!(noted, Ok(Some(_))) || self.complete_from().is_none_or(|from| epoch >= from) {
+            return noted;
+        }
+        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return noted };
+        let logged = Parts::decode(&bytes).and_then(Parts::committee);
+        logged.map_or(noted, |members| Ok(Some(members.to_vec())))
     }
 
     /// The snapshots of this node.
@@ -141,17 +159,32 @@ impl Reader {
 
     /// The result row of one uid in one epoch; `None` too if it was pruned.
     pub fn result(&self, epoch: u64, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
-        self.tables.get(&RESULTS, &(epoch, uid))
+        if self.schema == 1 {
+            return self.tables.get(&RESULTS, &(epoch, uid));
+        }
+        if !self.is_applied(epoch)? || epoch < self.results_from()? {
+            return Ok(None);
+        }
+        self.results.record(epoch)?.map_or(Ok(None), |record| record.row(uid))
     }
 
     /// All result rows of an applied epoch by uid; `None` for a later one, empty if they were pruned.
     pub fn results(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
-        let rows = self.counted_results(epoch);
+        if epoch == 0 {
+            return Ok(self.tables.contains(&CUTS, &0)?.then(Vec::new));
+        }
+        if !self.is_applied(epoch)? {
+            return Ok(None);
+        }
+        let rows = match self.schema {
+            1 => self.results_in_tables(epoch),
+            _ => self.results.record(epoch).and_then(|one| one.map(|one| one.rows()).transpose()),
+        };
         // Checked last, because retention may remove the epoch while it is being read.
-        if (1..self.results_from()?).contains(&epoch) {
+        if epoch < self.results_from()? {
             return Ok(Some(Vec::new()));
         }
-        rows
+        self.required(&RESULTS, epoch, rows?)
     }
 
     /// Retention has removed the results of the epochs before this one.
@@ -159,14 +192,21 @@ impl Reader {
         Ok(self.number(&META, &MetaKey::ResultsFrom)?.unwrap_or(0))
     }
 
-    fn counted_results(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
-        let Some(expected) = self.of_epoch(&EPOCHS, epoch)? else { return Ok(None) };
+    /// The first epoch whose record is needed: for its results, or for the committee of an epoch that the log has yet to compact.
+    pub(crate) fn needed_results_from(&self) -> Result<u64, StoreError> {
+        Ok(self.results_from()?.min(self.complete_from().unwrap_or(0).saturating_sub(1)))
+    }
+
+    /// Whether the results files have an undamaged record of an epoch, applied or not.
+    pub(crate) fn has_intact_results(&self, epoch: u64) -> Result<bool, StoreError> {
+        self.results.record(epoch)?.map_or(Ok(false), |record| record.is_intact())
+    }
+
+    fn results_in_tables(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
+        let Some(expected) = self.tables.get(&EPOCHS, &epoch)? else { return Ok(None) };
         let rows =
             self.tables.scan(&RESULTS, &epoch.to_be_bytes(), None, usize::from(u16::MAX) + 1)?;
-        if Fields::new(&expected).u32() != u32::try_from(rows.len()).ok()
-            // Pruning may have come between the two reads.
-            && self.of_epoch(&EPOCHS, epoch)?.as_ref() == Some(&expected)
-        {
+        if Fields::new(&expected).u32() != u32::try_from(rows.len()).ok() {
             return Err(gone(RESULTS.name, epoch));
         }
         Ok(Some(rows.into_iter().map(|((_, uid), row)| (uid, row)).collect()))
@@ -191,7 +231,9 @@ impl Reader {
 
     /// An item and the epoch it is kept under.
     pub fn item(&self, id: &[u8; 32]) -> Result<Option<(u64, Vec<u8>)>, StoreError> {
-        AGED_ITEMS.get(&self.tables, id)
+        AGED_ITEMS
+            .get(&self.tables, id)?
+            .map_or_else(|| self.logged_item(id), |kept| Ok(Some(kept)))
     }
 
     /// Ids of items kept under an epoch, in order, from behind `after` on: at most `limit`, and at most [`PAGE_ROWS_MAX`].
@@ -201,7 +243,13 @@ impl Reader {
         after: Option<[u8; 32]>,
         limit: usize,
     ) -> Result<Vec<[u8; 32]>, StoreError> {
-        AGED_ITEMS.of_epoch(&self.tables, epoch, after, limit.min(PAGE_ROWS_MAX))
+        let limit = limit.min(PAGE_ROWS_MAX);
+        let mut ids = AGED_ITEMS.of_epoch(&self.tables, epoch, after, limit)?;
+        ids.extend(self.logged_item_ids(epoch)?.into_iter().filter(|id| Some(*id) > after));
+        ids.sort_unstable();
+        ids.dedup();
+        ids.truncate(limit);
+        Ok(ids)
     }
 
     /// A list body by its digest.
@@ -231,7 +279,10 @@ impl Reader {
     /// The encoded members of a committee by its root, kept by
     /// [`Store::put_committee`](crate::Store::put_committee).
     pub fn committee(&self, root: &[u8; 32]) -> Result<Option<Vec<u8>>, StoreError> {
-        self.tables.get(&COMMITTEES, root)
+        match self.number(&COMMITTEE_EPOCHS, root)? {
+            Some(epoch) => self.committee_of_epoch(epoch),
+            None => self.tables.get(&COMMITTEES, root),
+        }
     }
 
     /// A value of this node's own, kept by [`Store::put_local`](crate::Store::put_local).
@@ -244,14 +295,7 @@ impl Reader {
         self.number(&META, &MetaKey::ItemSeq)
     }
 
-    /// How many result rows an epoch has.
-    pub(crate) fn result_count(&self, epoch: u64) -> Result<u32, StoreError> {
-        let row = self.tables.get(&EPOCHS, &epoch)?;
-        let count = row.as_deref().and_then(|row| Fields::new(row).u32());
-        count.ok_or_else(|| gone(EPOCHS.name, epoch))
-    }
-
-    fn number(&self, table: &Table<MetaKey>, key: &MetaKey) -> Result<Option<u64>, StoreError> {
+    fn number<K: Key>(&self, table: &Table<K>, key: &K) -> Result<Option<u64>, StoreError> {
         let Some(row) = self.tables.get(table, key)? else { return Ok(None) };
         let mut fields = Fields::new(&row);
         let number = fields.u64().and_then(|number| fields.end(number));
@@ -259,41 +303,51 @@ impl Reader {
         number.ok_or(StoreError::Damaged { part: Part::State, damage }).map(Some)
     }
 
-    /// The log's record of an epoch whose items were pruned.
-    fn certified_cut(&self, epoch: u64) -> Result<Option<proto::CertifiedCut>, StoreError> {
-        if self.complete_from().is_none_or(|from| epoch >= from) {
-            return Ok(None);
-        }
-        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return Ok(None) };
-        Ok(proto::CertifiedCut::decode(bytes.as_slice()).ok())
+    fn is_applied(&self, epoch: u64) -> Result<bool, StoreError> {
+        Ok(self.applied()?.is_some_and(|applied| epoch <= applied))
     }
 
-    /// Like [`Self::of_epoch`], for a row that retention leaves to the log.
-    fn of_epoch_or_log(
+    /// The cut or certificate of an applied epoch: from `table` if the log lacks it, else from the log.
+    fn part(
         &self,
         table: &Table<u64>,
         epoch: u64,
-        part: impl FnOnce(proto::CertifiedCut) -> Option<Vec<u8>>,
+        select: impl FnOnce(Parts<'_>) -> &[u8],
     ) -> Result<Option<Vec<u8>>, StoreError> {
-        match self.of_epoch(table, epoch) {
-            Err(error @ StoreError::Damaged { damage: Damage::Gone { .. }, .. }) => {
-                self.certified_cut(epoch)?.and_then(part).map(Some).ok_or(error)
-            }
-            found => found,
+        let is_applied = self.is_applied(epoch)?;
+        let row = self.tables.get(table, &epoch)?;
+        if row.is_some() || !is_applied {
+            return Ok(row);
         }
+        let payload = match self.logged_prefix(epoch)? {
+            Some(prefix) => Some(Logged::Cut(prefix)),
+            None => self.logged(epoch)?,
+        };
+        let parts = payload.as_ref().and_then(|payload| Parts::decode(payload.bytes()));
+        self.required(table, epoch, parts.map(|parts| select(parts).to_vec()))
     }
 
-    /// A row that every applied epoch has, if this node did not join by a snapshot of a later one.
-    fn of_epoch(&self, table: &Table<u64>, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        let first = self.certified().map_or(0, |(first, _)| first);
-        match self.tables.get(table, &epoch)? {
-            None if first > 1 && epoch < first => Ok(None),
-            None if self.applied()?.is_some_and(|applied| epoch <= applied) => {
-                // The epoch may have been applied between the two reads.
-                self.tables.get(table, &epoch)?.ok_or_else(|| gone(table.name, epoch)).map(Some)
-            }
-            found => Ok(found),
+    /// The log's record up to the end of its certificate, if that saves reading items.
+    fn logged_prefix(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
+        if self.complete_from().is_none_or(|from| epoch < from) {
+            return Ok(None);
         }
+        let prefix = self.results.record(epoch)?.and_then(|record| record.prefix());
+        prefix.map_or(Ok(None), |prefix| self.certificates.read_prefix(epoch, prefix))
+    }
+
+    /// Reports the absence of what every applied epoch has, unless the log begins after the epoch.
+    fn required<K, T>(
+        &self,
+        table: &Table<K>,
+        epoch: u64,
+        found: Option<T>,
+    ) -> Result<Option<T>, StoreError> {
+        let first = self.certified().map_or(0, |(first, _)| first);
+        if found.is_some() || (first > 1 && epoch < first) {
+            return Ok(found);
+        }
+        Err(gone(table.name, epoch))
     }
 }
 

@@ -18,11 +18,12 @@ use std::{
 use crate::{
     agreement_log,
     certificate_log::{behind_damage, rewrite, salvage},
+    database::{Database, Engine},
     disk::{Disk, ReadOnlyDisk, RealDisk, write_atomic},
     error::{Damage, OpenError},
     lock::DirectoryLock,
-    open::{STATE_DIR, from_store, open_tables},
-    sled_backend::SledBackend,
+    open::{from_store, open_tables},
+    results::{RESULTS_DIR, first_epoch_of},
     store::Paths,
     table::Tables,
     watermark::WatermarkFile,
@@ -137,13 +138,17 @@ impl Repair {
 
     /// Last epoch in the tables, if they hold.
     fn applied(&self) -> Option<u64> {
-        let state = self.dir.join(STATE_DIR);
-        if !state.is_dir() {
+        let paths = Paths::new(Arc::new(RealDisk), &self.dir, self.subnet);
+        if !self.dir.join(Engine::Sled.current(&paths).ok()?).is_dir() {
             return None;
         }
-        let open = if self.lock.is_some() { SledBackend::open } else { SledBackend::open_copy };
-        let tables = Tables::new(Arc::new(open(&state).ok()?));
-        open_tables(&Paths::new(Arc::new(RealDisk), &self.dir, self.subnet), &tables).ok()?
+        let database = match self.lock {
+            Some(_) => Database::open(&paths, Engine::Sled),
+            None => Database::open_copy(&paths, None),
+        };
+        let tables = Tables::new(Arc::new(database.ok()?));
+        let (_, applied) = open_tables(&paths, &tables).ok()?;
+        applied.filter(|_| tables.verify_state().is_ok())
     }
 
     /// Puts a file or directory of the data directory aside, durably, under `<name>.corrupt-<n>` with the first number free.
@@ -180,6 +185,10 @@ impl Repair {
             Keep::Nothing => (saved.as_path(), 0),
         };
         rewrite(&disk, from, &saved, &self.subnet).map_err(in_log)?;
+        if Self::look(&saved, self.subnet).log_state()?.whole.is_none() {
+            // The node starts over, perhaps on the other side of a fork.
+            self.quarantine(RESULTS_DIR)?;
+        }
         fs::rename(&saved, self.dir.join(REPAIRED))
             .and_then(|()| disk.sync_dir(&self.dir))
             .map_err(OpenError::io(&saved))?;
@@ -250,14 +259,14 @@ impl Repair {
         remove_dir(saved)
     }
 
-    /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs and the last
-    /// segment of the certificate log. The pages that a failed sync left may count as clean, so another sync of the same
+    /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs, and the last
+    /// files of the certificate log and the results. The pages that a failed sync left may count as clean, so another sync of the same
     /// file would prove nothing; a new file's does.
     ///
     /// # Errors
     /// What the system says; whatever was done so far is sound.
     pub fn renew(&self) -> Result<(), OpenError> {
-        for path in self.renewed().map_err(OpenError::io(&self.dir))? {
+        for path in Self::renewed(&self.dir).map_err(OpenError::io(&self.dir))? {
             let renewed = write_atomic(&RealDisk, &path, &[], |new| {
                 // In pieces, since a log may have 1 GiB. `io::copy` could share the old file's blocks.
                 let (old, mut buffer) = (RealDisk.open_to_read(&path)?, vec![0; 1 << 20]);
@@ -267,15 +276,18 @@ impl Repair {
                 }
                 new.sync_data()
             });
-            renewed.map_err(OpenError::io(&path))?;
+            let synced = renewed.and_then(|_| RealDisk.sync_dir(crate::disk::parent(&path)));
+            synced.map_err(OpenError::io(&path))?;
         }
-        RealDisk.sync_dir(&self.dir).map_err(OpenError::io(&self.dir))
+        Ok(())
     }
 
-    fn renewed(&self) -> io::Result<Vec<PathBuf>> {
-        let mut paths = Self::agreement_logs(&self.dir)?;
-        paths.extend(Self::log_files(&self.dir)?.pop());
-        let watermark = self.dir.join("watermark");
+    fn renewed(dir: &Path) -> io::Result<Vec<PathBuf>> {
+        let mut paths = Self::agreement_logs(dir)?;
+        paths.extend(Self::log_files(dir)?.pop());
+        let results = RealDisk.list(&dir.join(RESULTS_DIR))?;
+        paths.extend(results.into_iter().rfind(|path| first_epoch_of(path).is_some()));
+        let watermark = dir.join("watermark");
         paths.extend(watermark.try_exists()?.then_some(watermark));
         Ok(paths)
     }
@@ -293,11 +305,10 @@ impl Repair {
     /// What the system says: there is no room, or the medium is read-only.
     pub fn probe(dir: &Path) -> io::Result<()> {
         const ROOM: u64 = 8 << 20;
-        let log = Self::log_files(dir)?.pop();
         // Room that was given back to read on is not room to go on.
         let ballast = if dir.join(BALLAST).try_exists()? { 0 } else { BALLAST_BYTES };
         let mut bytes = ROOM.saturating_add(ballast);
-        for path in Self::agreement_logs(dir)?.iter().chain(&log) {
+        for path in Self::renewed(dir)? {
             bytes = bytes.saturating_add(fs::metadata(path)?.len());
         }
         let path = dir.join("probe.new");

@@ -8,7 +8,7 @@ use std::marker::PhantomData;
 use crate::codec::Fields;
 
 /// Number of the layout below, checked at open.
-pub const SCHEMA: u32 = 1;
+pub const SCHEMA: u32 = 2;
 
 /// A table: keys of type `K`, values of bytes.
 #[derive(Debug)]
@@ -29,13 +29,13 @@ impl<K> Table<K> {
 pub(crate) const META: Table<MetaKey> = Table::new(0x00, "meta");
 /// Rows of the ledger, as of the applied epoch.
 pub(crate) const STATE: Table<StateKey> = Table::new(0x01, "state");
-/// Epoch to encoded cut.
+/// Epoch to encoded cut, if the certificate log lacks it, as for genesis. Likewise for certificates, items and committees.
 pub(crate) const CUTS: Table<u64> = Table::new(0x02, "cuts");
 /// Epoch to encoded certificate.
 pub(crate) const CERTIFICATES: Table<u64> = Table::new(0x03, "certificates");
-/// Epoch to the number of its result rows.
+/// Schema 1 only: epoch to the number of its result rows.
 pub(crate) const EPOCHS: Table<u64> = Table::new(0x04, "epochs");
-/// Epoch and uid to a result row.
+/// Schema 1 only: epoch and uid to a result row.
 pub(crate) const RESULTS: Table<(u64, u16)> = Table::new(0x05, "results");
 /// Item id to epoch and item.
 pub(crate) const ITEMS: Table<[u8; 32]> = Table::new(0x06, "items");
@@ -55,6 +55,8 @@ pub(crate) const PEERS: Table<[u8; 32]> = Table::new(0x0c, "peers");
 pub(crate) const COMMITTEES_BY_EPOCH: Table<u64> = Table::new(0x0e, "committees by epoch");
 /// Committee root to encoded members.
 pub(crate) const COMMITTEES: Table<[u8; 32]> = Table::new(0x18, "committees");
+/// Committee root to an epoch that the committee certifies; what the migration leaves of [`COMMITTEES`].
+pub(crate) const COMMITTEE_EPOCHS: Table<[u8; 32]> = Table::new(0x19, "committee epochs");
 /// Pieces of large values: the whole key of the row, then the piece's number.
 pub(crate) const CHUNKS: u8 = 0xf0;
 /// A step too large for one batch, while it is applied.
@@ -75,7 +77,7 @@ pub(crate) enum MetaKey {
     StateSum,
     /// Empty: present while epochs are committed in groups.
     Grouping,
-    /// u64: the results of earlier epochs were pruned, with their rows in [`EPOCHS`].
+    /// u64: the results of earlier epochs were pruned.
     ResultsFrom,
 }
 

@@ -12,7 +12,7 @@ use std::{
     fs, io,
     panic::{self, AssertUnwindSafe},
     path::{Path, PathBuf},
-    sync::{Arc, Once, mpsc},
+    sync::{Once, mpsc},
     thread,
     time::Duration,
 };
@@ -38,7 +38,7 @@ pub struct SledBackend {
     file: fs::File,
     blobs: PathBuf,
     /// Where it is, if it is a copy; gone once the database is closed.
-    pub(crate) _copy: Option<Arc<Copy>>,
+    _copy: Option<Copy>,
 }
 
 impl SledBackend {
@@ -92,7 +92,7 @@ impl SledBackend {
             OpenError::Damaged { part, damage, .. } => OpenError::damaged(dir, part, damage),
             other => other,
         })?;
-        opened._copy = Some(Arc::new(copy));
+        opened._copy = Some(copy);
         Ok(opened)
     }
 

@@ -3,7 +3,8 @@
 //! ```text
 //!  <dir>/lock                     held while the process lives
 //!  <dir>/certificates-<n>.log     every certified epoch, from which the state can be rebuilt
-//!  <dir>/state/                   tables, in sled
+//!  <dir>/results/                 the results of past epochs
+//!  <dir>/state/                   the ledger and other live rows, in sled
 //!  <dir>/agreement-<epoch>.log    what this node signed at the height being decided
 //!  <dir>/watermark                how far it signed
 //!  <dir>/retired                  marks that its slashing-protection data was exported
@@ -11,7 +12,7 @@
 //!  <dir>/local-<name>             values that cannot be rebuilt from certificates
 //!
 //!  at a height:  record ► sync ► watermark ► sync ► send                        Store::record, Store::persist
-//!  at decide:    certificate log ► sync ► tables, one step ► flush ► sync       Store::commit_epoch
+//!  at decide:    certificate log ► sync ► results ► sync ► tables ► sync        Store::commit_epoch
 //!  when syncing: the same, with one sync of each for up to 64 epochs              Store::commit_epochs
 //!  then:         empty agreement log ► watermark, both slots ► old log removed  Store::begin_epoch
 //! ```
@@ -28,15 +29,14 @@ use ganglion_types::injected::{self, Bug};
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS, AgedTable},
     agreement_log::{self, AgreementLog, Entry},
-    backend::Backend,
+    bundle::Parts,
     certificate_log::{BUNDLE_BYTES_MAX, CertificateLog, Compactor, Logged, SEGMENT_EPOCHS},
+    database::Database,
     error::StoreError,
     fork_file::{self, FORK_BYTES_MAX, KeptFork},
     reader::Reader,
-    schema::{
-        CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, META, MetaKey, RESULTS, STATE,
-        StateKey,
-    },
+    results::{Record, ResultWriter},
+    schema::{CERTIFICATES, COMMITTEES, CUTS, META, MetaKey, STATE, StateKey},
     table::Step,
     watermark::{RoundCut, Watermark, WatermarkFile},
 };
@@ -132,7 +132,7 @@ pub struct EpochCommit {
     pub state: Vec<StateChange>,
     /// Result rows by uid, no uid twice.
     pub results: Vec<(u16, Vec<u8>)>,
-    /// Items of the cut by id, kept under this epoch unless they are there already.
+    /// Items of the cut by id. Those that `bundle` contains are read from the log, and may be left out here.
     pub items: Vec<([u8; 32], Vec<u8>)>,
     /// Encoded committee that certifies the next epoch; empty to note none.
     pub next_committee: Vec<u8>,
@@ -158,8 +158,12 @@ pub struct Position {
 #[derive(Debug)]
 pub struct Store {
     pub(crate) paths: Paths,
-    pub(crate) reader: Reader,
     pub(crate) log: CertificateLog,
+    pub(crate) results: ResultWriter,
+    /// The backend of the reader's tables.
+    pub(crate) database: Arc<Database>,
+    /// The size of the database at which it is rewritten, unless its engine's minimum is larger.
+    pub(crate) rewrite_at: u64,
     pub(crate) agreement: Option<AgreementLog>,
     pub(crate) watermark: Option<(WatermarkFile, Watermark)>,
     /// Nothing may be signed at this epoch or below.
@@ -180,6 +184,8 @@ pub struct Store {
     pub(crate) logs_listed: bool,
     /// See [`Store::keep_history`].
     pub(crate) history_epochs: Option<u64>,
+    // Last, because it holds the directory's lock.
+    pub(crate) reader: Reader,
 }
 
 /// Where a store lives.
@@ -208,10 +214,6 @@ impl Paths {
         self.dir.join("retired")
     }
 }
-
-/// Opens the backend of a store; only called when the directory holds one or may begin one.
-pub(crate) type OpenBackend<'a> =
-    &'a dyn Fn(&Path) -> Result<Arc<dyn Backend>, crate::error::OpenError>;
 
 impl Store {
     /// A handle for other threads; clone it freely.
@@ -276,13 +278,19 @@ impl Store {
             if let Some(applied) = store.applied {
                 return Err(StoreError::OutOfOrder { epoch: 0, expected: applied + 1 });
             }
-            store.apply(EpochCommit { cut, state, ..EpochCommit::default() }, None)
+            let mut step = Step::default();
+            step.put(&CUTS, &0, cut);
+            change_state(&mut step, 0, state);
+            store.reader.tables.commit(step)?;
+            store.reader.tables.flush()?;
+            store.applied = Some(0);
+            Ok(())
         })
     }
 
-    /// Writes a decided epoch, durably: first the certificate log, then the tables in one atomic step.
+    /// Writes a decided epoch, durably: first the certificate log, then its results, then the tables in one atomic step.
     ///
-    /// For an epoch that the log holds already (see [`Recovered::unapplied`]) only the tables are written, and made durable
+    /// For an epoch that the log holds already (see [`Recovered::unapplied`]) only results and tables are written, and made durable
     /// with the last of these epochs at the latest.
     ///
     /// # Errors
@@ -299,14 +307,11 @@ impl Store {
             if bytes > max {
                 return Err(StoreError::TooLarge { what: "an epoch bundle", bytes, max });
             }
-            let bundle = std::mem::take(&mut commit.bundle);
-            if !store.is_logged(epoch) {
-                return store.apply(commit, Some(Logged::Whole(bundle)));
+            let logged = Logged::Whole(std::mem::take(&mut commit.bundle));
+            if store.is_logged(epoch) && store.reader.logged(epoch)?.as_ref() != Some(&logged) {
+                return Err(StoreError::BundleDiffers { epoch });
             }
-            match store.reader.bundle(epoch)? {
-                Some(logged) if logged == bundle => store.apply(commit, None),
-                _ => Err(StoreError::BundleDiffers { epoch }),
-            }
+            store.apply(Step::default(), commit, &logged)
         })
     }
 
@@ -320,70 +325,68 @@ impl Store {
         epoch == 0 || self.log.last().is_some_and(|last| epoch <= last)
     }
 
-    /// Appends the record, if one is given, then takes the step.
+    /// Appends `logged` unless the log has the epoch, writes the results, and applies `step` with the epoch's changes.
     pub(crate) fn apply(
         &mut self,
+        mut step: Step,
         commit: EpochCommit,
-        record: Option<Logged>,
+        logged: &Logged,
     ) -> Result<(), StoreError> {
-        let epoch = commit.epoch;
-        let mut step = Step::default();
-        self.add_to_step(&mut step, commit)?;
-        if record.is_some() && std::mem::take(&mut self.grouping) {
+        let (epoch, is_new) = (commit.epoch, !self.is_logged(commit.epoch));
+        let record = self.add_to_step(&mut step, commit, logged)?;
+        if is_new && std::mem::take(&mut self.grouping) {
             step.remove(&META, &MetaKey::Grouping);
         }
-        if injected::is(Bug::TablesBeforeLog) {
-            self.reader.tables.commit(step)?;
-            self.reader.tables.flush()?;
-            if let Some(record) = record {
-                self.log.append(epoch, &record)?;
-                self.log.sync()?;
-            }
-            self.applied = Some(epoch);
-            return Ok(());
+        let append = |log: &mut CertificateLog| log.append(epoch, logged).and_then(|()| log.sync());
+        if is_new && !injected::is(Bug::TablesBeforeLog) {
+            append(&mut self.log)?;
         }
-        if let Some(record) = &record {
-            self.log.append(epoch, record)?;
-            self.log.sync()?;
+        match logged {
+            // The epoch of a snapshot comes without results, but this node may have them.
+            Logged::Cut(_) if !is_new => self.results.put_keeping_results(&record)?,
+            _ => self.results.put(&record)?,
         }
+        // Before the step, because sled may write it out at any time.
+        self.results.sync()?;
         self.reader.tables.commit(step)?;
+        self.applied = Some(epoch);
         // Nothing new is said before the last epoch of the log is in the tables.
         let last = self.log.last().is_none_or(|last| epoch >= last);
-        if record.is_some() || last || epoch.is_multiple_of(AGAIN_EPOCHS) {
-            self.reader.tables.flush()?;
+        if last || epoch.is_multiple_of(AGAIN_EPOCHS) {
+            self.flush_tables()?;
         }
-        self.applied = Some(epoch);
+        if is_new && injected::is(Bug::TablesBeforeLog) {
+            append(&mut self.log)?;
+        }
         Ok(())
     }
 
+    /// Adds an epoch's changes to a step, with whatever `logged` lacks of it, and returns the record of its results.
     pub(crate) fn add_to_step(
         &mut self,
         step: &mut Step,
         commit: EpochCommit,
-    ) -> Result<(), StoreError> {
-        let epoch = commit.epoch;
-        for StateChange { table, key, value } in commit.state {
-            match value {
-                Some(value) => step.put(&STATE, &StateKey { table, key }, value),
-                None => step.remove(&STATE, &StateKey { table, key }),
+        logged: &Logged,
+    ) -> Result<Record, StoreError> {
+        let EpochCommit { epoch, cut, certificate, state, results, mut items, .. } = commit;
+        let parts = Parts::matching(logged.bytes(), &cut, &certificate);
+        let prefix = parts.and_then(|parts| parts.prefix());
+        let record = Record::new(epoch, prefix, commit.next_committee, results)?;
+        change_state(step, epoch, state);
+        match (parts, logged) {
+            (Some(parts), Logged::Whole(_)) if !items.is_empty() => {
+                let logged: BTreeMap<_, _> = parts.items().collect();
+                items.retain(|(id, item)| logged.get(id) != Some(&item.as_slice()));
+            }
+            (Some(_), _) => {}
+            (None, _) => {
+                step.put(&CUTS, &epoch, cut);
+                step.put(&CERTIFICATES, &epoch, certificate);
             }
         }
-        step.put(&CUTS, &epoch, commit.cut);
-        if epoch > 0 {
-            step.put(&CERTIFICATES, &epoch, commit.certificate);
-        }
-        let results = u32::try_from(commit.results.len()).unwrap_or(u32::MAX);
-        step.put(&EPOCHS, &epoch, results.to_be_bytes().to_vec());
-        if !commit.next_committee.is_empty() {
-            step.put(&COMMITTEES_BY_EPOCH, &epoch.saturating_add(1), commit.next_committee);
-        }
-        for (uid, row) in commit.results {
-            step.put(&RESULTS, &(epoch, uid), row);
-        }
-        step.put(&META, &MetaKey::Applied, epoch.to_be_bytes().to_vec());
         // Before items count against their bound, see that nothing else is refused.
         step.validate()?;
-        for (id, item) in commit.items {
+        for (id, item) in items {
             match self.items.put(&self.reader.tables, step, epoch, id, &item) {
                 Err(error @ (StoreError::Full { .. } | StoreError::TooLarge { .. })) => {
                     tracing::warn!(epoch, %error, "an item is stored only in the epoch's bundle");
@@ -391,7 +394,7 @@ impl Store {
                 other => drop(other?),
             }
         }
-        Ok(())
+        Ok(record)
     }
 
     /// Starts the height after the last applied epoch: an empty agreement log, then the watermark in both slots, then the
@@ -538,7 +541,7 @@ impl Store {
     /// [`StoreError::TooLarge`]; what the database says.
     pub fn put_committee(&mut self, root: [u8; 32], members: &[u8]) -> Result<(), StoreError> {
         self.write(|store| {
-            if store.reader.committee(&root)?.is_some() {
+            if store.reader.tables.contains(&COMMITTEES, &root)? {
                 return Ok(());
             }
             let mut step = Step::default();
@@ -571,6 +574,17 @@ impl Store {
         let Paths { disk, dir, subnet, .. } = &self.paths;
         fork_file::read_all(disk.as_ref(), dir, subnet).map_err(StoreError::io(dir))
     }
+}
+
+/// Adds the changes of the ledger that bring it to `epoch`.
+fn change_state(step: &mut Step, epoch: u64, changes: Vec<StateChange>) {
+    for StateChange { table, key, value } in changes {
+        match value {
+            Some(value) => step.put(&STATE, &StateKey { table, key }, value),
+            None => step.remove(&STATE, &StateKey { table, key }),
+        }
+    }
+    step.put(&META, &MetaKey::Applied, epoch.to_be_bytes().to_vec());
 }
 
 /// Epochs with an agreement log, for the opening code.

@@ -82,6 +82,7 @@ pub(super) fn directory_edited(bytes: &[u8]) {
     let mut files = disk.list(dir()).expect("a sound disk");
     files.retain(|path| disk.content(path).is_some());
     files.sort();
+    files.extend(disk.list(&dir().join("results")).expect("a sound disk"));
     let path = &files[usize::from(*file) % files.len()];
     let whole = disk.content(path).expect("it is listed");
     let change = edited(&whole, script);

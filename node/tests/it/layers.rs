@@ -47,9 +47,9 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-storage",
-        // It keeps bytes. It decodes only the log's records without items, which stand in for pruned rows.
+        // It keeps bytes. It only locates the cut, certificate and items in the log's records.
         ours: &["ganglion-types"],
-        others: &["blake3", "prost", "sled", "thiserror", "tracing"],
+        others: &["blake3", "prost", "rustix", "sled", "thiserror", "tracing"],
         build: &[],
     },
     Layer {

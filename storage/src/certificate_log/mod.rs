@@ -41,6 +41,7 @@ use self::segment::{
     HEADER_BYTES, RecordHeader, SegmentFile, SegmentHeader, encode_record, ordinals, path_of,
 };
 use crate::{
+    bundle::Prefix,
     disk::Disk,
     error::{Damage, OpenError, Part, StoreError},
     lock::DirectoryLock,
@@ -98,8 +99,8 @@ struct Shared {
     segments: RwLock<Vec<Segment>>,
     /// Held by whoever removes items.
     compacting: Mutex<()>,
-    /// Epoch and offset of the record read last, so that reading in order walks each segment once.
-    bookmark: Mutex<(u64, u64)>,
+    /// The first epoch of the segment read last, and the offsets of its records as far as they were walked.
+    bookmarks: Mutex<(u64, Vec<u64>)>,
 }
 
 /// Which epochs a file of the log holds, durably.
@@ -169,32 +170,41 @@ impl Shared {
         })
     }
 
-    fn read(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
+    /// Finds an epoch's record and calls `read` with its file, offset and header. `None` from `read` is damage.
+    fn read<T>(
+        &self,
+        epoch: u64,
+        read: impl FnOnce(&SegmentFile, u64, &RecordHeader) -> io::Result<Option<T>>,
+    ) -> Result<Option<T>, StoreError> {
         let Some((ordinal, first)) = self.segment_of(epoch) else { return Ok(None) };
         // Opened for each read: the file may have been replaced by one without items, and there may be more files than handles.
         let file = self.open(ordinal)?;
-        let path = path_of(&self.dir, ordinal);
-        let bookmark = || self.bookmark.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut at, mut offset) = *bookmark();
+        let failed = |source| StoreError::Io { path: path_of(&self.dir, ordinal), source };
+        let header_at = |offset, at| {
+            let header = file.record_at(offset).map_err(failed);
+            header.map(|header| header.filter(|header| header.epoch == at))
+        };
+        let bookmarks = || self.bookmarks.lock().unwrap_or_else(PoisonError::into_inner);
+        let (of, mut offsets) = std::mem::take(&mut *bookmarks());
+        let nearest = (first..=epoch).zip(offsets.iter().copied()).last().filter(|_| of == first);
         // A record's hash covers its file and offset, so a bookmark into a replaced file finds nothing.
-        let is_there = |header: RecordHeader| header.epoch == at;
-        if !(first..=epoch).contains(&at)
-            || !file.record_at(offset).is_ok_and(|found| found.is_some_and(is_there))
-        {
-            (at, offset) = (first, HEADER_BYTES as u64);
-        }
-        loop {
-            let header = file.record_at(offset).map_err(StoreError::io(&path))?;
-            let header = header.filter(|header| header.epoch == at);
-            let header = header.ok_or_else(|| lost(at, offset))?;
-            if at == epoch {
-                *bookmark() = (at, offset);
-                let payload = file.payload(offset, &header).map_err(StoreError::io(&path))?;
-                return payload.ok_or_else(|| lost(at, offset)).map(Some);
+        let found = nearest.and_then(|(at, offset)| Some((offset, header_at(offset, at).ok()??)));
+        let (mut offset, mut header) = match found {
+            Some(found) => found,
+            None => {
+                let start = HEADER_BYTES as u64;
+                offsets = vec![start];
+                (start, header_at(start, first)?.ok_or_else(|| lost(first, start))?)
             }
+        };
+        while header.epoch < epoch {
+            let at = header.epoch + 1;
             offset = header.next_offset(offset);
-            at = at.saturating_add(1);
+            header = header_at(offset, at)?.ok_or_else(|| lost(at, offset))?;
+            offsets.push(offset);
         }
+        *bookmarks() = (first, offsets);
+        read(&file, offset, &header).map_err(failed)?.ok_or_else(|| lost(epoch, offset)).map(Some)
     }
 }
 
@@ -230,7 +240,7 @@ impl CertificateLog {
             segment_epochs,
             segments: RwLock::new(segments),
             compacting: Mutex::new(()),
-            bookmark: Mutex::default(),
+            bookmarks: Mutex::default(),
         };
         Self {
             shared: Arc::new(shared),
@@ -393,7 +403,20 @@ impl CertificateReader {
     /// # Errors
     /// [`StoreError::Damaged`] naming the epoch and its place if it does not hold; what the disk says.
     pub fn read(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
-        self.0.read(epoch)
+        self.0.read(epoch, SegmentFile::payload)
+    }
+
+    /// The beginning of an epoch's payload; `None` unless it is the one that `prefix` describes.
+    pub(crate) fn read_prefix(
+        &self,
+        epoch: u64,
+        prefix: Prefix,
+    ) -> Result<Option<Vec<u8>>, StoreError> {
+        let length = usize::try_from(prefix.length).unwrap_or(usize::MAX);
+        let bytes = self.0.read(epoch, |file, offset, header| {
+            file.unchecked_payload(offset, length.min(header.length)).map(Some)
+        })?;
+        Ok(bytes.filter(|bytes| Prefix::of(bytes) == Some(prefix)))
     }
 
     /// First and last durable epoch.

@@ -237,11 +237,18 @@ impl SegmentFile {
 
     /// What the record at `offset` holds, if it is intact.
     pub(super) fn payload(&self, offset: u64, header: &RecordHeader) -> io::Result<Option<Logged>> {
-        let mut payload = vec![0; header.length];
-        let read = self.file.read_at(offset + RECORD_HEADER_BYTES as u64, &mut payload)?;
-        let intact = read == header.length && payload_digest(&payload) == header.digest;
+        let payload = self.unchecked_payload(offset, header.length)?;
+        let intact = payload.len() == header.length && payload_digest(&payload) == header.digest;
         let logged = if header.whole { Logged::Whole(payload) } else { Logged::Cut(payload) };
         Ok(intact.then_some(logged))
+    }
+
+    /// Up to `length` bytes of the payload of the record at `offset`.
+    pub(super) fn unchecked_payload(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+        let mut payload = vec![0; length];
+        let read = self.file.read_at(offset + RECORD_HEADER_BYTES as u64, &mut payload)?;
+        payload.truncate(read);
+        Ok(payload)
     }
 
     /// Follows the chain up to the first record that does not hold. Payloads that end in the last `verified` bytes of

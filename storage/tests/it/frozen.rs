@@ -93,7 +93,8 @@ fn lines() -> Vec<Line> {
         line("fork", &content("fork-00000000000000000002")),
         line("local", &content("local-scores")),
         line("snapshot", &snapshot),
-        line("tables", &content("state.journal")),
+        line("results", &content("results/00000000000000000001.log")),
+        line("tables/2", &content("state.journal")),
     ]
 }
 

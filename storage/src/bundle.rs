@@ -1,0 +1,84 @@
+//! Finds the cut, the certificate and the items in a payload of the certificate log, so that they need no second copy.
+//!
+//! `EpochBundle` and `CertifiedCut` both begin with the cut (field 1) and the certificate (field 2). Field 3 has the items
+//! of the one and the committee of the other. A payload of any other form has no parts here, and the tables keep them.
+
+use ganglion_types::proto;
+use prost::Message as _;
+
+use crate::codec::{Context, check};
+
+static PREFIX_CONTEXT: Context = Context::new("ganglion storage bundle prefix");
+/// Protobuf's wire type of messages and bytes.
+const LENGTH_DELIMITED: u8 = 2;
+
+/// The bytes of a payload up to the end of its certificate. With this check they can be read without the items, which
+/// may be a hundred times as large.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Prefix {
+    pub(crate) length: u32,
+    pub(crate) check: [u8; 16],
+}
+
+impl Prefix {
+    pub(crate) fn of(bytes: &[u8]) -> Option<Self> {
+        Some(Self { length: bytes.len().try_into().ok()?, check: check(&PREFIX_CONTEXT, &[bytes]) })
+    }
+}
+
+/// A payload, or its prefix, taken apart.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Parts<'a> {
+    pub(crate) cut: &'a [u8],
+    pub(crate) certificate: &'a [u8],
+    prefix: &'a [u8],
+    rest: &'a [u8],
+}
+
+impl<'a> Parts<'a> {
+    pub(crate) fn decode(payload: &'a [u8]) -> Option<Self> {
+        let mut rest = payload;
+        let (cut, certificate) = (decode_field(&mut rest, 1)?, decode_field(&mut rest, 2)?);
+        Some(Self { cut, certificate, prefix: payload.get(..payload.len() - rest.len())?, rest })
+    }
+
+    /// The parts of a payload that has exactly this cut and certificate.
+    pub(crate) fn matching(payload: &'a [u8], cut: &[u8], certificate: &[u8]) -> Option<Self> {
+        Self::decode(payload).filter(|parts| parts.cut == cut && parts.certificate == certificate)
+    }
+
+    pub(crate) fn prefix(&self) -> Option<Prefix> {
+        Prefix::of(self.prefix)
+    }
+
+    /// The committee of a `CertifiedCut`.
+    pub(crate) fn committee(mut self) -> Option<&'a [u8]> {
+        decode_field(&mut self.rest, 3)
+    }
+
+    /// The items of an `EpochBundle`, with the ids that its cut gives them.
+    pub(crate) fn items(mut self) -> impl Iterator<Item = ([u8; 32], &'a [u8])> {
+        let items = std::iter::from_fn(move || decode_field(&mut self.rest, 3));
+        item_ids(self.cut).into_iter().zip(items)
+    }
+}
+
+/// The ids of the items that an encoded cut names.
+pub(crate) fn item_ids(cut: &[u8]) -> Vec<[u8; 32]> {
+    let ids = proto::Cut::decode(cut).map(|cut| cut.items).unwrap_or_default();
+    ids.into_iter().map_while(|id| id.try_into().ok()).collect()
+}
+
+/// The root of the next committee, as an encoded cut states it.
+pub(crate) fn next_committee_root(cut: &[u8]) -> Option<[u8; 32]> {
+    proto::Cut::decode(cut).ok()?.next_committee_root.try_into().ok()
+}
+
+/// Takes the next field off `bytes`, if it has this number.
+fn decode_field<'a>(bytes: &mut &'a [u8], number: u8) -> Option<&'a [u8]> {
+    let mut rest = bytes.strip_prefix(&[number << 3 | LENGTH_DELIMITED])?;
+    let length = prost::decode_length_delimiter(&mut rest).ok()?;
+    let (field, rest) = rest.split_at_checked(length)?;
+    *bytes = rest;
+    Some(field)
+}

@@ -1,0 +1,306 @@
+//! The database under the tables, which is replaced by a compact copy when it has grown too large.
+//!
+//! ```text
+//!  rows ─► state.next ─ sync ─ read back      state ─► state.old      state.next ─► state      state.old is removed
+//! ```
+//!
+//! sled 0.34 cannot shrink its file: a few lasting rows pin each segment. The old database counts until the first
+//! rename, and the copy from then on. Opening completes or discards an interrupted rewrite.
+
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::{Arc, PoisonError, RwLock},
+};
+
+use crate::{
+    backend::{Backend, BackendError, Operation, Row},
+    disk::remove_if_there,
+    error::{OpenError, StoreError},
+    look::Copy,
+    memory::MemoryBackend,
+    sled_backend::SledBackend,
+    store::{Paths, Store},
+};
+
+/// The state database, in the data directory.
+pub(crate) const STATE_DIR: &str = "state";
+/// The same for a store on a disk that is not the machine's.
+pub(crate) const STATE_JOURNAL: &str = "state.journal";
+pub(crate) const NEXT: &str = "state.next";
+pub(crate) const OLD: &str = "state.old";
+/// A rewrite is due when the database is this many times as large as after the last one.
+const GROWTH: u64 = 4;
+/// Rows copied in one batch.
+const PAGE: usize = 256;
+
+/// The kind of a database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Engine {
+    Sled,
+    /// A [`MemoryBackend`].
+    Journal,
+}
+
+impl Engine {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Sled => STATE_DIR,
+            Self::Journal => STATE_JOURNAL,
+        }
+    }
+
+    /// No smaller database is rewritten. The journal's limit is low enough for simulated nodes to reach it.
+    const fn least_rewritten_bytes(self) -> u64 {
+        match self {
+            Self::Sled => 32 << 20,
+            Self::Journal => 128 << 10,
+        }
+    }
+
+    fn open(self, paths: &Paths, name: &str) -> Result<Arc<dyn Backend>, OpenError> {
+        let path = paths.dir.join(name);
+        Ok(match self {
+            Self::Sled => Arc::new(SledBackend::open(&path)?),
+            Self::Journal => Arc::new(MemoryBackend::open(paths.disk.as_ref(), &path)?),
+        })
+    }
+
+    /// The name under which the valid database is, also after an interrupted rewrite.
+    pub(crate) fn current(self, paths: &Paths) -> io::Result<&'static str> {
+        let names = paths.disk.list(&paths.dir)?;
+        let has = |name: &str| names.contains(&paths.dir.join(name));
+        Ok(match (has(self.name()), has(OLD), has(NEXT)) {
+            (false, true, true) => NEXT,
+            (false, true, false) => OLD,
+            _ => self.name(),
+        })
+    }
+
+    fn rename(paths: &Paths, from: &str, to: &str) -> io::Result<()> {
+        paths.disk.rename(&paths.dir.join(from), &paths.dir.join(to))?;
+        paths.disk.sync_dir(&paths.dir)
+    }
+
+    /// Removes what is left of a rewrite. A stale `state.old` would make an unfinished copy look complete.
+    fn remove_leftovers(self, paths: &Paths) -> io::Result<()> {
+        let names = paths.disk.list(&paths.dir)?;
+        for path in [NEXT, OLD].map(|name| paths.dir.join(name)) {
+            if !names.contains(&path) {
+                continue;
+            }
+            if self == Self::Sled && path.is_dir() {
+                fs::remove_dir_all(&path)?;
+            } else {
+                remove_if_there(paths.disk.as_ref(), &path)?;
+            }
+            paths.disk.sync_dir(&paths.dir)?;
+        }
+        Ok(())
+    }
+}
+
+/// A backend that can be replaced while readers use it.
+#[derive(Debug)]
+pub(crate) struct Database {
+    /// `None` if a rewrite could not open it again.
+    backend: RwLock<Option<Arc<dyn Backend>>>,
+    paths: Paths,
+    /// `None` for a temporary copy, which is never rewritten.
+    engine: Option<Engine>,
+    // Last, so that the database is closed before its files are removed.
+    _copy: Option<Copy>,
+}
+
+impl Database {
+    /// Opens or creates the database of a data directory.
+    pub(crate) fn open(paths: &Paths, engine: Engine) -> Result<Self, OpenError> {
+        let settle = || {
+            let current = engine.current(paths)?;
+            if current != engine.name() {
+                Engine::rename(paths, current, engine.name())?;
+            }
+            engine.remove_leftovers(paths)
+        };
+        settle().map_err(OpenError::io(&paths.dir))?;
+        let backend = RwLock::new(Some(engine.open(paths, engine.name())?));
+        Ok(Self { backend, paths: paths.clone(), engine: Some(engine), _copy: None })
+    }
+
+    /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is kept as long as it.
+    pub(crate) fn open_copy(paths: &Paths, copy: Option<Copy>) -> Result<Self, OpenError> {
+        let name = Engine::Sled.current(paths).map_err(OpenError::io(&paths.dir))?;
+        let backend: Arc<dyn Backend> = Arc::new(SledBackend::open_copy(&paths.dir.join(name))?);
+        let backend = RwLock::new(Some(backend));
+        Ok(Self { backend, paths: paths.clone(), engine: None, _copy: copy })
+    }
+
+    pub(crate) const fn engine(&self) -> Option<Engine> {
+        self.engine
+    }
+
+    fn call<T>(
+        &self,
+        call: impl FnOnce(&dyn Backend) -> Result<T, BackendError>,
+    ) -> Result<T, BackendError> {
+        match self.backend.read().unwrap_or_else(PoisonError::into_inner).as_deref() {
+            Some(backend) => call(backend),
+            None => Err(BackendError { reason: "the database is closed".to_owned(), full: false }),
+        }
+    }
+
+    fn file(&self, engine: Engine) -> PathBuf {
+        let path = self.paths.dir.join(engine.name());
+        if engine == Engine::Sled { path.join("db") } else { path }
+    }
+
+    fn bytes(&self, engine: Engine) -> Result<u64, StoreError> {
+        let path = self.file(engine);
+        let size = self.paths.disk.open_to_read(&path).and_then(|file| file.size());
+        size.map_err(StoreError::io(&path))
+    }
+
+    /// Writes a new database beside this one, durably, and reads it back. A failure leaves nothing behind.
+    pub(crate) fn prepare(
+        &self,
+        engine: Engine,
+        fill: impl FnOnce(Arc<dyn Backend>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let (paths, dir) = (&self.paths, &self.paths.dir);
+        let open = || engine.open(paths, NEXT).map_err(|error| reopening(dir, error));
+        let write = || {
+            engine.remove_leftovers(paths).map_err(StoreError::io(dir))?;
+            let next = open()?;
+            fill(Arc::clone(&next))?;
+            next.flush()?;
+            let written = digest(next.as_ref())?;
+            drop(next);
+            paths.disk.sync_dir(dir).map_err(StoreError::io(dir))?;
+            if digest(open()?.as_ref())? == written {
+                return Ok(());
+            }
+            let source = io::Error::other("the data read back differs from the data written");
+            Err(StoreError::Io { path: dir.join(NEXT), source })
+        };
+        // If the removal fails too, the next opening repeats it.
+        write().inspect_err(|_| drop(engine.remove_leftovers(paths)))
+    }
+
+    /// Replaces this database by the prepared one. Readers wait meanwhile.
+    pub(crate) fn swap(&self, engine: Engine) -> Result<(), StoreError> {
+        let (paths, dir) = (&self.paths, &self.paths.dir);
+        let mut backend = self.backend.write().unwrap_or_else(PoisonError::into_inner);
+        // sled remembers its path, so it must be closed during the renames.
+        *backend = None;
+        Engine::rename(paths, engine.name(), OLD)
+            .and_then(|()| Engine::rename(paths, NEXT, engine.name()))
+            .map_err(StoreError::io(dir))?;
+        *backend = Some(engine.open(paths, engine.name()).map_err(|error| reopening(dir, error))?);
+        drop(backend);
+        engine.remove_leftovers(paths).map_err(StoreError::io(dir))
+    }
+}
+
+fn reopening(dir: &Path, error: OpenError) -> StoreError {
+    match error {
+        OpenError::Io { path, source } => StoreError::Io { path, source },
+        other => StoreError::Io { path: dir.to_owned(), source: io::Error::other(other) },
+    }
+}
+
+/// Calls `each` with pages of the rows from `start` up to `end`.
+fn pages(
+    from: &dyn Backend,
+    (start, end): (&[u8], &[u8]),
+    mut each: impl FnMut(Vec<Row>) -> Result<(), BackendError>,
+) -> Result<(), BackendError> {
+    let mut start = start.to_vec();
+    loop {
+        let page = from.scan(&start, end, PAGE)?;
+        let Some((last, _)) = page.last() else { return Ok(()) };
+        start = [last.as_slice(), &[0]].concat();
+        each(page)?;
+    }
+}
+
+/// Table bytes stay below 0xff.
+const ALL_ROWS: (&[u8], &[u8]) = (&[], &[u8::MAX]);
+
+/// Copies a range of stored rows as they are, with their checks.
+pub(crate) fn copy_rows(
+    from: &dyn Backend,
+    to: &dyn Backend,
+    range: (&[u8], &[u8]),
+) -> Result<(), BackendError> {
+    pages(from, range, |page| {
+        to.apply(&page.into_iter().map(|(key, value)| (key, Some(value))).collect::<Vec<_>>())
+    })
+}
+
+fn digest(backend: &dyn Backend) -> Result<blake3::Hash, BackendError> {
+    let mut hasher = blake3::Hasher::new();
+    pages(backend, ALL_ROWS, |page| {
+        for part in page.iter().flat_map(|(key, value)| [key, value]) {
+            hasher.update(&(part.len() as u64).to_be_bytes()).update(part);
+        }
+        Ok(())
+    })?;
+    Ok(hasher.finalize())
+}
+
+impl Backend for Database {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, BackendError> {
+        self.call(|backend| backend.get(key))
+    }
+
+    fn scan(&self, start: &[u8], end: &[u8], limit: usize) -> Result<Vec<Row>, BackendError> {
+        self.call(|backend| backend.scan(start, end, limit))
+    }
+
+    fn apply(&self, batch: &[Operation]) -> Result<(), BackendError> {
+        self.call(|backend| backend.apply(batch))
+    }
+
+    fn flush(&self) -> Result<(), BackendError> {
+        self.call(|backend| backend.flush())
+    }
+}
+
+impl Store {
+    /// Replaces the state database by a compact copy. Commits do this by themselves when it has grown too large.
+    ///
+    /// # Errors
+    /// An error of the disk or the database. If the copy cannot be made, the store stays open for writing.
+    pub fn rewrite_database(&mut self) -> Result<(), StoreError> {
+        self.write(Self::rewrite)?
+    }
+
+    /// The inner error leaves the store as it was.
+    fn rewrite(&mut self) -> Result<Result<(), StoreError>, StoreError> {
+        let database = self.database.as_ref();
+        let Some(engine) = database.engine else { return Ok(Ok(())) };
+        let before = database.bytes(engine)?;
+        let copy = |next: Arc<dyn Backend>| Ok(copy_rows(database, next.as_ref(), ALL_ROWS)?);
+        if let Err(error) = database.prepare(engine, copy) {
+            self.rewrite_at = before.saturating_add(engine.least_rewritten_bytes());
+            return Ok(Err(error));
+        }
+        database.swap(engine)?;
+        let after = database.bytes(engine)?;
+        self.rewrite_at = after.saturating_mul(GROWTH);
+        tracing::info!(before, after, "rewrote the state database");
+        Ok(Ok(()))
+    }
+
+    /// Makes the tables durable, and rewrites the database if it has passed its bound.
+    pub(crate) fn flush_tables(&mut self) -> Result<(), StoreError> {
+        self.reader.tables.flush()?;
+        let Some(engine) = self.database.engine else { return Ok(()) };
+        if self.database.bytes(engine)? > self.rewrite_at.max(engine.least_rewritten_bytes())
+            && let Err(error) = self.rewrite()?
+        {
+            tracing::warn!(%error, "cannot rewrite the state database; it is tried again later");
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,202 @@
+//! The results of past epochs, in append-only files that retention deletes whole.
+//!
+//! ```text
+//!  results/00000000000000000001.log   results/00000000000000000065.log   …   named by their first epoch
+//! ```
+//!
+//! A record is durable before the tables apply its epoch, and counts only from then on. A later record of an epoch
+//! replaces an earlier one. The files do not depend on the tables, so a rebuild of the tables keeps them.
+
+mod index;
+mod record;
+mod writer;
+
+use std::{
+    collections::BTreeMap,
+    io,
+    path::{Path, PathBuf},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
+
+use self::{
+    index::Index,
+    record::{Block, Head, decode_rows},
+};
+pub(crate) use self::{record::Record, writer::ResultWriter};
+use crate::{
+    bundle::Prefix,
+    disk::{Disk, DiskFile},
+    error::{Damage, Part, StoreError},
+    reader::ResultRow,
+    store::Paths,
+};
+
+/// The directory of the files, in the data directory.
+pub(crate) const RESULTS_DIR: &str = "results";
+/// Files whose index stays in memory, at about 2 KiB each.
+const INDEXES_MAX: usize = 1_024;
+
+/// A file's index once it has been read. Appending holds the lock, so no reader sees half a record.
+type Slot = Arc<Mutex<Option<Index>>>;
+
+/// Reads the results files from any thread.
+#[derive(Clone, Debug)]
+pub(crate) struct ResultFiles(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    disk: Arc<dyn Disk>,
+    dir: PathBuf,
+    subnet: [u8; 32],
+    /// By first epoch.
+    files: Mutex<BTreeMap<u64, Slot>>,
+    indexes_read: AtomicUsize,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The first epoch of the results file at `path`; `None` for any other file.
+pub(crate) fn first_epoch_of(path: &Path) -> Option<u64> {
+    let digits = path.file_name()?.to_str()?.strip_suffix(".log")?;
+    (digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit())).then_some(())?;
+    digits.parse().ok()
+}
+
+impl ResultFiles {
+    /// Lists the files, and reads none.
+    pub(crate) fn open(paths: &Paths) -> Result<Self, StoreError> {
+        let dir = paths.dir.join(RESULTS_DIR);
+        let names = paths.disk.list(&dir).map_err(StoreError::io(&dir))?;
+        let files = names.iter().filter_map(|path| Some((first_epoch_of(path)?, Slot::default())));
+        Ok(Self(Arc::new(Shared {
+            disk: Arc::clone(&paths.disk),
+            files: Mutex::new(files.collect()),
+            dir,
+            subnet: paths.subnet,
+            indexes_read: AtomicUsize::new(0),
+        })))
+    }
+
+    /// The epoch with which the oldest file begins.
+    pub(crate) fn first_epoch(&self) -> Option<u64> {
+        lock(&self.0.files).keys().next().copied()
+    }
+
+    fn path(&self, first: u64) -> PathBuf {
+        self.0.dir.join(format!("{first:020}.log"))
+    }
+
+    /// The file to which an epoch belongs, by its first epoch.
+    fn file_of(&self, epoch: u64) -> Option<(u64, Slot)> {
+        let files = lock(&self.0.files);
+        files.range(..=epoch).next_back().map(|(first, slot)| (*first, Arc::clone(slot)))
+    }
+
+    /// Calls `use_index` with a file's index, under its lock.
+    fn with_index<T>(
+        &self,
+        slot: &Slot,
+        file: &dyn DiskFile,
+        use_index: impl FnOnce(&mut Index) -> io::Result<T>,
+    ) -> io::Result<T> {
+        let mut index = lock(slot);
+        let index = match &mut *index {
+            Some(index) => index,
+            none => {
+                self.count_index();
+                none.insert(Index::read(file, &self.0.subnet)?)
+            }
+        };
+        use_index(index)
+    }
+
+    /// Forgets the indexes that are not in use once there are too many.
+    fn count_index(&self) {
+        if self.0.indexes_read.fetch_add(1, Ordering::Relaxed) >= INDEXES_MAX {
+            self.0.indexes_read.store(0, Ordering::Relaxed);
+            let files = lock(&self.0.files);
+            files.values().filter_map(|slot| slot.try_lock().ok()).for_each(|mut one| *one = None);
+        }
+    }
+
+    /// The record of an epoch; `None` if there is none with an intact head.
+    pub(crate) fn record(&self, epoch: u64) -> Result<Option<Stored>, StoreError> {
+        let Some((first, slot)) = self.file_of(epoch) else { return Ok(None) };
+        let path = self.path(first);
+        let find = || {
+            // Opened for each read, because there may be more files than handles.
+            let file = match self.0.disk.open_to_read(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+                opened => opened?,
+            };
+            let offset = |index: &mut Index| Ok(index.offsets.get(&epoch).copied());
+            let Some(offset) = self.with_index(&slot, file.as_ref(), offset)? else {
+                return Ok(None);
+            };
+            let head = Head::read(file.as_ref(), &self.0.subnet, offset)?;
+            Ok(head.filter(|head| head.epoch == epoch).map(|head| (file, head)))
+        };
+        let found = find().map_err(StoreError::io(&path))?;
+        Ok(found.map(|(file, head)| Stored { file, path, head }))
+    }
+}
+
+/// A record in its file. Its body is read and checked on demand.
+#[derive(Debug)]
+pub(crate) struct Stored {
+    file: Arc<dyn DiskFile>,
+    path: PathBuf,
+    head: Head,
+}
+
+impl Stored {
+    /// The number of result rows.
+    pub(crate) const fn row_count(&self) -> u32 {
+        self.head.rows
+    }
+
+    /// Where the certificate log has the cut and the certificate; `None` if the tables have them.
+    pub(crate) const fn prefix(&self) -> Option<Prefix> {
+        self.head.prefix
+    }
+
+    /// The encoded committee that certifies the next epoch, if it was noted.
+    pub(crate) fn next_committee(&self) -> Result<Option<Vec<u8>>, StoreError> {
+        Ok(Some(self.block(&self.head.committee)?).filter(|members| !members.is_empty()))
+    }
+
+    pub(crate) fn row(&self, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
+        let Some(block) = self.head.block_of(uid) else { return Ok(None) };
+        let block = self.block(block)?;
+        Ok(decode_rows(&block).find(|(found, _)| *found == uid).map(|(_, row)| row.to_vec()))
+    }
+
+    pub(crate) fn rows(&self) -> Result<Vec<ResultRow>, StoreError> {
+        let mut rows = Vec::new();
+        for block in &self.head.blocks {
+            rows.extend(decode_rows(&self.block(block)?).map(|(uid, row)| (uid, row.to_vec())));
+        }
+        Ok(rows)
+    }
+
+    /// Reads the whole body.
+    pub(crate) fn is_intact(&self) -> Result<bool, StoreError> {
+        for block in self.head.blocks.iter().chain([&self.head.committee]) {
+            if block.read(self.file.as_ref()).map_err(StoreError::io(&self.path))?.is_none() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn block(&self, block: &Block) -> Result<Vec<u8>, StoreError> {
+        let bytes = block.read(self.file.as_ref()).map_err(StoreError::io(&self.path))?;
+        let damage = Damage::Row { table: RESULTS_DIR };
+        bytes.ok_or(StoreError::Damaged { part: Part::State, damage })
+    }
+}

@@ -1,0 +1,156 @@
+//! Appends records to the results files, and deletes old files.
+
+use std::{io, sync::Arc};
+
+use super::{Record, ResultFiles, Slot, index::Index, lock};
+use crate::{
+    disk::{DiskFile, parent, remove_if_there},
+    error::StoreError,
+};
+
+/// The one writer of the results files.
+#[derive(Debug)]
+pub(crate) struct ResultWriter {
+    files: ResultFiles,
+    /// A file ends with an epoch that is a multiple of this, as a segment of the certificate log does.
+    file_epochs: u64,
+    active: Option<Active>,
+}
+
+/// The file that was written to last.
+#[derive(Debug)]
+struct Active {
+    first: u64,
+    slot: Slot,
+    file: Arc<dyn DiskFile>,
+    is_synced: bool,
+    is_name_synced: bool,
+}
+
+impl ResultWriter {
+    pub(crate) fn new(files: ResultFiles, file_epochs: u64) -> Self {
+        Self { files, file_epochs: file_epochs.max(1), active: None }
+    }
+
+    /// The first epoch of a new file for `epoch`.
+    pub(crate) const fn file_start(&self, epoch: u64) -> u64 {
+        let before = epoch.saturating_sub(1);
+        before - before % self.file_epochs + 1
+    }
+
+    /// Appends a record, unless its epoch has the same one already. Durable after [`Self::sync`].
+    pub(crate) fn put(&mut self, record: &Record) -> Result<(), StoreError> {
+        let files = self.files.clone();
+        let Active { first, slot, file, is_synced, .. } = self.activate(record.epoch)?;
+        let (subnet, file) = (&files.0.subnet, file.as_ref());
+        let append = |index: &mut Index| {
+            if let Some(offset) = index.offsets.get(&record.epoch) {
+                let expected = record.encode(subnet, *offset);
+                let mut found = vec![0; expected.len()];
+                if file.read_at(*offset, &mut found)? == found.len() && found == expected {
+                    return Ok(());
+                }
+            }
+            let bytes = record.encode(subnet, index.end);
+            *is_synced = false;
+            file.write_at(index.end, &bytes)?;
+            index.offsets.insert(record.epoch, index.end);
+            index.end += bytes.len() as u64;
+            Ok(())
+        };
+        files.with_index(slot, file, append).map_err(StoreError::io(&files.path(*first)))
+    }
+
+    /// Like [`Self::put`], but a record without rows does not replace intact results.
+    pub(crate) fn put_keeping_results(&mut self, record: &Record) -> Result<(), StoreError> {
+        if !record.has_rows
+            && let Some(stored) = self.files.record(record.epoch)?
+            && stored.row_count() > 0
+            && stored.is_intact()?
+        {
+            return self.activate(record.epoch).map(drop);
+        }
+        self.put(record)
+    }
+
+    /// Makes every record that was put durable.
+    pub(crate) fn sync(&mut self) -> Result<(), StoreError> {
+        let Some(active) = &mut self.active else { return Ok(()) };
+        let (disk, dir) = (&self.files.0.disk, &self.files.0.dir);
+        if !active.is_synced {
+            active.file.sync_data().map_err(StoreError::io(&self.files.path(active.first)))?;
+        }
+        active.is_synced = true;
+        if !std::mem::replace(&mut active.is_name_synced, true) {
+            disk.sync_dir(dir).map_err(StoreError::io(dir))?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the file that was being written if it may not be on the medium: after a failed sync, its pages
+    /// can look intact until the power is lost.
+    pub(crate) fn discard_unsynced(&mut self) {
+        if let Some(active) = self.active.take().filter(|active| !active.is_synced) {
+            // The failure that led here is the one to report.
+            let _ = self.files.0.disk.remove(&self.files.path(active.first));
+        }
+    }
+
+    /// The first epochs of the files that have only epochs before `before`.
+    pub(crate) fn files_before(&self, before: u64) -> Vec<u64> {
+        let mut starts: Vec<u64> =
+            lock(&self.files.0.files).range(..=before).map(|one| *one.0).collect();
+        starts.pop();
+        starts
+    }
+
+    /// Deletes a file. If a power loss brings it back, it is deleted again.
+    pub(crate) fn remove(&mut self, first: u64) -> Result<(), StoreError> {
+        self.active.take_if(|active| active.first == first);
+        lock(&self.files.0.files).remove(&first);
+        let path = self.files.path(first);
+        remove_if_there(self.files.0.disk.as_ref(), &path).map_err(StoreError::io(&path))
+    }
+
+    /// Opens the file for an epoch, after syncing the one before.
+    fn activate(&mut self, epoch: u64) -> Result<&mut Active, StoreError> {
+        let start = self.file_start(epoch);
+        let first = match self.files.file_of(epoch) {
+            // A file may have been written with another length.
+            Some((first, _)) if first >= start || self.files.record(start)?.is_some() => first,
+            _ => start,
+        };
+        let active = match self.active.take_if(|active| active.first == first) {
+            Some(active) => active,
+            None => {
+                self.sync()?;
+                self.open(first).map_err(StoreError::io(&self.files.path(first)))?
+            }
+        };
+        Ok(self.active.insert(active))
+    }
+
+    fn open(&self, first: u64) -> io::Result<Active> {
+        let (shared, path) = (&self.files.0, self.files.path(first));
+        if self.files.first_epoch().is_none() {
+            shared.disk.create_dir(&shared.dir)?;
+            shared.disk.sync_dir(parent(&shared.dir))?;
+        }
+        let file = match shared.disk.open(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => shared.disk.create(&path)?,
+            opened => opened?,
+        };
+        let slot = Arc::clone(lock(&shared.files).entry(first).or_default());
+        *lock(&slot) = None;
+        self.files.with_index(&slot, file.as_ref(), |index| {
+            // The head of a torn record would claim the bytes of the records appended after it.
+            if file.size()? > index.end {
+                file.truncate(index.end)?;
+                file.sync_data()?;
+            }
+            Ok(())
+        })?;
+        // A killed process may have left records or a name that it never synced.
+        Ok(Active { first, slot, file, is_synced: false, is_name_synced: false })
+    }
+}

@@ -1,0 +1,185 @@
+//! The results files, and what is read from the certificate log instead of the tables.
+
+use ganglion_storage::{
+    EpochCommit, Part, StateChange, Store, StoreError,
+    backend::Backend as _,
+    disk::Disk as _,
+    faulty::{Crash, FaultyDisk},
+    memory::MemoryBackend,
+};
+use prost::Message as _;
+
+use crate::{
+    bundled::{
+        UIDS, aged, certified, commit, committee, compact, compare, open, path, results_file,
+    },
+    model,
+};
+
+fn files(disk: &FaultyDisk) -> usize {
+    disk.list(&path("results")).unwrap().len()
+}
+
+/// Rebuilds lost tables as a node does, from a snapshot of the last epoch without items.
+fn rebuild(disk: &FaultyDisk, snapshot: u64) -> Store {
+    disk.remove(&path("state.journal")).unwrap();
+    let (mut store, found) = open(disk).unwrap();
+    store.restore_cut(0, b"genesis".to_vec(), Vec::new(), None).unwrap();
+    for epoch in 1..=snapshot {
+        let EpochCommit { cut, certificate, .. } = commit(epoch);
+        store.restore_cut(epoch, cut, certificate, Some(committee(epoch).encode_to_vec())).unwrap();
+    }
+    let state = model::ledger(snapshot).into_iter();
+    let state = state.map(|(key, value)| StateChange { table: 3, key, value: Some(value) });
+    let (bundle, results, items) = (certified(snapshot), Vec::new(), Vec::new());
+    let start = EpochCommit { bundle, results, items, state: state.collect(), ..commit(snapshot) };
+    store.commit_snapshot(start).unwrap();
+    for epoch in snapshot + 1..=found.certified.unwrap() {
+        store.commit_epoch(commit(epoch)).unwrap();
+    }
+    store
+}
+
+#[test]
+fn past_epochs_leave_no_rows_in_the_tables() {
+    let (disk, mut store) = aged(20, 8);
+    store.commit_epoch(commit(21)).unwrap();
+    compare(store.reader(), |_| false);
+    let ids = store.reader().items_of(21, Some(model::item_id(21, 0)), 1).unwrap();
+    assert_eq!(ids, [model::item_id(21, 1)]);
+    drop(store);
+    let backend = MemoryBackend::open(&disk, &path("state.journal")).unwrap();
+    let genesis = [&[2][..], &[0; 8]].concat();
+    let rows = backend.scan(&[2], &[0xf0], 100).unwrap();
+    assert_eq!(rows.into_iter().map(|(key, _)| key).collect::<Vec<_>>(), [genesis]);
+}
+
+#[test]
+fn every_row_is_found_by_its_uid_and_no_other() {
+    let (_, store) = aged(1, 0);
+    let rows = commit(1).results;
+    for uid in 0..UIDS * 3 + 5 {
+        let expected = rows.iter().find(|(of, _)| *of == uid).map(|(_, row)| row.clone());
+        assert_eq!(store.reader().result(1, uid).unwrap(), expected, "{uid}");
+    }
+}
+
+#[test]
+fn retention_deletes_whole_files_once_the_log_has_their_committees() {
+    let (disk, mut store) = aged(40, 0);
+    while store.prune_history(20).unwrap() > 0 {}
+    assert_eq!(files(&disk), 5);
+    compare(store.reader(), |epoch| epoch < 20);
+    // The second file has the committee of epoch 17.
+    for (through, left) in [(16, 4), (24, 3), (32, 3)] {
+        compact(&store, through);
+        assert_eq!(store.prune_history(20).unwrap(), 0);
+        assert_eq!(files(&disk), left, "{through}");
+        compare(store.reader(), |epoch| epoch < 20);
+    }
+}
+
+#[test]
+fn a_power_loss_during_retention_leaves_no_damage() {
+    let (base, _) = aged(40, 32);
+    for operation in 0.. {
+        let disk = base.copy();
+        let (mut store, _) = open(&disk).unwrap();
+        disk.cut_power_at(disk.operations() + operation);
+        let is_done = store.prune_history(20).is_ok();
+        drop(store);
+        for seed in 0..8 {
+            let copy = disk.copy();
+            copy.crash(Crash::Seeded(seed));
+            let (store, _) = open(&copy).unwrap();
+            let is_pruned = store.reader().result(19, 0).unwrap().is_none();
+            compare(store.reader(), |epoch| is_pruned && epoch < 20);
+        }
+        if is_done {
+            return assert!(operation > 2);
+        }
+    }
+}
+
+#[test]
+fn a_rebuild_keeps_the_results_of_epochs_without_items() {
+    let (disk, mut store) = aged(40, 24);
+    while store.prune_history(9).unwrap() > 0 {}
+    drop(store);
+    let contents = || [9, 17, 25, 33].map(|first| disk.content(&results_file(first)).unwrap());
+    let before = contents();
+    compare(rebuild(&disk, 24).reader(), |epoch| epoch < 9);
+    assert!(contents() == before, "records were written twice");
+}
+
+#[test]
+fn damage_to_any_byte_is_reported_and_costs_at_most_one_epoch() {
+    let (base, _) = aged(20, 16);
+    let size = base.content(&results_file(1)).unwrap().len();
+    // The whole head of the first record, and then bytes of all parts of all records.
+    for at in (0..160).step_by(3).chain((160..size).step_by(2_003)) {
+        let disk = base.copy();
+        assert!(disk.flip(&results_file(1), at, 0x10));
+        let (store, _) = open(&disk).unwrap();
+        let is_damaged = |epoch: &u64| match store.reader().results(*epoch) {
+            Ok(rows) => {
+                assert_eq!(rows, Some(commit(*epoch).results));
+                false
+            }
+            Err(StoreError::Damaged { part: Part::State, .. }) => true,
+            Err(error) => panic!("{error}"),
+        };
+        let damaged: Vec<u64> = (1..=8).filter(is_damaged).collect();
+        // Damage to a committee goes unnoticed here, because the log has it too.
+        assert!(damaged.len() <= 1, "byte {at}: {damaged:?}");
+        drop(store);
+        if let [lost] = damaged[..] {
+            compare(rebuild(&disk, 16).reader(), |epoch| epoch == lost);
+        }
+    }
+}
+
+#[test]
+fn lost_results_of_epochs_with_items_are_computed_again() {
+    let (base, _) = aged(20, 8);
+    let whole = base.content(&results_file(17)).unwrap();
+    for kept in [None, Some(0), Some(whole.len() / 2), Some(whole.len() - 1)] {
+        let disk = base.copy();
+        match kept {
+            Some(bytes) => disk.plant(&results_file(17), &whole[..bytes]),
+            None => disk.remove(&results_file(17)).unwrap(),
+        }
+        assert!(open(&disk).unwrap_err().is_rebuildable(), "{kept:?}");
+        compare(rebuild(&disk, 8).reader(), |_| false);
+        assert_eq!(disk.content(&results_file(17)).unwrap(), whole);
+    }
+}
+
+#[test]
+fn a_power_loss_keeps_the_results_of_every_applied_epoch() {
+    let (base, _) = aged(6, 0);
+    for operation in 0.. {
+        let disk = base.copy();
+        let (mut store, _) = open(&disk).unwrap();
+        disk.cut_power_at(disk.operations() + operation);
+        let is_done = store.commit_epoch(commit(7)).is_ok()
+            && store.commit_epochs((8..=10).map(commit).collect()).is_ok();
+        drop(store);
+        for crash in [Crash::LoseAll, Crash::KeepAll, Crash::TornAt(300), Crash::Seeded(operation)]
+        {
+            let copy = disk.copy();
+            copy.crash(crash);
+            let (mut store, found) = open(&copy).unwrap();
+            compare(store.reader(), |_| false);
+            for epoch in found.applied.unwrap() + 1..=11 {
+                store.commit_epoch(commit(epoch)).unwrap();
+            }
+            drop(store);
+            copy.crash(Crash::LoseAll);
+            compare(open(&copy).unwrap().0.reader(), |_| false);
+        }
+        if is_done {
+            return assert!(operation > 15);
+        }
+    }
+}
