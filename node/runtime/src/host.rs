@@ -120,9 +120,8 @@ impl NodeHost {
         let Parts { store, rest } = parts;
         let Rest { records, network, jobs, view, metrics, clock, runtime, snapshot_every, archive } =
             rest;
-        let mut keeper = StoreWriter::new(store, archive);
+        let keeper = StoreWriter::new(store, archive);
         let state = view.state();
-        keeper.keep_committee(&state);
         prefer_committee(&network, &state);
         let oldest = snapshots::serve::oldest(keeper.reader());
         metrics.state(&state);
@@ -442,7 +441,6 @@ impl Host for NodeHost {
 
     fn report(&mut self, now: Now, report: Report) {
         if let Report::Certified(certified) = &report {
-            self.keeper.keep_committee(&certified.state);
             prefer_committee(&self.network, &certified.state);
             let tally = std::mem::take(&mut self.tally);
             let me = self.view.read(|view| view.hotkey);

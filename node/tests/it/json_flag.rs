@@ -137,6 +137,7 @@ const RUNNING_NODE: &str = "
 const STOPPED_NODE: &str = "
     db info
     db verify
+    db compact
     db export --out node.archive
     snapshot list
     snapshot export --out state.snapshot > snapshot.json

@@ -216,6 +216,10 @@ impl Committees<'_> {
             return Ok(members_of(&committee));
         }
         let mut replay = match self.replay.take() {
+            // Genesis needs no items.
+            _ if epoch == Epoch::GENESIS.next() => {
+                Replay::new(self.reader, Arc::clone(self.manifest))?
+            }
             Some(replay) => replay,
             None => Replay::towards(self.reader, Arc::clone(self.manifest), epoch)?,
         };

@@ -3,6 +3,7 @@
 pub(crate) mod address;
 pub(crate) mod api;
 pub(crate) mod freshness;
+pub(crate) mod meter;
 pub(crate) mod pace;
 pub(crate) mod progress;
 pub(crate) mod stopped;

@@ -1,11 +1,13 @@
 //! Flags that select a stopped node, for commands that work on its files.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_storage::{OpenError, Recovered, Store};
 use ganglion_types::Manifest;
 
+use super::meter::Meter;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{Config, ConfigArgs};
@@ -44,4 +46,13 @@ impl NodeArgs {
             None => format!("--node {}", self.node),
         }
     }
+}
+
+/// Opens the store of a stopped node, and shows the progress of a migration.
+pub(crate) fn open_store(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
+    let mut pace = Meter::new();
+    let mut progress = |done, all| pace.show("epochs migrated", done, all);
+    let opened = Store::open_with_progress(dir, subnet, &mut progress);
+    pace.end();
+    opened
 }

@@ -19,6 +19,7 @@ use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
 use crate::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short_hash, with_hint};
+use crate::cli::common::stopped::open_store;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
@@ -84,7 +85,7 @@ impl Stopped {
     fn open(dir: &Path) -> Result<Self, Failure> {
         let manifest = manifest::load(&dir.join(MANIFEST_NAME))?;
         let subnet = *manifest.subnet_id().as_bytes();
-        let (store, _) = Store::open(dir, subnet).map_err(NodeError::from)?;
+        let (store, _) = open_store(dir, subnet).map_err(NodeError::from)?;
         let reader = store.reader().clone();
         Ok(Self { reader, manifest: Arc::new(manifest), _store: store })
     }

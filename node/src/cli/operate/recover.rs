@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use ganglion_persist::restart::{self, RestartError};
-use ganglion_persist::verify::{lagging, snapshot};
+use ganglion_persist::verify::{damaged_results, lagging, snapshot};
 use ganglion_storage::{
     Contents, Holder, Keep, OpenError, Part, Reader, Recovered, Repair, SigningStatus, Store,
     inspect, look,
@@ -14,7 +14,7 @@ use ganglion_storage::{
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::stopped::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::keys::history::hotkey;
 use crate::cli::{Global, output};
@@ -165,7 +165,7 @@ fn open(dir: &Path, subnet: [u8; 32], dry_run: bool) -> Result<(Reader, Recovere
     if dry_run {
         return look(dir, subnet);
     }
-    Store::open(dir, subnet).map(|(store, found)| (store.reader().clone(), found))
+    open_store(dir, subnet).map(|(store, found)| (store.reader().clone(), found))
 }
 
 /// Tables, certificate log and snapshots, each as a start finds it.
@@ -191,6 +191,11 @@ fn parts(
                 .map(|applied| restart::stored_state(&reader, manifest, applied).map(drop));
             if let Some(Err(error)) = state {
                 tables(diagnosis, &error.to_string());
+            }
+            if !diagnosis.steps.contains(&Step::Rebuild)
+                && let Some(what) = damaged_results(&reader).map_err(NodeError::from)?
+            {
+                results(diagnosis, &what);
             }
             let kept = reader.snapshots().epochs().map_err(NodeError::from)?;
             for epoch in kept {
@@ -225,6 +230,16 @@ fn tables(diagnosis: &mut Diagnosis, what: &str) {
     diagnosis.found(
         format!("the tables (state/): {what}"),
         "they are quarantined and rebuilt from the certificate log and snapshots",
+    );
+    diagnosis.step(Step::SetAside("state".into()));
+    diagnosis.step(Step::Rebuild);
+}
+
+fn results(diagnosis: &mut Diagnosis, what: &str) {
+    diagnosis.found(
+        format!("results/: {what}"),
+        "the tables are rebuilt, which computes results again if the certificate log has their \
+         items; intact results are kept",
     );
     diagnosis.step(Step::SetAside("state".into()));
     diagnosis.step(Step::Rebuild);

@@ -6,11 +6,10 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_persist::archive::{self, ArchiveError, Moved};
-use ganglion_storage::Store;
 use serde_json::json;
 
-use super::verify::Pace;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::meter::Meter;
+use crate::cli::common::stopped::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -71,8 +70,8 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         return Err(FileError::Exists { path: args.out.clone() }.into());
     }
     let subnet = *manifest.subnet_id().as_bytes();
-    let (store, _) = Store::open(&config.data_dir, subnet).map_err(NodeError::from)?;
-    let mut pace = Pace::new();
+    let (store, _) = open_store(&config.data_dir, subnet).map_err(NodeError::from)?;
+    let mut pace = Meter::new();
     let mut write = |to: &mut dyn Write| {
         archive::export(store.reader(), &manifest, to, &mut |done, all| {
             pace.show("epochs written", done, all);
@@ -116,7 +115,7 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
         None | Some(Checkpoint::Genesis) => None,
     };
     let subnet = *manifest.subnet_id().as_bytes();
-    let (mut store, found) = Store::open(&config.data_dir, subnet).map_err(NodeError::from)?;
+    let (mut store, found) = open_store(&config.data_dir, subnet).map_err(NodeError::from)?;
     let mut stream: Box<dyn Read> =
         match args.file == Path::new("-") {
             true => Box::new(io::stdin().lock()),
@@ -124,7 +123,7 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
                 FileError::Io { verb: "read", path: args.file.clone(), source }
             })?)),
         };
-    let mut pace = Pace::new();
+    let mut pace = Meter::new();
     let moved =
         archive::import(&mut store, &found, &manifest, &mut stream, trusted, &mut |done, all| {
             pace.show("epochs executed", done, all);

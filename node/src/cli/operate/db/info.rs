@@ -30,6 +30,7 @@ pub(in crate::cli) struct InfoArgs {
 
 /// What only the tables know, from the tables of a stopped node or from a running one.
 struct Applied {
+    schema: u32,
     epoch: Option<u64>,
     signing: Option<String>,
     trouble: Option<String>,
@@ -52,13 +53,13 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
 }
 
 fn open(config: &Config, subnet: [u8; 32]) -> Applied {
-    let (epoch, trouble) = match look(&config.data_dir, subnet) {
-        Ok((_, found)) => (found.applied, None),
+    let (schema, epoch, trouble) = match look(&config.data_dir, subnet) {
+        Ok((reader, found)) => (reader.schema(), found.applied, None),
         // Nothing was ever kept here.
-        Err(OpenError::NotInitialised { .. }) => (None, None),
-        Err(error) => (None, Some(error.to_string())),
+        Err(OpenError::NotInitialised { .. }) => (SCHEMA, None, None),
+        Err(error) => (SCHEMA, None, Some(error.to_string())),
     };
-    Applied { epoch, signing: None, trouble }
+    Applied { schema, epoch, signing: None, trouble }
 }
 
 fn ask(config: &Config) -> Applied {
@@ -71,11 +72,13 @@ fn ask(config: &Config) -> Applied {
     });
     match status {
         Some(status) => Applied {
+            schema: SCHEMA,
             epoch: Some(status.epoch),
             signing: Some(status.signing_reason),
             trouble: None,
         },
         None => Applied {
+            schema: SCHEMA,
             epoch: None,
             signing: None,
             trouble: Some("the running node does not respond, so its tables cannot be read".into()),
@@ -134,7 +137,7 @@ fn value(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> V
         "data_dir": config.data_dir.to_string_lossy(),
         "subnet": subnet,
         "running": holder,
-        "formats": {"tables": SCHEMA, "certificate_log": certificate_log::FORMAT},
+        "formats": {"tables": applied.schema, "certificate_log": certificate_log::FORMAT},
         "epochs": {
             "first": certified.map(|(first, ..)| first),
             "certified": certified.map(|(_, last, _)| last),
@@ -180,7 +183,10 @@ fn text(config: &Config, subnet: &str, seen: &Contents, applied: &Applied) -> St
             Holder::Process(None) => "running".into(),
         },
     );
-    line("formats", format!("tables {SCHEMA}, certificate log {}", certificate_log::FORMAT));
+    line(
+        "formats",
+        format!("tables {}, certificate log {}", applied.schema, certificate_log::FORMAT),
+    );
     match &seen.certificates {
         Ok(None) => line("certified", "no epoch yet".into()),
         Ok(Some((first, last, whole))) => {

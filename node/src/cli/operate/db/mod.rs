@@ -1,6 +1,7 @@
-//! `ganglion db`: inspects, verifies, exports and imports a node's stored data.
+//! `ganglion db`: inspects, verifies, compacts, exports and imports a node's stored data.
 
 mod archive;
+mod compact;
 mod info;
 mod verify;
 
@@ -23,12 +24,21 @@ Examples:
     /// Cross-check all files of a stopped node and report any damage
     #[command(after_help = "\
 Reads everything: the chain and each payload of the certificate log, certificates against their
-committees, items and their signatures, tables against the log, the state against the applied cut,
+committees, items and their signatures, results and the state against their cuts,
 snapshots, agreement log and watermark. Exits with code 1 and a hint if a check fails.
 
 Example:
   ganglion db verify --node v1")]
     Verify(verify::VerifyArgs),
+    /// Migrate the data of an older release, and shrink the state database of a stopped node
+    #[command(after_help = "\
+A node does both by itself: it migrates at start-up, and rewrites its database when that has grown.
+Use this command to watch a long migration. It can be interrupted and repeated. Older releases
+cannot open the directory afterwards.
+
+Example:
+  ganglion db compact --node v1")]
+    Compact(compact::CompactArgs),
     /// Write the certified epochs of a stopped node to one file, for a backup
     #[command(after_help = "\
 The file is checksummed. It contains no keys or slashing-protection data, because restoring an old
@@ -54,6 +64,7 @@ pub(crate) fn run(global: &Global, command: &DbCommand) -> Result<(), Failure> {
     match command {
         DbCommand::Info(args) => info::run(global, args),
         DbCommand::Verify(args) => verify::run(global, args),
+        DbCommand::Compact(args) => compact::run(global, args),
         DbCommand::Export(args) => archive::export(global, args),
         DbCommand::Import(args) => archive::import(global, args),
     }

@@ -1,15 +1,14 @@
 //! `ganglion db verify`: checks the integrity of a stopped node's data.
 
 use std::fmt::Write as _;
-use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_persist::verify::{Verified, Walk, verify};
-use ganglion_storage::{OpenError, Recovered, SigningStatus, Store};
+use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
 
-use crate::cli::common::progress::ProgressLine;
-use crate::cli::common::stopped::NodeArgs;
+use crate::cli::common::meter::Meter;
+use crate::cli::common::stopped::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::{Code, Diagnostic};
@@ -21,48 +20,11 @@ pub(in crate::cli) struct VerifyArgs {
     node: NodeArgs,
 }
 
-/// A line with rate and time to go, a few times a second.
-pub(in crate::cli) struct Pace {
-    line: ProgressLine,
-    began: Instant,
-    shown: Option<Instant>,
-}
-
-impl Pace {
-    pub(in crate::cli) fn new() -> Self {
-        Self { line: ProgressLine::new(), began: Instant::now(), shown: None }
-    }
-
-    pub(in crate::cli) fn show(&mut self, what: &str, done: u64, all: u64) {
-        if self.shown.is_some_and(|at| at.elapsed() < Duration::from_millis(200)) && done < all {
-            return;
-        }
-        self.shown = Some(Instant::now());
-        let seconds = self.began.elapsed().as_secs_f64().max(0.001);
-        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
-        let rate = done as f64 / seconds;
-        let left = all.saturating_sub(done);
-        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
-        let to_go = if rate > 0.0 { left as f64 / rate } else { 0.0 };
-        self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s left"));
-    }
-
-    /// Another thing begins.
-    pub(in crate::cli) fn restart(&mut self) {
-        self.began = Instant::now();
-        self.shown = None;
-    }
-
-    pub(in crate::cli) fn end(mut self) {
-        self.line.clear();
-    }
-}
-
 pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let recover = format!("Run `ganglion recover {}`.", args.node.flag());
     let subnet = *manifest.subnet_id().as_bytes();
-    let (store, found) = match Store::open(&config.data_dir, subnet) {
+    let (store, found) = match open_store(&config.data_dir, subnet) {
         Ok(opened) => opened,
         Err(error @ OpenError::Damaged { .. }) => {
             let damaged = Diagnostic::new(Code::DAMAGED, error.to_string()).with_hint(recover);
@@ -70,7 +32,7 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
         }
         Err(error) => return Err(NodeError::from(error).into()),
     };
-    let mut pace = Pace::new();
+    let mut pace = Meter::new();
     let mut walked = None;
     let verified = verify(store.reader(), &manifest, &mut |walk, done, all| {
         if walked.replace(walk) != Some(walk) {

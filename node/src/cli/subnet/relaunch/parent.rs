@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::{RowKey, State, Table};
 use ganglion_persist::restart;
-use ganglion_storage::{DirectoryLock, Holder, Store};
+use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, limits};
 
 use crate::api::condition::{MissingValidator, StatusReport};
 use crate::api::types::StageRows;
 use crate::api::{Client, Ledger, reachable};
+use crate::cli::common::stopped::open_store;
 use crate::cli::exit::Failure;
 use crate::config::Config;
 use crate::diagnostics::Code;
@@ -58,7 +59,7 @@ impl Parent {
 
     pub(super) fn open(dir: &Path, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
         let subnet = *manifest.subnet_id().as_bytes();
-        let (mut store, found) = Store::open(dir, subnet).map_err(NodeError::from)?;
+        let (mut store, found) = open_store(dir, subnet).map_err(NodeError::from)?;
         let state = restart::recover(&mut store, &found, manifest).map_err(NodeError::from)?;
         let rows = store.reader().peers().map_err(NodeError::from)?;
         let peers = rows.iter().filter_map(|row| {

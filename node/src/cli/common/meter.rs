@@ -1,0 +1,42 @@
+//! A progress line for long work on a node's files.
+
+use std::time::{Duration, Instant};
+
+use super::progress::ProgressLine;
+
+/// A line with rate and time to go, a few times a second.
+pub(in crate::cli) struct Meter {
+    line: ProgressLine,
+    began: Instant,
+    shown: Option<Instant>,
+}
+
+impl Meter {
+    pub(in crate::cli) fn new() -> Self {
+        Self { line: ProgressLine::new(), began: Instant::now(), shown: None }
+    }
+
+    pub(in crate::cli) fn show(&mut self, what: &str, done: u64, all: u64) {
+        if self.shown.is_some_and(|at| at.elapsed() < Duration::from_millis(200)) && done < all {
+            return;
+        }
+        self.shown = Some(Instant::now());
+        let seconds = self.began.elapsed().as_secs_f64().max(0.001);
+        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
+        let rate = done as f64 / seconds;
+        let left = all.saturating_sub(done);
+        #[expect(clippy::cast_precision_loss, reason = "for a line that is shown")]
+        let to_go = if rate > 0.0 { left as f64 / rate } else { 0.0 };
+        self.line.show(&format!("{what}: {done} of {all}, {rate:.0}/s, {to_go:.0} s left"));
+    }
+
+    /// Another thing begins.
+    pub(in crate::cli) fn restart(&mut self) {
+        self.began = Instant::now();
+        self.shown = None;
+    }
+
+    pub(in crate::cli) fn end(mut self) {
+        self.line.clear();
+    }
+}

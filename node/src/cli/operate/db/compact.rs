@@ -1,0 +1,47 @@
+//! `ganglion db compact`: migrates and rewrites the state database of a stopped node.
+
+use std::path::Path;
+
+use clap::Args;
+use ganglion_storage::{OpenError, sizes};
+use serde_json::json;
+
+use crate::cli::common::stopped::{NodeArgs, open_store};
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::node::NodeError;
+use crate::units::show_bytes;
+
+#[derive(Debug, Args)]
+pub(in crate::cli) struct CompactArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(super) fn run(global: &Global, args: &CompactArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    let dir = &config.data_dir;
+    let before = bytes_in(dir)?;
+    let opened = open_store(dir, *manifest.subnet_id().as_bytes());
+    let (mut store, _) = opened.map_err(NodeError::from)?;
+    store.rewrite_database().map_err(NodeError::from)?;
+    drop(store);
+    let after = bytes_in(dir)?;
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/db-compact/1",
+            "bytes_before": before,
+            "bytes_after": after,
+        }));
+    }
+    output::print(&format!(
+        "The data directory took {} and now takes {}.\n",
+        show_bytes(before),
+        show_bytes(after)
+    ))
+}
+
+fn bytes_in(dir: &Path) -> Result<u64, NodeError> {
+    let found = sizes(dir).map_err(|source| OpenError::Io { path: dir.to_owned(), source })?;
+    Ok(found.groups.iter().map(|group| group.bytes).sum())
+}
