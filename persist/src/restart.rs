@@ -314,10 +314,8 @@ fn last_decided(
     let certificate = reader.certificate(epoch.get())?.unwrap_or_default();
     let certificate =
         Certificate::from_bytes(&certificate, limits::AGREEMENT_BYTES).map_err(stored)?;
-    let noted = reader.committee_of_epoch(epoch.get())?;
-    let committee = match noted
-        .map_or_else(|| reader.committee(root.as_bytes()), |one| Ok(Some(one)))?
-    {
+    // A node can start without it.
+    let committee = match reader.committee_of_epoch(epoch.get()).ok().flatten() {
         Some(bytes) => {
             let members = CommitteeMembers::from_bytes(&bytes, limits::AGREEMENT_BYTES);
             members.ok().and_then(|members| proof::committee_of(&members).ok())

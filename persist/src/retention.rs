@@ -87,7 +87,10 @@ impl Compaction {
     /// The record that stays of an epoch, with the committee that certified it.
     fn without_items(&self, epoch: u64, bundle: &[u8]) -> Option<Vec<u8>> {
         let bundle = proto::EpochBundle::decode(bundle).ok()?;
-        let committee = self.reader.committee_of_epoch(epoch).ok()?;
+        let committee = self.reader.committee_of_epoch(epoch).inspect_err(|error| {
+            tracing::warn!(epoch, %error, "items are not pruned until `ganglion recover` has run");
+        });
+        let committee = committee.ok()?;
         let committee = committee.map(|bytes| proto::CommitteeMembers::decode(bytes.as_slice()));
         let certified = proto::CertifiedCut {
             cut: Some(bundle.cut?),

@@ -13,10 +13,9 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::stages::{RESULT, Stage};
-use ganglion_consensus::proof;
 use ganglion_storage::{Logged, Part, Reader, StoreError};
 use ganglion_types::{
-    Canonical as _, Certificate, CommitteeMembers, Cut, EpochBundle, Item, Manifest, limits, proto,
+    Canonical as _, Certificate, Cut, EpochBundle, Item, Manifest, limits, proto,
 };
 use prost::Message as _;
 
@@ -222,13 +221,7 @@ fn certificate(
         let by_epoch = by_epoch
             .and_then(|bytes| proto::CommitteeMembers::decode(bytes.as_slice()).ok())
             .and_then(|committee| snapshots::read_committee(&committee));
-        if let Some(committee) = by_epoch.filter(fits) {
-            return Ok(Some(committee));
-        }
-        let by_root = told(reader.committee(root.as_bytes()))?.ok().flatten();
-        let members = by_root
-            .and_then(|bytes| CommitteeMembers::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok());
-        Ok(members.and_then(|members| proof::committee_of(&members).ok()).filter(fits))
+        Ok(by_epoch.filter(fits))
     };
     let beside = book.committee.clone().filter(fits);
     let of_genesis = || genesis.and_then(committee_of).filter(fits);

@@ -26,8 +26,10 @@ impl Store {
             commit.state = state;
             let mut step = Step::default();
             // The results files outlive the tables, and tell how far retention had come.
-            let kept_from = store.results_kept_from().map_or(epoch, |first| first.min(epoch));
+            let kept_from =
+                store.reader.results.first_epoch().map_or(epoch, |first| first.min(epoch));
             if store.log.first().is_some_and(|first| first < kept_from) {
+                tracing::info!(epoch = kept_from, "the stored results begin with this epoch");
                 step.put(&META, &MetaKey::ResultsFrom, kept_from.to_be_bytes().to_vec());
             }
             let logged = Logged::Cut(match store.reader.logged(epoch)? {
@@ -55,8 +57,7 @@ impl Store {
             let logged = store.reader.logged(epoch)?;
             let parts = logged.as_ref().map(Logged::bytes);
             let parts = parts.and_then(|bytes| Parts::matching(bytes, &cut, &certificate));
-            let is_pruned =
-                logged.is_some() && store.results_kept_from().is_none_or(|first| epoch < first);
+            let is_pruned = logged.is_some() && epoch < store.results_kept_from();
             if epoch > 0 && !is_pruned && !store.reader.has_intact_results(epoch)? {
                 if logged.is_some() {
                     tracing::warn!(epoch, "the results of an epoch without items are missing");
@@ -80,8 +81,10 @@ impl Store {
         })
     }
 
-    fn results_kept_from(&self) -> Option<u64> {
-        self.reader.results.first_epoch()
+    /// Retention may have deleted the results files before this epoch, and no later one.
+    fn results_kept_from(&self) -> u64 {
+        let needed = self.reader.complete_from().unwrap_or(0).saturating_sub(1);
+        self.results.file_start(needed).min(self.reader.results.first_epoch().unwrap_or(u64::MAX))
     }
 
     /// A node that was started and has certified nothing has genesis in its tables, and may still begin with a snapshot.

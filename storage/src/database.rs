@@ -1,11 +1,11 @@
 //! The database under the tables, which is replaced by a compact copy when it has grown too large.
 //!
 //! ```text
-//!  rows ─► state.next ─ sync ─ read back      state ─► state.old      state.next ─► state      state.old is removed
+//!  rows ─► state/next/ ─ sync ─ read back ─► state/next/db is renamed to state/db ─► state/next/ is removed
 //! ```
 //!
-//! sled 0.34 cannot shrink its file: a few lasting rows pin each segment. The old database counts until the first
-//! rename, and the copy from then on. Opening completes or discards an interrupted rewrite.
+//! sled 0.34 cannot shrink its file: a few lasting rows pin each segment. The old database counts until the rename.
+//! Everything happens inside `state/`, which may be a link or a mount point.
 
 use std::{
     fs, io,
@@ -15,11 +15,11 @@ use std::{
 
 use crate::{
     backend::{Backend, BackendError, Operation, Row},
-    disk::remove_if_there,
+    disk::{parent, remove_if_there},
     error::{OpenError, StoreError},
     look::Copy,
     memory::MemoryBackend,
-    sled_backend::SledBackend,
+    sled_backend::{SledBackend, remove_snapshots},
     store::{Paths, Store},
 };
 
@@ -27,8 +27,6 @@ use crate::{
 pub(crate) const STATE_DIR: &str = "state";
 /// The same for a store on a disk that is not the machine's.
 pub(crate) const STATE_JOURNAL: &str = "state.journal";
-pub(crate) const NEXT: &str = "state.next";
-pub(crate) const OLD: &str = "state.old";
 /// A rewrite is due when the database is this many times as large as after the last one.
 const GROWTH: u64 = 4;
 /// Rows copied in one batch.
@@ -50,6 +48,20 @@ impl Engine {
         }
     }
 
+    /// The name of the copy during a rewrite.
+    const fn next(self) -> &'static str {
+        match self {
+            Self::Sled => "state/next",
+            Self::Journal => "state.next",
+        }
+    }
+
+    /// The file with the rows of the database `name`.
+    fn file(self, paths: &Paths, name: &str) -> PathBuf {
+        let path = paths.dir.join(name);
+        if self == Self::Sled { path.join("db") } else { path }
+    }
+
     /// No smaller database is rewritten. The journal's limit is low enough for simulated nodes to reach it.
     const fn least_rewritten_bytes(self) -> u64 {
         match self {
@@ -66,37 +78,24 @@ impl Engine {
         })
     }
 
-    /// The name under which the valid database is, also after an interrupted rewrite.
-    pub(crate) fn current(self, paths: &Paths) -> io::Result<&'static str> {
-        let names = paths.disk.list(&paths.dir)?;
-        let has = |name: &str| names.contains(&paths.dir.join(name));
-        Ok(match (has(self.name()), has(OLD), has(NEXT)) {
-            (false, true, true) => NEXT,
-            (false, true, false) => OLD,
-            _ => self.name(),
-        })
-    }
-
-    fn rename(paths: &Paths, from: &str, to: &str) -> io::Result<()> {
-        paths.disk.rename(&paths.dir.join(from), &paths.dir.join(to))?;
-        paths.disk.sync_dir(&paths.dir)
-    }
-
-    /// Removes what is left of a rewrite. A stale `state.old` would make an unfinished copy look complete.
-    fn remove_leftovers(self, paths: &Paths) -> io::Result<()> {
-        let names = paths.disk.list(&paths.dir)?;
-        for path in [NEXT, OLD].map(|name| paths.dir.join(name)) {
-            if !names.contains(&path) {
-                continue;
-            }
-            if self == Self::Sled && path.is_dir() {
-                fs::remove_dir_all(&path)?;
-            } else {
-                remove_if_there(paths.disk.as_ref(), &path)?;
-            }
-            paths.disk.sync_dir(&paths.dir)?;
+    /// Gives the closed database the rows of its copy, atomically.
+    fn replace(self, paths: &Paths) -> io::Result<()> {
+        let (disk, file) = (paths.disk.as_ref(), self.file(paths, self.name()));
+        if self == Self::Sled {
+            remove_snapshots(parent(&file))?;
         }
-        Ok(())
+        disk.rename(&self.file(paths, self.next()), &file)?;
+        disk.sync_dir(parent(&file))
+    }
+
+    /// Removes what is left of a rewrite.
+    fn remove_next(self, paths: &Paths) -> io::Result<()> {
+        let path = paths.dir.join(self.next());
+        match self {
+            Self::Sled if path.is_dir() => fs::remove_dir_all(&path),
+            Self::Sled if !path.exists() => Ok(()),
+            _ => remove_if_there(paths.disk.as_ref(), &path),
+        }
     }
 }
 
@@ -115,22 +114,15 @@ pub(crate) struct Database {
 impl Database {
     /// Opens or creates the database of a data directory.
     pub(crate) fn open(paths: &Paths, engine: Engine) -> Result<Self, OpenError> {
-        let settle = || {
-            let current = engine.current(paths)?;
-            if current != engine.name() {
-                Engine::rename(paths, current, engine.name())?;
-            }
-            engine.remove_leftovers(paths)
-        };
-        settle().map_err(OpenError::io(&paths.dir))?;
+        engine.remove_next(paths).map_err(OpenError::io(&paths.dir))?;
         let backend = RwLock::new(Some(engine.open(paths, engine.name())?));
         Ok(Self { backend, paths: paths.clone(), engine: Some(engine), _copy: None })
     }
 
     /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is kept as long as it.
     pub(crate) fn open_copy(paths: &Paths, copy: Option<Copy>) -> Result<Self, OpenError> {
-        let name = Engine::Sled.current(paths).map_err(OpenError::io(&paths.dir))?;
-        let backend: Arc<dyn Backend> = Arc::new(SledBackend::open_copy(&paths.dir.join(name))?);
+        let backend: Arc<dyn Backend> =
+            Arc::new(SledBackend::open_copy(&paths.dir.join(STATE_DIR))?);
         let backend = RwLock::new(Some(backend));
         Ok(Self { backend, paths: paths.clone(), engine: None, _copy: copy })
     }
@@ -149,13 +141,8 @@ impl Database {
         }
     }
 
-    fn file(&self, engine: Engine) -> PathBuf {
-        let path = self.paths.dir.join(engine.name());
-        if engine == Engine::Sled { path.join("db") } else { path }
-    }
-
     fn bytes(&self, engine: Engine) -> Result<u64, StoreError> {
-        let path = self.file(engine);
+        let path = engine.file(&self.paths, engine.name());
         let size = self.paths.disk.open_to_read(&path).and_then(|file| file.size());
         size.map_err(StoreError::io(&path))
     }
@@ -167,37 +154,34 @@ impl Database {
         fill: impl FnOnce(Arc<dyn Backend>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let (paths, dir) = (&self.paths, &self.paths.dir);
-        let open = || engine.open(paths, NEXT).map_err(|error| reopening(dir, error));
+        let open = || engine.open(paths, engine.next()).map_err(|error| reopening(dir, error));
         let write = || {
-            engine.remove_leftovers(paths).map_err(StoreError::io(dir))?;
+            engine.remove_next(paths).map_err(StoreError::io(dir))?;
             let next = open()?;
             fill(Arc::clone(&next))?;
             next.flush()?;
             let written = digest(next.as_ref())?;
             drop(next);
-            paths.disk.sync_dir(dir).map_err(StoreError::io(dir))?;
             if digest(open()?.as_ref())? == written {
                 return Ok(());
             }
             let source = io::Error::other("the data read back differs from the data written");
-            Err(StoreError::Io { path: dir.join(NEXT), source })
+            Err(StoreError::Io { path: dir.join(engine.next()), source })
         };
         // If the removal fails too, the next opening repeats it.
-        write().inspect_err(|_| drop(engine.remove_leftovers(paths)))
+        write().inspect_err(|_| drop(engine.remove_next(paths)))
     }
 
     /// Replaces this database by the prepared one. Readers wait meanwhile.
     pub(crate) fn swap(&self, engine: Engine) -> Result<(), StoreError> {
         let (paths, dir) = (&self.paths, &self.paths.dir);
         let mut backend = self.backend.write().unwrap_or_else(PoisonError::into_inner);
-        // sled remembers its path, so it must be closed during the renames.
         *backend = None;
-        Engine::rename(paths, engine.name(), OLD)
-            .and_then(|()| Engine::rename(paths, NEXT, engine.name()))
-            .map_err(StoreError::io(dir))?;
+        let replaced = engine.replace(paths);
+        // Also after a failure, so that reads go on.
         *backend = Some(engine.open(paths, engine.name()).map_err(|error| reopening(dir, error))?);
         drop(backend);
-        engine.remove_leftovers(paths).map_err(StoreError::io(dir))
+        replaced.and_then(|()| engine.remove_next(paths)).map_err(StoreError::io(dir))
     }
 }
 

@@ -2,9 +2,7 @@
 
 use crate::{
     error::StoreError,
-    schema::{
-        CERTIFICATES, COMMITTEE_EPOCHS, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, META, MetaKey,
-    },
+    schema::{CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, META, MetaKey},
     store::Store,
     table::Step,
 };
@@ -101,11 +99,9 @@ impl Store {
     pub fn prune_committees(&mut self, roots: &[[u8; 32]]) -> Result<(), StoreError> {
         self.write(|store| {
             let (tables, mut step) = (&store.reader.tables, Step::default());
-            for table in [&COMMITTEES, &COMMITTEE_EPOCHS] {
-                let kept = tables.scan(table, &[], None, PAGE)?.into_iter().map(|(root, _)| root);
-                kept.filter(|root| !roots.contains(root))
-                    .for_each(|root| step.remove(table, &root));
-            }
+            let kept = tables.scan(&COMMITTEES, &[], None, PAGE)?.into_iter().map(|(root, _)| root);
+            kept.filter(|root| !roots.contains(root))
+                .for_each(|root| step.remove(&COMMITTEES, &root));
             tables.commit(step)
         })
     }

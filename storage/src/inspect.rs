@@ -106,7 +106,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "anchors" => "anchors",
         "worker" => "worker",
         "log" => "log",
-        "certificates.mended" | "state.next" | "state.old" => "unfinished",
+        "certificates.mended" => "unfinished",
         _ => "",
     };
     if !exact.is_empty() {

@@ -25,6 +25,9 @@ impl Store {
     /// [`StoreError::Full`] if the bound is reached and nothing is of an earlier epoch; [`StoreError::TooLarge`]; what the
     /// database says. The same for lists and blobs.
     pub fn put_item(&mut self, epoch: u64, id: [u8; 32], item: &[u8]) -> Result<bool, StoreError> {
+        if self.write(|store| store.reader.logged_item(&id))?.is_some() {
+            return Ok(false);
+        }
         self.put_aged(|store| &mut store.items, epoch, id, item)
     }
 

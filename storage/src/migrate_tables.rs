@@ -3,23 +3,21 @@
 //! Results and committees go to the results files, and the live rows to a new database, which then replaces the old one
 //! as in any [rewrite](crate::database). Until then the old database is unchanged, so an interrupted migration starts over.
 
-use std::{io, sync::Arc};
+use std::{collections::BTreeSet, io, sync::Arc};
 
 use crate::{
     backend::Backend,
     bundle::{Parts, next_committee_root},
     certificate_log::Logged,
-    database::{Engine, copy_rows},
+    database::{Database, Engine, copy_rows},
     error::StoreError,
     inspect::size_of,
     reader::Reader,
     results::{RESULTS_DIR, Record, ResultWriter},
     schema::{
-        BLOBS, BLOBS_BY_EPOCH, CERTIFICATES, CHUNKS, COMMITTEE_EPOCHS, COMMITTEES,
-        COMMITTEES_BY_EPOCH, CUTS, EPOCHS, ITEMS, ITEMS_BY_EPOCH, LISTS, LISTS_BY_EPOCH, META,
-        MetaKey, PEERS, SCHEMA, STATE,
+        BLOBS, BLOBS_BY_EPOCH, CERTIFICATES, CHUNKS, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS,
+        ITEMS, ITEMS_BY_EPOCH, LISTS, LISTS_BY_EPOCH, META, MetaKey, PEERS, SCHEMA, STATE,
     },
-    store::{Store, aged_tables},
     table::{Step, Tables},
 };
 
@@ -40,31 +38,29 @@ const SPARE_BYTES: u64 = 32 << 20;
 /// Progress is logged after each such part of the epochs.
 const PROGRESS_LINES: u64 = 20;
 
-impl Store {
-    /// Brings tables of schema 1 to the current schema. If rows are damaged, it saves all other results and returns the
-    /// damage, so that a rebuild loses as little as possible.
-    pub(crate) fn migrate_tables(
-        &mut self,
-        engine: Engine,
-        progress: &mut dyn FnMut(u64, u64),
-    ) -> Result<(), StoreError> {
-        let migration = Migration::plan(&self.reader, &self.results)?;
-        if engine == Engine::Sled {
-            migration.check_space()?;
-        }
-        let (database, results) = (self.database.as_ref(), &mut self.results);
-        let prepared = database.prepare(engine, |next| {
-            let tables = Tables::new(Arc::clone(&next));
-            migration.copy_epochs(results, &tables, progress)?;
-            migration.copy_live_rows(database, next.as_ref(), &tables)
-        });
-        prepared.inspect_err(|_| self.results.discard_unsynced())?;
-        database.swap(engine)?;
-        self.reader.schema = SCHEMA;
-        (self.items, self.lists, self.blobs) = aged_tables(&self.reader.tables)?;
-        tracing::info!("migrated the state database");
-        Ok(())
+/// Brings tables of schema 1 to the current schema, unless they are a temporary copy. If rows are damaged, it saves all
+/// other results and returns the damage, so that a rebuild loses as little as possible.
+pub(crate) fn migrate_tables(
+    reader: &mut Reader,
+    database: &Database,
+    results: &mut ResultWriter,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<(), StoreError> {
+    let Some(engine) = database.engine().filter(|_| reader.schema < SCHEMA) else { return Ok(()) };
+    let migration = Migration::plan(reader, results)?;
+    if engine == Engine::Sled {
+        migration.check_space()?;
     }
+    let prepared = database.prepare(engine, |next| {
+        let tables = Tables::new(Arc::clone(&next));
+        migration.copy_epochs(results, &tables, progress)?;
+        migration.copy_live_rows(database, next.as_ref(), &tables)
+    });
+    prepared.inspect_err(|_| results.discard_unsynced())?;
+    database.swap(engine)?;
+    reader.schema = SCHEMA;
+    tracing::info!("migrated the state database");
+    Ok(())
 }
 
 struct Migration<'a> {
@@ -78,7 +74,9 @@ struct Migration<'a> {
 
 impl<'a> Migration<'a> {
     fn plan(old: &'a Reader, results: &ResultWriter) -> Result<Self, StoreError> {
-        let in_tables = old.tables.scan(&EPOCHS, &[], Some(&0), 1)?.pop().map(|(epoch, _)| epoch);
+        let in_tables = old.tables.scan(&EPOCHS, &[], Some(&0), 1);
+        // Damage is reported when that epoch is copied.
+        let in_tables = in_tables.ok().and_then(|mut rows| rows.pop()).map(|(epoch, _)| epoch);
         let in_log = old.certified().map(|(first, _)| first);
         let first = in_tables.into_iter().chain(in_log).min().unwrap_or(1);
         let first_recorded = results.file_start(old.needed_results_from()?).max(first);
@@ -183,7 +181,10 @@ impl<'a> Migration<'a> {
 
     fn record(&self, epoch: u64, parts: Option<Parts<'_>>) -> Result<Record, StoreError> {
         let rows = self.old.results(epoch)?.unwrap_or_default();
-        let committee = self.old.tables.get(&COMMITTEES_BY_EPOCH, &(epoch + 1))?;
+        // The rows are worth more than a damaged committee.
+        let old = &self.old.tables;
+        let by_root = || old.get(&COMMITTEES, &next_committee_root(parts?.cut)?).ok()?;
+        let committee = old.get(&COMMITTEES_BY_EPOCH, &(epoch + 1)).ok().flatten().or_else(by_root);
         let prefix = parts.and_then(|parts| parts.prefix());
         Record::new(epoch, prefix, committee.unwrap_or_default(), rows)
     }
@@ -231,23 +232,16 @@ impl<'a> Migration<'a> {
         })
     }
 
-    /// Replaces each committee that is also stored by epoch with the number of that epoch.
+    /// Keeps the committees that cannot be found through a cut and its record.
     fn copy_committees(&self, new: &Tables) -> Result<(), StoreError> {
-        let old = &self.old.tables;
+        let (old, mut recorded) = (&self.old.tables, BTreeSet::new());
         old.walk(&CUTS, |epoch, cut| {
-            let Some(root) = next_committee_root(&cut) else { return Ok(()) };
-            let (mut step, next) = (Step::default(), epoch + 1);
-            if *epoch >= self.first_recorded
-                && let Some(members) = old.get(&COMMITTEES, &root)?
-                && old.get(&COMMITTEES_BY_EPOCH, &next)? == Some(members)
-            {
-                step.put(&COMMITTEE_EPOCHS, &root, next.to_be_bytes().to_vec());
-            }
-            new.commit(step)
+            recorded.extend(next_committee_root(&cut).filter(|_| *epoch >= self.first_recorded));
+            Ok(())
         })?;
         old.walk(&COMMITTEES, |root, members| {
             let mut step = Step::default();
-            if !new.contains(&COMMITTEE_EPOCHS, root)? {
+            if !recorded.contains(root) {
                 step.put(&COMMITTEES, root, members);
             }
             new.commit(step)

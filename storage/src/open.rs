@@ -10,6 +10,7 @@ use crate::{
     error::{Damage, OpenError, Part, StoreError},
     lock::DirectoryLock,
     migrate,
+    migrate_tables::migrate_tables,
     reader::Reader,
     results::{ResultFiles, ResultWriter},
     schema::{META, MetaKey, SCHEMA},
@@ -242,9 +243,8 @@ pub(crate) fn find(
     let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(in_state)?;
     let log = open_log(&paths, Opening { durable, grouped, quick: paths.quick })?;
     let (standing, agreement, mute_through) = judge(&paths, watermark.as_ref())?;
-    let (items, lists, blobs) = aged_tables(&tables).map_err(in_state)?;
     let results = ResultFiles::open(&paths).map_err(in_state)?;
-    let reader = Reader {
+    let mut reader = Reader {
         paths: paths.clone(),
         tables,
         schema,
@@ -254,6 +254,11 @@ pub(crate) fn find(
         snapshots: SnapshotFiles::new(disk, &dir),
         _lock: lock,
     };
+    let mut results = ResultWriter::new(results, paths.segment_epochs);
+    // First, so that the results are saved even if other rows turn out to be damaged.
+    migrate_tables(&mut reader, &database, &mut results, progress).map_err(in_state)?;
+    verify_applied(&reader).map_err(in_state)?;
+    let (items, lists, blobs) = aged_tables(&reader.tables).map_err(in_state)?;
     let peers = reader.peers().map_err(in_state)?;
     log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(in_state)?);
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
@@ -265,11 +270,11 @@ pub(crate) fn find(
         certified: log.last(),
         applied,
     };
-    let mut store = Store {
-        results: ResultWriter::new(results, paths.segment_epochs),
+    let store = Store {
         paths,
         reader,
         log,
+        results,
         database,
         rewrite_at: 0,
         agreement,
@@ -287,11 +292,6 @@ pub(crate) fn find(
         logs_listed: false,
         history_epochs: None,
     };
-    // First, so that the results are saved even if the ledger rows turn out to be damaged.
-    if let Some(engine) = store.database.engine().filter(|_| schema < SCHEMA) {
-        store.migrate_tables(engine, progress).map_err(in_state)?;
-    }
-    verify_applied(&store.reader).map_err(in_state)?;
     Ok((store, recovered))
 }
 
@@ -303,7 +303,7 @@ fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
         let damage = Damage::Behind { applied, from };
         return Err(StoreError::Damaged { part: Part::State, damage });
     }
-    reader.results(applied).map(drop)
+    reader.results(applied).and_then(|_| reader.committee_of_epoch(applied + 1)).map(drop)
 }
 
 /// A crash leaves at most `expected` epochs unapplied; more means that the database opened at an earlier state than it once had.

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS},
-    bundle::Parts,
+    bundle::{Parts, next_committee_root},
     certificate_log::{CertificateReader, Logged},
     codec::Fields,
     error::{Damage, Part, StoreError},
@@ -14,8 +14,8 @@ use crate::{
     logged_items::ItemIndex,
     results::ResultFiles,
     schema::{
-        CERTIFICATES, COMMITTEE_EPOCHS, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, Key, META,
-        MetaKey, PEERS, RESULTS, STATE, StateKey, Table,
+        CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, Key, META, MetaKey, PEERS,
+        RESULTS, STATE, StateKey, Table,
     },
     snapshots::SnapshotFiles,
     store::Paths,
@@ -106,12 +106,16 @@ impl Reader {
         if let Some(members) = self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)? {
             return Ok(Some(members));
         }
-        let noted = match epoch.checked_sub(1) {
-            Some(before) if self.is_applied(before)? => self.results.record(before)?,
-            _ => None,
-        };
-        let noted = noted.map_or(Ok(None), |record| record.next_committee());
-        if matches!(noted, Ok(Some(_))) || self.complete_from().is_none_or(|from| epoch >= from) {
+        let before = epoch.saturating_sub(1);
+        let is_recorded = self.schema > 1 && before > 0 && self.is_applied(before)?;
+        let record = if is_recorded { self.results.record(before)? } else { None };
+        if self.complete_from().is_none_or(|from| epoch >= from) {
+            // The only copy. If its loss went unnoticed, compaction would remove the items that can restore it.
+            let record = if is_recorded { self.required(&RESULTS, before, record)? } else { None };
+            return record.map_or(Ok(None), |record| record.next_committee());
+        }
+        let noted = record.map_or(Ok(None), |record| record.next_committee());
+        if matches!(noted, Ok(Some(_))) {
             return noted;
         }
         let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return noted };
@@ -162,10 +166,14 @@ impl Reader {
         if self.schema == 1 {
             return self.tables.get(&RESULTS, &(epoch, uid));
         }
-        if !self.is_applied(epoch)? || epoch < self.results_from()? {
+        if epoch == 0 || !self.is_applied(epoch)? {
             return Ok(None);
         }
-        self.results.record(epoch)?.map_or(Ok(None), |record| record.row(uid))
+        let record = self.results.record(epoch);
+        if epoch < self.results_from()? {
+            return Ok(None);
+        }
+        self.required(&RESULTS, epoch, record?)?.map_or(Ok(None), |record| record.row(uid))
     }
 
     /// All result rows of an applied epoch by uid; `None` for a later one, empty if they were pruned.
@@ -276,13 +284,19 @@ impl Reader {
         Ok(peers)
     }
 
-    /// The encoded members of a committee by its root, kept by
-    /// [`Store::put_committee`](crate::Store::put_committee).
+    /// The encoded members of a committee by its root. Unless [`Store::put_committee`](crate::Store::put_committee)
+    /// kept them, this searches the cuts backwards, so prefer [`Self::committee_of_epoch`].
     pub fn committee(&self, root: &[u8; 32]) -> Result<Option<Vec<u8>>, StoreError> {
-        match self.number(&COMMITTEE_EPOCHS, root)? {
-            Some(epoch) => self.committee_of_epoch(epoch),
-            None => self.tables.get(&COMMITTEES, root),
+        if let Some(members) = self.tables.get(&COMMITTEES, root)? {
+            return Ok(Some(members));
         }
+        for epoch in (0..=self.applied()?.unwrap_or(0)).rev() {
+            let Some(cut) = self.cut(epoch)? else { break };
+            if next_committee_root(&cut) == Some(*root) {
+                return self.committee_of_epoch(epoch + 1);
+            }
+        }
+        Ok(None)
     }
 
     /// A value of this node's own, kept by [`Store::put_local`](crate::Store::put_local).

@@ -18,7 +18,7 @@ use std::{
 use crate::{
     agreement_log,
     certificate_log::{behind_damage, rewrite, salvage},
-    database::{Database, Engine},
+    database::{Database, Engine, STATE_DIR},
     disk::{Disk, ReadOnlyDisk, RealDisk, write_atomic},
     error::{Damage, OpenError},
     lock::DirectoryLock,
@@ -119,7 +119,7 @@ impl Repair {
         Ok(LogState { whole, damage })
     }
 
-    /// First and last epoch of the log behind its damage, if the tables hold and need no others: then the damage alone is lost.
+    /// First and last epoch of the log behind its damage, if the tables hold and need no others: then only earlier epochs are lost.
     ///
     /// # Errors
     /// What the system says.
@@ -139,7 +139,7 @@ impl Repair {
     /// Last epoch in the tables, if they hold.
     fn applied(&self) -> Option<u64> {
         let paths = Paths::new(Arc::new(RealDisk), &self.dir, self.subnet);
-        if !self.dir.join(Engine::Sled.current(&paths).ok()?).is_dir() {
+        if !self.dir.join(STATE_DIR).is_dir() {
             return None;
         }
         let database = match self.lock {
@@ -260,7 +260,7 @@ impl Repair {
     }
 
     /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs, and the last
-    /// files of the certificate log and the results. The pages that a failed sync left may count as clean, so another sync of the same
+    /// segment of the certificate log and the results file written last. The pages that a failed sync left may count as clean, so another sync of the same
     /// file would prove nothing; a new file's does.
     ///
     /// # Errors
@@ -286,7 +286,10 @@ impl Repair {
         let mut paths = Self::agreement_logs(dir)?;
         paths.extend(Self::log_files(dir)?.pop());
         let results = RealDisk.list(&dir.join(RESULTS_DIR))?;
-        paths.extend(results.into_iter().rfind(|path| first_epoch_of(path).is_some()));
+        // A rebuild writes to earlier files too.
+        let results = results.into_iter().filter(|path| first_epoch_of(path).is_some());
+        paths
+            .extend(results.max_by_key(|path| path.metadata().and_then(|one| one.modified()).ok()));
         let watermark = dir.join("watermark");
         paths.extend(watermark.try_exists()?.then_some(watermark));
         Ok(paths)

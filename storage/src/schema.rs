@@ -55,8 +55,6 @@ pub(crate) const PEERS: Table<[u8; 32]> = Table::new(0x0c, "peers");
 pub(crate) const COMMITTEES_BY_EPOCH: Table<u64> = Table::new(0x0e, "committees by epoch");
 /// Committee root to encoded members.
 pub(crate) const COMMITTEES: Table<[u8; 32]> = Table::new(0x18, "committees");
-/// Committee root to an epoch that the committee certifies; what the migration leaves of [`COMMITTEES`].
-pub(crate) const COMMITTEE_EPOCHS: Table<[u8; 32]> = Table::new(0x19, "committee epochs");
 /// Pieces of large values: the whole key of the row, then the piece's number.
 pub(crate) const CHUNKS: u8 = 0xf0;
 /// A step too large for one batch, while it is applied.

@@ -284,6 +284,18 @@ fn sync_settings(dir: &Path) -> io::Result<()> {
     }
 }
 
+/// Durably removes sled's snapshots from a closed database whose file is about to be replaced. They describe that file, and
+/// only shorten the scan at opening.
+pub(crate) fn remove_snapshots(dir: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with("snap.") {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    fs::File::open(dir)?.sync_all()
+}
+
 /// A process killed while sled writes its snapshot leaves one of these, and sled then refuses to open.
 fn remove_stray_snapshots(dir: &Path) -> io::Result<()> {
     let entries = match fs::read_dir(dir) {

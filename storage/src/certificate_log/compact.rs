@@ -59,13 +59,14 @@ impl Compactor {
         });
         let Some((segment, first, last)) = due else { return Ok(None) };
         let Some((before, after)) = self.rewrite(segment, cut_of)? else { return Ok(None) };
+        // First, because retention deletes the other copy of the committees once the segment counts as compacted.
+        let Shared { disk, dir, .. } = self.shared.as_ref();
+        disk.sync_dir(dir).map_err(StoreError::io(dir))?;
         self.shared.change(|segments| {
             if let Some(found) = segments.iter_mut().find(|one| one.ordinal == segment.ordinal) {
                 found.last_cut = Some(last);
             }
         });
-        let Shared { disk, dir, .. } = self.shared.as_ref();
-        disk.sync_dir(dir).map_err(StoreError::io(dir))?;
         Ok(Some(Compacted { epochs: (first, last), before, after }))
     }
 

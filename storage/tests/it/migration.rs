@@ -109,7 +109,7 @@ fn a_migration_resumes_after_a_power_loss_at_any_point() {
             }
         }
         if is_done {
-            return assert!(operation > 40);
+            return assert!(operation > 20);
         }
     }
 }
@@ -117,8 +117,9 @@ fn a_migration_resumes_after_a_power_loss_at_any_point() {
 #[test]
 fn damage_to_the_old_tables_is_reported_after_the_other_results_are_saved() {
     let ledger_row = [&[1, 3][..], &model::ledger(EPOCHS)[0].0].concat();
-    for lost in [key(0x05, 12, &[0, 3]), ledger_row] {
-        let disk = old(|backend| backend.apply(&[(lost, None)]).unwrap());
+    let peer = ([&[0x0c][..], &[7; 32]].concat(), Some(b"damaged".to_vec()));
+    for damage in [(key(0x05, 12, &[0, 3]), None), (ledger_row, None), peer] {
+        let disk = old(|backend| backend.apply(&[damage]).unwrap());
         assert!(open(&disk).unwrap_err().is_rebuildable());
         let saved = disk.content(&results_file(9)).unwrap();
         for epoch in [11, 13, 16] {

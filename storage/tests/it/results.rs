@@ -47,6 +47,7 @@ fn past_epochs_leave_no_rows_in_the_tables() {
     compare(store.reader(), |_| false);
     let ids = store.reader().items_of(21, Some(model::item_id(21, 0)), 1).unwrap();
     assert_eq!(ids, [model::item_id(21, 1)]);
+    assert!(!store.put_item(22, ids[0], b"is in the log").unwrap());
     drop(store);
     let backend = MemoryBackend::open(&disk, &path("state.journal")).unwrap();
     let genesis = [&[2][..], &[0; 8]].concat();
@@ -76,6 +77,22 @@ fn retention_deletes_whole_files_once_the_log_has_their_committees() {
         assert_eq!(store.prune_history(20).unwrap(), 0);
         assert_eq!(files(&disk), left, "{through}");
         compare(store.reader(), |epoch| epoch < 20);
+    }
+}
+
+#[test]
+fn a_compaction_whose_sync_failed_frees_no_results_file() {
+    for nth in 0..3 {
+        let (disk, mut store) = aged(40, 8);
+        disk.fail_sync(nth);
+        let _ = store.compactor().compact(16, |epoch, _| Some(certified(epoch)));
+        let _ = store.prune_history(20);
+        drop(store);
+        disk.sync_dir(&path("results")).or_else(|_| disk.sync_dir(&path("results"))).unwrap();
+        disk.crash(Crash::LoseAll);
+        let (store, _) = open(&disk).unwrap();
+        let members = store.reader().committee_of_epoch(9).unwrap();
+        assert_eq!(members, Some(committee(9).encode_to_vec()), "{nth}");
     }
 }
 
@@ -136,6 +153,28 @@ fn damage_to_any_byte_is_reported_and_costs_at_most_one_epoch() {
         if let [lost] = damaged[..] {
             compare(rebuild(&disk, 16).reader(), |epoch| epoch == lost);
         }
+    }
+}
+
+#[test]
+fn a_lost_record_is_damage_to_its_rows_and_to_a_committee_that_the_log_lacks() {
+    let (disk, _) = aged(20, 8);
+    disk.remove(&results_file(9)).unwrap();
+    let (store, _) = open(&disk).unwrap();
+    for read in [store.reader().result(12, 0), store.reader().committee_of_epoch(13)] {
+        assert!(matches!(read, Err(StoreError::Damaged { part: Part::State, .. })), "{read:?}");
+    }
+}
+
+#[test]
+fn a_rebuild_without_any_results_leaves_no_damage() {
+    let (disk, _) = aged(30, 16);
+    disk.list(&path("results")).unwrap().iter().for_each(|file| disk.remove(file).unwrap());
+    let store = rebuild(&disk, 24);
+    for epoch in 1..=30 {
+        let rows = store.reader().results(epoch).unwrap().unwrap();
+        assert_eq!(rows.is_empty(), epoch <= 24);
+        assert!(store.reader().committee_of_epoch(epoch).unwrap().is_some());
     }
 }
 

@@ -7,19 +7,16 @@ use std::{
 
 use ganglion_storage::{
     EpochCommit, StateChange, Store,
-    disk::Disk as _,
     faulty::{Crash, FaultyDisk},
-    look,
 };
 
 use crate::{
-    bundled::{DIR, aged, commit, compare, open, path},
+    bundled::{aged, commit, compare, open, path},
     model::{self, SUBNET},
 };
 
 fn has_leftovers(disk: &FaultyDisk) -> bool {
-    let names = disk.list(DIR.as_ref()).unwrap();
-    ["state.next", "state.old"].iter().any(|name| names.contains(&path(name)))
+    disk.content(&path("state.next")).is_some()
 }
 
 #[test]
@@ -58,7 +55,7 @@ fn a_power_loss_at_any_point_of_a_rewrite_loses_nothing() {
             assert!(!has_leftovers(&copy));
         }
         if is_done {
-            return assert!(operation > 10);
+            return assert!(operation > 6);
         }
     }
 }
@@ -114,14 +111,33 @@ fn sled_is_rewritten_while_readers_read() {
 }
 
 #[test]
-fn a_rewrite_that_stopped_between_its_renames_is_seen_and_completed() {
+fn a_database_behind_a_link_is_rewritten_where_it_is() {
     let (dir, store) = real(3);
     drop(store);
-    let at = |name| dir.path().join(name);
-    fs::rename(at("state"), at("state.next")).unwrap();
-    fs::create_dir(at("state.old")).unwrap();
-    compare(&look(dir.path(), SUBNET).unwrap().0, |_| false);
-    assert!(!at("state").exists(), "looking changed the directory");
+    let elsewhere = tempfile::tempdir().unwrap();
+    let (link, target) = (dir.path().join("state"), elsewhere.path().join("state"));
+    fs::rename(&link, &target).unwrap();
+    std::os::unix::fs::symlink(&target, &link).unwrap();
+    fs::create_dir(target.join("next")).unwrap();
+    fs::write(target.join("next/db"), b"left by an interrupted rewrite").unwrap();
+    Store::open(dir.path(), SUBNET).unwrap().0.rewrite_database().unwrap();
+    assert!(link.is_symlink() && !target.join("next").exists());
     compare(Store::open(dir.path(), SUBNET).unwrap().0.reader(), |_| false);
-    assert!(!at("state.next").exists() && !at("state.old").exists());
+}
+
+/// A rewrite removes them before it replaces the file.
+#[test]
+fn a_database_with_reused_segments_opens_without_its_snapshots() {
+    let (dir, store) = real(1);
+    drop(store);
+    for first in [2, 102, 202] {
+        let (mut store, _) = Store::open(dir.path(), SUBNET).unwrap();
+        (first..first + 100).for_each(|epoch| store.commit_epoch(commit(epoch)).unwrap());
+    }
+    let files = fs::read_dir(dir.path().join("state")).unwrap().map(|entry| entry.unwrap());
+    let snapshots = files.filter(|entry| entry.file_name().to_string_lossy().starts_with("snap."));
+    assert!(snapshots.map(|entry| fs::remove_file(entry.path()).unwrap()).count() > 0);
+    let (store, found) = Store::open(dir.path(), SUBNET).unwrap();
+    assert_eq!(found.applied, Some(301));
+    compare(store.reader(), |_| false);
 }

@@ -205,9 +205,6 @@ impl Committees<'_> {
         epoch: Epoch,
         root: Digest,
     ) -> Result<CommitteeMembers, BuildError> {
-        if let Some(bytes) = self.reader.committee(root.as_bytes())? {
-            return stored(epoch, Some(bytes));
-        }
         if let Some(bytes) = self.reader.committee_of_epoch(epoch.get())?
             && let Ok(committee) = proto::CommitteeMembers::decode(bytes.as_slice())
             && let Some(committee) = read_committee(&committee)

@@ -192,20 +192,22 @@ fn parts(
             if let Some(Err(error)) = state {
                 tables(diagnosis, &error.to_string());
             }
-            if !diagnosis.steps.contains(&Step::Rebuild)
-                && let Some(what) = damaged_results(&reader).map_err(NodeError::from)?
-            {
-                results(diagnosis, &what);
-            }
-            let kept = reader.snapshots().epochs().map_err(NodeError::from)?;
-            for epoch in kept {
-                let held = snapshot(&reader, manifest, epoch).map_err(NodeError::from)?;
-                if let Err(what) = held {
-                    bad_snapshot(diagnosis, epoch, &what);
+            let from = reader.complete_from().unwrap_or(0);
+            let mut can_rebuild = from <= 1;
+            for epoch in reader.snapshots().epochs().map_err(NodeError::from)? {
+                match snapshot(&reader, manifest, epoch).map_err(NodeError::from)? {
+                    Ok(()) => can_rebuild |= epoch.saturating_add(1) >= from,
+                    Err(what) => bad_snapshot(diagnosis, epoch, &what),
                 }
             }
+            let damaged = damaged_results(&reader).map_err(NodeError::from)?;
             drop(reader);
-            log(config, &workshop()?, Some(&found), diagnosis)
+            log(config, &workshop()?, Some(&found), diagnosis)?;
+            // Last, because other repairs matter more and depend on intact tables.
+            if let Some(what) = damaged.filter(|_| !diagnosis.steps.contains(&Step::Rebuild)) {
+                results(diagnosis, &what, can_rebuild);
+            }
+            Ok(())
         }
         Err(OpenError::NotInitialised { dir }) if seen.groups.is_empty() => {
             Err(NodeError::from(OpenError::NotInitialised { dir }).into())
@@ -235,9 +237,19 @@ fn tables(diagnosis: &mut Diagnosis, what: &str) {
     diagnosis.step(Step::Rebuild);
 }
 
-fn results(diagnosis: &mut Diagnosis, what: &str) {
+fn results(diagnosis: &mut Diagnosis, what: &str, can_rebuild: bool) {
+    let what = format!("results/: {what}");
+    if !can_rebuild {
+        let then =
+            "Run the node until it has taken a snapshot, and then repeat `ganglion recover`.";
+        return diagnosis.findings.push(Finding {
+            what,
+            then: then.into(),
+            stays: Some(Code::DAMAGED),
+        });
+    }
     diagnosis.found(
-        format!("results/: {what}"),
+        what,
         "the tables are rebuilt, which computes results again if the certificate log has their \
          items; intact results are kept",
     );
