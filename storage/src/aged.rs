@@ -8,18 +8,18 @@ use crate::{
     table::{Step, Tables, VALUE_BYTES_MAX},
 };
 
-/// Bytes of items kept.
+/// Maximum total size of the items in the tables.
 pub const ITEMS_BYTES_MAX: u64 = 512 << 20;
-/// Bytes of list bodies kept.
+/// Maximum total size of the stored list bodies.
 pub const LISTS_BYTES_MAX: u64 = 64 << 20;
-/// Bytes of blobs kept.
+/// Maximum total size of the stored blobs.
 pub const BLOBS_BYTES_MAX: u64 = 512 << 20;
-/// Rows removed by one call of [`AgedTable::prune`], so that a step stays one batch.
+/// Maximum rows removed by one call of [`AgedTable::prune`], so that the step fits in one batch.
 const PRUNED_AT_ONCE: usize = 128;
-/// Index rows looked at together when making room.
+/// Index rows read at a time during eviction.
 const PAGE: usize = 64;
 
-/// Index key and size of a row that has to go.
+/// Index key and size of a row to evict.
 type Victim = ((u64, [u8; 32]), u64);
 
 /// Two tables that change together: content by digest, and an index by epoch.
@@ -50,7 +50,7 @@ impl Aged {
         Ok(Some((epoch, fields.rest().to_vec())))
     }
 
-    /// At most `limit` digests of `epoch`, from behind `after` on, in order.
+    /// Returns at most `limit` digests of `epoch` in ascending order, starting after `after`.
     pub(crate) fn of_epoch(
         &self,
         tables: &Tables,
@@ -73,7 +73,7 @@ impl Aged {
     }
 }
 
-/// The writer's side: knows how many bytes the table holds.
+/// The write handle of an `Aged` table pair, which tracks the total size of its content.
 #[derive(Debug)]
 pub(crate) struct AgedTable {
     aged: &'static Aged,
@@ -82,7 +82,7 @@ pub(crate) struct AgedTable {
 }
 
 impl AgedTable {
-    /// Adds up what the index says.
+    /// Computes the total size from the index.
     pub(crate) fn open(tables: &Tables, aged: &'static Aged) -> Result<Self, StoreError> {
         let mut bytes = 0_u64;
         tables.walk(aged.index, |_, row| {
@@ -92,9 +92,10 @@ impl AgedTable {
         Ok(Self { aged, bytes, bytes_max: aged.bytes_max })
     }
 
-    /// Adds a row to a step, with the removals that make room for it: oldest epochs first, never its own.
+    /// Adds a row to `step`, evicting rows of earlier epochs, oldest first, if it needs the space.
     ///
-    /// `false` if it is there already. The caller must commit the step or give the store up.
+    /// Returns `false` if the row already exists. The size accounting is updated immediately, so
+    /// the caller must commit the step or stop using the store.
     pub(crate) fn put(
         &mut self,
         tables: &Tables,
@@ -123,7 +124,7 @@ impl AgedTable {
         Ok(true)
     }
 
-    /// Rows older than `epoch` whose removal makes room for `size` bytes.
+    /// Selects the rows of epochs before `epoch` to evict so that `size` more bytes fit.
     fn victims(
         &self,
         tables: &Tables,
@@ -162,7 +163,8 @@ impl AgedTable {
         self.bytes = self.bytes.saturating_sub(size);
     }
 
-    /// Adds to a step the removal of at most [`PRUNED_AT_ONCE`] rows of epochs before `before`; how many.
+    /// Adds to `step` the removal of at most [`PRUNED_AT_ONCE`] rows of epochs before `before`.
+    /// Returns the number of rows.
     pub(crate) fn prune(
         &mut self,
         tables: &Tables,

@@ -20,20 +20,21 @@ use crate::{
 };
 
 const MAGIC: &[u8; 8] = b"GNGLAGRE";
-/// Bytes of one record. An own list with its body is the largest.
+/// Maximum size of one record. The largest is this node's own inclusion list with its body.
 pub const RECORD_BYTES_MAX: usize = 4 << 20;
-/// Bytes of the file of one epoch, hence of what [`AgreementLog::open`] holds in memory. Rounds slow down with their number,
-/// so that 256 members take more than three weeks to write as much. A test fills it, so there it is smaller.
+/// Maximum size of one epoch's file, and hence of the data that [`AgreementLog::open`] loads into
+/// memory. Later rounds last longer, so a committee of 256 needs more than three weeks to reach it.
+/// It is smaller in tests, one of which fills the file.
 pub const LOG_BYTES_MAX: u64 = if cfg!(test) { 64 << 20 } else { 1 << 30 };
 
-/// One record as it was read back.
+/// A record read from the agreement log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Number within the epoch, from 1.
+    /// Sequence number within the epoch, from 1.
     pub sequence: u64,
     /// Kind, numbered by the caller.
     pub kind: u8,
-    /// The record.
+    /// The record's payload.
     pub bytes: Vec<u8>,
 }
 
@@ -43,12 +44,13 @@ impl From<Frame> for Entry {
     }
 }
 
-/// What [`AgreementLog::open`] found.
+/// The outcome of [`AgreementLog::open`].
 #[derive(Debug)]
 pub enum Opened {
-    /// Everything the watermark covers is there, perhaps more; a torn tail has been cut.
+    /// The log contains at least all records that the watermark covers. Any torn tail was
+    /// truncated.
     Whole(AgreementLog, Vec<Entry>),
-    /// Missing, damaged, or short of the record that the watermark names.
+    /// The log is missing, is damaged, or ends before the record that the watermark refers to.
     NotWhole,
 }
 
@@ -76,20 +78,20 @@ fn identity(of: &[u8; 40]) -> Identity<'_> {
     Identity { magic: MAGIC, of, frame_bytes_max: RECORD_BYTES_MAX }
 }
 
-/// The epoch whose log this file is; `None` for any other file.
+/// The epoch of the agreement log at `path`; `None` for any other file.
 pub(crate) fn epoch_of(path: &Path) -> Option<u64> {
     let name = path.file_name()?.to_str()?;
     name.strip_prefix("agreement-")?.strip_suffix(".log")?.parse().ok()
 }
 
-/// Epochs that have a log in `dir`, rising.
+/// The epochs that have a log in `dir`, in ascending order.
 pub(crate) fn epochs(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<u64>> {
     let mut found: Vec<u64> = disk.list(dir)?.iter().filter_map(|path| epoch_of(path)).collect();
     found.sort_unstable();
     Ok(found)
 }
 
-/// Whether the log of an epoch goes on behind its last record that holds.
+/// Whether an epoch's log has extra bytes after its last valid record.
 pub(crate) fn has_tail(
     disk: &dyn Disk,
     dir: &Path,
@@ -106,10 +108,10 @@ pub(crate) fn has_tail(
 }
 
 impl AgreementLog {
-    /// Starts the empty log of `epoch`, durably, replacing one of that name.
+    /// Durably creates an empty log for `epoch`, replacing any existing one.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn reset(
         disk: &dyn Disk,
         dir: &Path,
@@ -123,10 +125,12 @@ impl AgreementLog {
         Ok(Self { frames, epoch, path })
     }
 
-    /// Opens the log of `epoch` and judges it by `last_record`, the number that the watermark names.
+    /// Opens the log of `epoch` and checks that it reaches `last_record`, the sequence number in
+    /// the watermark.
     ///
     /// # Errors
-    /// [`OpenError::Newer`] and what the disk says; damage is not an error but [`Opened::NotWhole`].
+    /// [`OpenError::Newer`] if a newer release wrote the log, or an I/O error. Damage is reported
+    /// as [`Opened::NotWhole`] instead.
     pub fn open(
         disk: &dyn Disk,
         dir: &Path,
@@ -161,23 +165,24 @@ impl AgreementLog {
         Ok(Opened::Whole(Self { frames, epoch, path }, entries))
     }
 
-    /// Height of this log.
+    /// The epoch (height) to which this log belongs.
     #[must_use]
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
 
-    /// Number of the last record; 0 if there is none.
+    /// Sequence number of the last record; 0 if there is none.
     #[must_use]
     pub fn last_record(&self) -> u64 {
         self.frames.sequence()
     }
 
-    /// Appends a record and gives its number. Nothing may be sent on its strength before [`AgreementLog::sync`] and the
-    /// watermark.
+    /// Appends a record and returns its sequence number. No message that depends on the record may
+    /// be sent before [`AgreementLog::sync`] and the watermark update.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`] over [`RECORD_BYTES_MAX`] or if the file would pass [`LOG_BYTES_MAX`]; what the disk says.
+    /// [`StoreError::TooLarge`] if the record exceeds [`RECORD_BYTES_MAX`] or the file would exceed
+    /// [`LOG_BYTES_MAX`], or an I/O error.
     pub fn append(&mut self, kind: u8, bytes: &[u8]) -> Result<u64, StoreError> {
         let what = "an agreement record";
         if bytes.len() > RECORD_BYTES_MAX {
@@ -195,7 +200,7 @@ impl AgreementLog {
     /// Makes all records durable.
     ///
     /// # Errors
-    /// What the disk says; the node must then sign nothing more.
+    /// Returns any I/O error. The node must then stop signing.
     pub fn sync(&self) -> Result<(), StoreError> {
         if injected::is(Bug::RecordNotSynced) {
             return Ok(());
@@ -210,10 +215,10 @@ impl AgreementLog {
         remove_if_there(disk, &self.path).map_err(StoreError::io(&self.path))
     }
 
-    /// Removes the logs of earlier epochs: those heights are decided.
+    /// Removes the logs of earlier epochs, which are already decided.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn remove_earlier(&self, disk: &dyn Disk) -> Result<(), StoreError> {
         let dir = parent(&self.path);
         for epoch in epochs(disk, dir).map_err(StoreError::io(dir))? {

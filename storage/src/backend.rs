@@ -7,56 +7,61 @@ use std::fmt;
 
 use crate::codec::{Fields, len_u32};
 
-/// Operations of one batch. Larger ones made sled's memory grow to several times its cache.
+/// Maximum operations in one batch. Larger batches made sled use several times its cache size in
+/// memory.
 pub const BATCH_OPERATIONS_MAX: usize = 1_000;
-/// Bytes of keys and values in one batch.
+/// Maximum total size of the keys and values in one batch.
 pub const BATCH_BYTES_MAX: usize = 8 << 20;
 
-/// A change of one row: its key, and its value or `None` to remove it.
+/// A change to one row: its key, and its new value or `None` to remove it.
 pub type Operation = (Vec<u8>, Option<Vec<u8>>);
 
 /// A key and its value.
 pub type Row = (Vec<u8>, Vec<u8>);
 
-/// The backend refused, or panicked and was caught.
+/// A backend operation failed or panicked.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{reason}")]
 pub struct BackendError {
-    /// In its own words.
+    /// The backend's own error message.
     pub reason: String,
-    /// Whether the medium is full or read-only.
+    /// Whether the disk is full or read-only.
     pub full: bool,
 }
 
-/// An ordered map of bytes that survives.
+/// A persistent ordered map from byte keys to byte values.
 pub trait Backend: fmt::Debug + Send + Sync {
     /// The value of `key`.
     ///
     /// # Errors
-    /// What the backend says.
+    /// Returns any error from the backend.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, BackendError>;
 
-    /// At most `limit` rows from `start` on, in key order, ending before `end`.
+    /// Returns at most `limit` rows in the range `start..end`, in key order.
     ///
     /// # Errors
-    /// What the backend says.
+    /// Returns any error from the backend.
     fn scan(&self, start: &[u8], end: &[u8], limit: usize) -> Result<Vec<Row>, BackendError>;
 
-    /// Applies all of the batch or, after a crash, none of it. Within [`BATCH_OPERATIONS_MAX`] and [`BATCH_BYTES_MAX`],
-    /// no key twice. Batches become durable in order.
+    /// Applies a batch atomically: a crash keeps all of it or none. Batches become durable in
+    /// order.
+    ///
+    /// The batch must be within [`BATCH_OPERATIONS_MAX`] and [`BATCH_BYTES_MAX`] and have unique
+    /// keys.
     ///
     /// # Errors
-    /// What the backend says; nothing is then known about what was applied.
+    /// Returns any error from the backend. It is then unknown whether the batch was applied.
     fn apply(&self, batch: &[Operation]) -> Result<(), BackendError>;
 
-    /// Returns once everything applied survives loss of power.
+    /// Blocks until all applied batches are durable.
     ///
     /// # Errors
-    /// What the backend says; nothing is then known about what is durable.
+    /// Returns any error from the backend. It is then unknown which batches are durable.
     fn flush(&self) -> Result<(), BackendError>;
 }
 
-/// A batch as bytes: per operation key length u32, key, 0 or (1, value length u32, value).
+/// Encodes a batch. Each operation is the key length (u32) and the key, followed by 0 for a
+/// removal, or by 1, the value length (u32) and the value.
 pub(crate) fn encode_operations(batch: &[Operation]) -> Vec<u8> {
     let size = |(key, value): &Operation| 9 + key.len() + value.as_ref().map_or(0, Vec::len);
     let mut out = Vec::with_capacity(batch.iter().map(size).sum());
@@ -75,7 +80,7 @@ pub(crate) fn encode_operations(batch: &[Operation]) -> Vec<u8> {
     out
 }
 
-/// The batch that these bytes are, if they are one.
+/// Decodes a batch written by `encode_operations`; `None` if the bytes are malformed.
 pub(crate) fn decode_operations(bytes: &[u8]) -> Option<Vec<Operation>> {
     fn part(fields: &mut Fields<'_>) -> Option<Vec<u8>> {
         let length = usize::try_from(fields.u32()?).ok()?;

@@ -11,12 +11,16 @@ use crate::{
 };
 
 impl Store {
-    /// Writes the state after an epoch without those before it, durably: a node that joins by a snapshot, or rebuilds
-    /// its tables from one. `commit.state` holds every ledger row, and replaces genesis. `commit.bundle` begins the certificate
-    /// log as a record without items, unless the log has this epoch; then the caller has compared the two.
+    /// Durably writes the state after an epoch without the preceding epochs. A node calls this when
+    /// it joins from a snapshot or rebuilds its tables from one.
+    ///
+    /// `commit.state` contains every ledger row and replaces the genesis state. `commit.bundle`
+    /// becomes the first record of the certificate log, without items. If the log already has this
+    /// epoch, `commit.bundle` is ignored and the caller must have compared the two.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] if an epoch was certified here already; [`StoreError::TooLarge`]; what disk and database say.
+    /// [`StoreError::OutOfOrder`] if the store has already applied a certified epoch,
+    /// [`StoreError::TooLarge`] if a value exceeds its limit, or an I/O or database error.
     pub fn commit_snapshot(&mut self, mut commit: EpochCommit) -> Result<(), StoreError> {
         self.write(|store| {
             let epoch = commit.epoch;
@@ -25,7 +29,8 @@ impl Store {
             state.append(&mut commit.state);
             commit.state = state;
             let mut step = Step::default();
-            // The results files outlive the tables, and tell how far retention had come.
+            // The results files outlive the tables, so the oldest file shows how far retention had
+            // got.
             let kept_from = store.results_kept_from().map_or(epoch, |first| first.min(epoch));
             if store.log.first().is_some_and(|first| first < kept_from) {
                 step.put(&META, &MetaKey::ResultsFrom, kept_from.to_be_bytes().to_vec());
@@ -38,11 +43,13 @@ impl Store {
         })
     }
 
-    /// Puts back what the log still says about an epoch before the first whose step will be in the tables: for a store
-    /// whose tables are made again from a snapshot. Intact results of the epoch are kept. Durable with [`Store::commit_snapshot`], which comes last.
+    /// Restores the cut, certificate and committee of an epoch up to the snapshot from which the
+    /// tables are being built. Intact results of the epoch are kept. The changes become durable
+    /// with the final call to [`Store::commit_snapshot`].
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] if an epoch was certified here already; [`StoreError::TooLarge`]; what the database says.
+    /// [`StoreError::OutOfOrder`] if the store has already applied a certified epoch,
+    /// [`StoreError::TooLarge`] if a value exceeds its limit, or an I/O or database error.
     pub fn restore_cut(
         &mut self,
         epoch: u64,
@@ -84,7 +91,8 @@ impl Store {
         self.reader.results.first_epoch()
     }
 
-    /// A node that was started and has certified nothing has genesis in its tables, and may still begin with a snapshot.
+    /// Checks that the store can still start from a snapshot. That includes a store that has only
+    /// genesis, which a node writes at its first start.
     fn may_begin_with(&self, epoch: u64) -> Result<(), StoreError> {
         match self.applied {
             None => Ok(()),

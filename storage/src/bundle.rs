@@ -1,7 +1,9 @@
-//! Finds the cut, the certificate and the items in a payload of the certificate log, so that they need no second copy.
+//! Locates the cut, certificate and items within a certificate log payload, so that the tables need
+//! no copy of them.
 //!
-//! `EpochBundle` and `CertifiedCut` both begin with the cut (field 1) and the certificate (field 2). Field 3 has the items
-//! of the one and the committee of the other. A payload of any other form has no parts here, and the tables keep them.
+//! `EpochBundle` and `CertifiedCut` both begin with the cut (field 1) and the certificate (field
+//! 2). Field 3 contains the items in an `EpochBundle` and the committee in a `CertifiedCut`. If a
+//! payload has any other form, the tables store these parts instead.
 
 use ganglion_types::proto;
 use prost::Message as _;
@@ -9,11 +11,11 @@ use prost::Message as _;
 use crate::codec::{Context, check};
 
 static PREFIX_CONTEXT: Context = Context::new("ganglion storage bundle prefix");
-/// Protobuf's wire type of messages and bytes.
+/// The protobuf wire type of nested messages and byte strings.
 const LENGTH_DELIMITED: u8 = 2;
 
-/// The bytes of a payload up to the end of its certificate. With this check they can be read without the items, which
-/// may be a hundred times as large.
+/// Length and checksum of a payload up to the end of its certificate. They allow the cut and
+/// certificate to be verified without reading the items, which may be a hundred times as large.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Prefix {
     pub(crate) length: u32,
@@ -26,7 +28,7 @@ impl Prefix {
     }
 }
 
-/// A payload, or its prefix, taken apart.
+/// The fields of a payload or of its prefix, as borrowed bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Parts<'a> {
     pub(crate) cut: &'a [u8],
@@ -42,7 +44,7 @@ impl<'a> Parts<'a> {
         Some(Self { cut, certificate, prefix: payload.get(..payload.len() - rest.len())?, rest })
     }
 
-    /// The parts of a payload that has exactly this cut and certificate.
+    /// Decodes a payload; `None` unless it contains exactly this cut and certificate.
     pub(crate) fn matching(payload: &'a [u8], cut: &[u8], certificate: &[u8]) -> Option<Self> {
         Self::decode(payload).filter(|parts| parts.cut == cut && parts.certificate == certificate)
     }
@@ -56,25 +58,25 @@ impl<'a> Parts<'a> {
         decode_field(&mut self.rest, 3)
     }
 
-    /// The items of an `EpochBundle`, with the ids that its cut gives them.
+    /// The items of an `EpochBundle`, each paired with its id from the cut.
     pub(crate) fn items(mut self) -> impl Iterator<Item = ([u8; 32], &'a [u8])> {
         let items = std::iter::from_fn(move || decode_field(&mut self.rest, 3));
         item_ids(self.cut).into_iter().zip(items)
     }
 }
 
-/// The ids of the items that an encoded cut names.
+/// The item ids that an encoded cut lists.
 pub(crate) fn item_ids(cut: &[u8]) -> Vec<[u8; 32]> {
     let ids = proto::Cut::decode(cut).map(|cut| cut.items).unwrap_or_default();
     ids.into_iter().map_while(|id| id.try_into().ok()).collect()
 }
 
-/// The root of the next committee, as an encoded cut states it.
+/// The `next_committee_root` field of an encoded cut.
 pub(crate) fn next_committee_root(cut: &[u8]) -> Option<[u8; 32]> {
     proto::Cut::decode(cut).ok()?.next_committee_root.try_into().ok()
 }
 
-/// Takes the next field off `bytes`, if it has this number.
+/// Consumes the next protobuf field of `bytes` if it is length-delimited and has this number.
 fn decode_field<'a>(bytes: &mut &'a [u8], number: u8) -> Option<&'a [u8]> {
     let mut rest = bytes.strip_prefix(&[number << 3 | LENGTH_DELIMITED])?;
     let length = prost::decode_length_delimiter(&mut rest).ok()?;

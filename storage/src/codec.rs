@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use blake3::hazmat::{ContextKey, HasherExt as _, hash_derive_key_context};
 
-/// The rest of a row or record that is being read.
+/// A cursor over the unread bytes of a row or record.
 pub(crate) struct Fields<'a>(&'a [u8]);
 
 impl<'a> Fields<'a> {
@@ -44,18 +44,19 @@ impl<'a> Fields<'a> {
         self.0
     }
 
-    /// The given value if nothing is left over.
+    /// Returns `value` only if all bytes have been consumed.
     pub(crate) fn end<T>(self, value: T) -> Option<T> {
         self.0.is_empty().then_some(value)
     }
 }
 
-/// A length as it is written; lengths are bounded far below 2^32 before they get here.
+/// Encodes the length of `bytes` as a big-endian u32. Callers limit lengths to far below 2^32.
 pub(crate) fn len_u32(bytes: &[u8]) -> [u8; 4] {
     u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_be_bytes()
 }
 
-/// What a hash is for. blake3 derives a key from the words, which takes as long as hashing a short row: so it is kept.
+/// A domain-separation context for blake3. The derived key is cached, because deriving it takes as
+/// long as hashing a short row.
 pub(crate) struct Context {
     words: &'static str,
     key: OnceLock<ContextKey>,
@@ -67,7 +68,7 @@ impl Context {
     }
 }
 
-/// blake3 of the parts, one after the other, under a context that no other use shares.
+/// The blake3 hash of the concatenated parts, under a context that is unique to one purpose.
 pub(crate) fn hash(context: &Context, parts: &[&[u8]]) -> [u8; 32] {
     let key = context.key.get_or_init(|| hash_derive_key_context(context.words));
     let mut hasher = blake3::Hasher::new_from_context_key(key);
@@ -77,7 +78,7 @@ pub(crate) fn hash(context: &Context, parts: &[&[u8]]) -> [u8; 32] {
     hasher.finalize().into()
 }
 
-/// The first 16 bytes of [`hash`]: enough against damage, which has no adversary behind it.
+/// A checksum: the first 16 bytes of [`hash`]. That suffices to detect accidental corruption.
 pub(crate) fn check(context: &Context, parts: &[&[u8]]) -> [u8; 16] {
     let [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, ..] = hash(context, parts);
     [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]

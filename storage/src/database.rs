@@ -1,11 +1,12 @@
-//! The database under the tables, which is replaced by a compact copy when it has grown too large.
+//! The database that backs the tables. It is replaced by a compact copy when it grows too large.
 //!
 //! ```text
 //!  rows ─► state.next ─ sync ─ read back      state ─► state.old      state.next ─► state      state.old is removed
 //! ```
 //!
-//! sled 0.34 cannot shrink its file: a few lasting rows pin each segment. The old database counts until the first
-//! rename, and the copy from then on. Opening completes or discards an interrupted rewrite.
+//! sled 0.34 cannot shrink its file, because a few long-lived rows pin each segment. The old
+//! database is authoritative until the first rename, and the copy from then on. Opening completes
+//! or discards an interrupted rewrite.
 
 use std::{
     fs, io,
@@ -23,18 +24,18 @@ use crate::{
     store::{Paths, Store},
 };
 
-/// The state database, in the data directory.
+/// Name of the sled directory within the data directory.
 pub(crate) const STATE_DIR: &str = "state";
-/// The same for a store on a disk that is not the machine's.
+/// Name of the journal file that replaces sled when the store runs on a simulated disk.
 pub(crate) const STATE_JOURNAL: &str = "state.journal";
 pub(crate) const NEXT: &str = "state.next";
 pub(crate) const OLD: &str = "state.old";
-/// A rewrite is due when the database is this many times as large as after the last one.
+/// A rewrite is due when the database exceeds this multiple of its size after the last rewrite.
 const GROWTH: u64 = 4;
 /// Rows copied in one batch.
 const PAGE: usize = 256;
 
-/// The kind of a database.
+/// The backend that implements the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Engine {
     Sled,
@@ -50,7 +51,8 @@ impl Engine {
         }
     }
 
-    /// No smaller database is rewritten. The journal's limit is low enough for simulated nodes to reach it.
+    /// Size up to which the database is never rewritten automatically. The journal's threshold is
+    /// low enough for simulated nodes to reach it.
     const fn least_rewritten_bytes(self) -> u64 {
         match self {
             Self::Sled => 32 << 20,
@@ -66,7 +68,8 @@ impl Engine {
         })
     }
 
-    /// The name under which the valid database is, also after an interrupted rewrite.
+    /// The name of the authoritative database, which may be a temporary name after an interrupted
+    /// rewrite.
     pub(crate) fn current(self, paths: &Paths) -> io::Result<&'static str> {
         let names = paths.disk.list(&paths.dir)?;
         let has = |name: &str| names.contains(&paths.dir.join(name));
@@ -82,7 +85,8 @@ impl Engine {
         paths.disk.sync_dir(&paths.dir)
     }
 
-    /// Removes what is left of a rewrite. A stale `state.old` would make an unfinished copy look complete.
+    /// Removes the leftovers of a rewrite. A stale `state.old` would make an unfinished copy look
+    /// complete.
     fn remove_leftovers(self, paths: &Paths) -> io::Result<()> {
         let names = paths.disk.list(&paths.dir)?;
         for path in [NEXT, OLD].map(|name| paths.dir.join(name)) {
@@ -103,12 +107,12 @@ impl Engine {
 /// A backend that can be replaced while readers use it.
 #[derive(Debug)]
 pub(crate) struct Database {
-    /// `None` if a rewrite could not open it again.
+    /// `None` if a rewrite closed the backend and then failed.
     backend: RwLock<Option<Arc<dyn Backend>>>,
     paths: Paths,
     /// `None` for a temporary copy, which is never rewritten.
     engine: Option<Engine>,
-    // Last, so that the database is closed before its files are removed.
+    // Declared last, so that the database is closed before the copy's files are removed.
     _copy: Option<Copy>,
 }
 
@@ -127,7 +131,8 @@ impl Database {
         Ok(Self { backend, paths: paths.clone(), engine: Some(engine), _copy: None })
     }
 
-    /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is kept as long as it.
+    /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is
+    /// kept alive until the database is dropped.
     pub(crate) fn open_copy(paths: &Paths, copy: Option<Copy>) -> Result<Self, OpenError> {
         let name = Engine::Sled.current(paths).map_err(OpenError::io(&paths.dir))?;
         let backend: Arc<dyn Backend> = Arc::new(SledBackend::open_copy(&paths.dir.join(name))?);
@@ -160,7 +165,8 @@ impl Database {
         size.map_err(StoreError::io(&path))
     }
 
-    /// Writes a new database beside this one, durably, and reads it back. A failure leaves nothing behind.
+    /// Creates the replacement database, fills it with `fill`, syncs it and verifies it by reading
+    /// it back. On failure the replacement is removed.
     pub(crate) fn prepare(
         &self,
         engine: Engine,
@@ -182,11 +188,11 @@ impl Database {
             let source = io::Error::other("the data read back differs from the data written");
             Err(StoreError::Io { path: dir.join(NEXT), source })
         };
-        // If the removal fails too, the next opening repeats it.
+        // If the cleanup fails too, it is repeated when the database is next opened.
         write().inspect_err(|_| drop(engine.remove_leftovers(paths)))
     }
 
-    /// Replaces this database by the prepared one. Readers wait meanwhile.
+    /// Replaces this database with the one written by `prepare`. Readers block until it is open.
     pub(crate) fn swap(&self, engine: Engine) -> Result<(), StoreError> {
         let (paths, dir) = (&self.paths, &self.paths.dir);
         let mut backend = self.backend.write().unwrap_or_else(PoisonError::into_inner);
@@ -208,7 +214,7 @@ fn reopening(dir: &Path, error: OpenError) -> StoreError {
     }
 }
 
-/// Calls `each` with pages of the rows from `start` up to `end`.
+/// Calls `each` with successive pages of the rows in `start..end`.
 fn pages(
     from: &dyn Backend,
     (start, end): (&[u8], &[u8]),
@@ -223,10 +229,10 @@ fn pages(
     }
 }
 
-/// Table bytes stay below 0xff.
+/// A key range that covers every row, since all table prefixes are below 0xff.
 const ALL_ROWS: (&[u8], &[u8]) = (&[], &[u8::MAX]);
 
-/// Copies a range of stored rows as they are, with their checks.
+/// Copies a range of raw rows unchanged, including their checksums.
 pub(crate) fn copy_rows(
     from: &dyn Backend,
     to: &dyn Backend,
@@ -267,15 +273,18 @@ impl Backend for Database {
 }
 
 impl Store {
-    /// Replaces the state database by a compact copy. Commits do this by themselves when it has grown too large.
+    /// Replaces the state database with a compact copy. Commits do this automatically when the
+    /// database has grown too large.
     ///
     /// # Errors
-    /// An error of the disk or the database. If the copy cannot be made, the store stays open for writing.
+    /// Returns any I/O or database error. If only creating the copy fails, the store stays open for
+    /// writing.
     pub fn rewrite_database(&mut self) -> Result<(), StoreError> {
         self.write(Self::rewrite)?
     }
 
-    /// The inner error leaves the store as it was.
+    /// Rewrites the database. The inner error means that creating the copy failed and the store is
+    /// unchanged; the outer error closes the store for writing.
     fn rewrite(&mut self) -> Result<Result<(), StoreError>, StoreError> {
         let database = self.database.as_ref();
         let Some(engine) = database.engine else { return Ok(Ok(())) };
@@ -292,7 +301,7 @@ impl Store {
         Ok(Ok(()))
     }
 
-    /// Makes the tables durable, and rewrites the database if it has passed its bound.
+    /// Makes the tables durable, and rewrites the database if it exceeds its size threshold.
     pub(crate) fn flush_tables(&mut self) -> Result<(), StoreError> {
         self.reader.tables.flush()?;
         let Some(engine) = self.database.engine else { return Ok(()) };

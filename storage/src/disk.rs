@@ -1,7 +1,8 @@
 //! The file system abstraction of this crate.
 //!
-//! Every file of the store but sled's own goes through [`Disk`], so that the tests and the simulator can cut the power
-//! between any two operations ([`crate::faulty::FaultyDisk`]) while the shipped code runs unchanged.
+//! Every file except sled's own is accessed through [`Disk`]. Tests and the simulator can therefore
+//! cut the power between any two operations ([`crate::faulty::FaultyDisk`]) while running the
+//! production code unchanged.
 
 use std::{
     fmt, fs, io,
@@ -10,66 +11,68 @@ use std::{
     sync::Arc,
 };
 
-/// One open file. All methods take `&self`: positions are given, never kept.
+/// An open file. It has no cursor: reads and writes take an offset, so all methods take `&self`.
 pub trait DiskFile: fmt::Debug + Send + Sync {
-    /// Bytes in the file, un-synced ones included.
+    /// The size of the file in bytes, including unsynced writes.
     fn size(&self) -> io::Result<u64>;
 
-    /// Reads at `offset` until `buffer` is full or the file ends; the number of bytes read.
+    /// Reads at `offset` until `buffer` is full or the file ends. Returns the number of bytes read.
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize>;
 
     /// Writes all of `bytes` at `offset`, extending the file. On an error any prefix may have been written.
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
 
-    /// Cuts the file to `size` bytes.
+    /// Truncates the file to `size` bytes.
     fn truncate(&self, size: u64) -> io::Result<()>;
 
-    /// Returns once everything written is on the medium. After an error nothing is known about what is there.
+    /// Blocks until all writes are durable. After an error, the contents on disk are unknown.
     fn sync_data(&self) -> io::Result<()>;
 }
 
-/// A file system as far as the store needs one.
+/// The file system operations that the store needs.
 ///
-/// A created, renamed or removed name is durable only after [`Disk::sync_dir`] of its directory.
+/// Creating, renaming or removing a file is durable only after [`Disk::sync_dir`] on its directory.
 pub trait Disk: fmt::Debug + Send + Sync {
-    /// Opens an existing file for reading and writing; `NotFound` without one.
+    /// Opens an existing file for reading and writing. Fails with `NotFound` if it does not exist.
     fn open(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>>;
 
-    /// Opens an existing file that is only read, so also where nothing can be written; `NotFound` without one.
+    /// Opens an existing file for reading, which also works on a read-only disk. Fails with
+    /// `NotFound` if it does not exist.
     fn open_to_read(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         self.open(path)
     }
 
-    /// Creates an empty file; `AlreadyExists` if the name is taken.
+    /// Creates an empty file. Fails with `AlreadyExists` if the name is taken.
     fn create(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>>;
 
-    /// Renames a file, replacing what the new name held.
+    /// Renames a file, replacing any existing file at `to`.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
     /// Removes a file.
     fn remove(&self, path: &Path) -> io::Result<()>;
 
-    /// Paths of what is in `dir`, sorted; empty if there is no such directory.
+    /// The sorted paths of the entries in `dir`; empty if the directory does not exist.
     fn list(&self, dir: &Path) -> io::Result<Vec<PathBuf>>;
 
     /// Creates a directory and its parents.
     fn create_dir(&self, dir: &Path) -> io::Result<()>;
 
-    /// Makes the names in `dir` durable.
+    /// Makes the directory entries of `dir` durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
 }
 
-/// What the system calls a device that fails.
+/// The errno of a device I/O error.
 pub(crate) const EIO: i32 = 5;
 
-/// Whether the medium takes no writes for now: it is full, over its quota, or read-only. Room, or another mount, cures it.
+/// Whether an error means that the disk is full, over quota or read-only. Freeing space or
+/// remounting resolves such an error.
 #[must_use]
 pub fn takes_no_writes(error: &io::Error) -> bool {
     use io::ErrorKind::{FileTooLarge, QuotaExceeded, ReadOnlyFilesystem, StorageFull};
     matches!(error.kind(), FileTooLarge | QuotaExceeded | ReadOnlyFilesystem | StorageFull)
 }
 
-/// Removes a file if it is there.
+/// Removes a file, ignoring `NotFound`.
 pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     match disk.remove(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -77,8 +80,8 @@ pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     }
 }
 
-/// Writes a file under another name, syncs it, and gives it its own: it is there whole or not at all. The name is durable
-/// with the next sync of the directory.
+/// Writes a file atomically: writes and syncs a temporary file, calls `check` on it, and renames it
+/// to `path`. The rename is durable after the next sync of the directory.
 pub(crate) fn write_atomic(
     disk: &dyn Disk,
     path: &Path,
@@ -95,7 +98,7 @@ pub(crate) fn write_atomic(
     Ok(file)
 }
 
-/// The directory that holds `path`.
+/// The parent directory of `path`, or `.` for a bare file name.
 pub(crate) fn parent(path: &Path) -> &Path {
     match path.parent() {
         Some(dir) if !dir.as_os_str().is_empty() => dir,
@@ -103,7 +106,7 @@ pub(crate) fn parent(path: &Path) -> &Path {
     }
 }
 
-/// The file system of the machine.
+/// The operating system's file system.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RealDisk;
 
@@ -153,7 +156,8 @@ impl Disk for RealDisk {
 
     fn create(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>> {
         let mut options = fs::File::options();
-        // For this user alone, whatever the umask: some hold what a validator has not shown yet.
+        // Owner-only access regardless of the umask: some files contain a validator's unrevealed
+        // data.
         let file = options.read(true).write(true).create_new(true).mode(0o600).open(path)?;
         Ok(Arc::new(RealFile(file)))
     }
@@ -186,10 +190,10 @@ impl Disk for RealDisk {
     }
 }
 
-/// The file system of the machine, to look at: nothing on it is changed.
+/// A read-only view of the operating system's file system, for inspection.
 ///
-/// Truncating and syncing do nothing, so that code which cuts a torn tail sees the file as it will be; every other change is
-/// refused.
+/// Truncating and syncing are no-ops, so recovery code that truncates a torn tail can run
+/// unchanged. Every other modification fails.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReadOnlyDisk;
 

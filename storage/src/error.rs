@@ -5,14 +5,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A part of the data directory that can be damaged by itself.
+/// A part of the data directory that can be damaged independently of the others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Part {
     /// `state/`: the tables. Rebuilt from the certificate log.
     State,
-    /// `certificates-<n>.log`: every certified epoch. Mended from peers.
+    /// `certificates-<n>.log`: every certified epoch. Lost epochs are fetched from peers.
     CertificateLog,
-    /// `agreement-<epoch>.log`: what this node has said at one height.
+    /// `agreement-<epoch>.log`: the messages that this node signed at one height.
     AgreementLog,
     /// `watermark`: how far this node has signed.
     Watermark,
@@ -32,18 +32,18 @@ impl std::fmt::Display for Part {
 /// How a part is damaged.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Damage {
-    /// The file is not there though others show that it was.
+    /// The file is missing, although other files show that it existed.
     #[error("the file is missing")]
     Missing,
-    /// The head of the file is not one of ours.
+    /// The file header is invalid.
     #[error("the header is invalid")]
     Header,
-    /// The record of this epoch does not hold though a later one exists or existed.
+    /// An epoch's record is invalid, and it is not merely a torn tail.
     #[error("the record of epoch {epoch} at byte {offset} is invalid")]
     Record {
         /// Epoch of the first record that is lost.
         epoch: u64,
-        /// Where it begins in the file.
+        /// Offset of the record in its file.
         offset: u64,
     },
     /// A row does not match its checksum or its key.
@@ -52,21 +52,21 @@ pub enum Damage {
         /// Name of the table.
         table: &'static str,
     },
-    /// A row that must be there is gone.
+    /// A required row is missing.
     #[error("the row of epoch {epoch} in table {table} is missing")]
     Gone {
         /// Name of the table.
         table: &'static str,
-        /// Epoch whose row is gone.
+        /// Epoch whose row is missing.
         epoch: u64,
     },
-    /// Rows of the chain state are gone or stale: the sum over all of them is not the one last written.
+    /// Ledger rows are missing or stale: their combined checksum differs from the stored one.
     #[error("the checksum over the {rows} rows of the chain state does not match")]
     Sum {
         /// Rows found.
         rows: u64,
     },
-    /// The chain state is of an earlier epoch than the items that are left lead on from.
+    /// The state is too old to catch up from the log, which lacks the items of the next epoch.
     #[error(
         "the state is at epoch {applied}, but the certificate log only has items from epoch {from} on"
     )]
@@ -79,13 +79,13 @@ pub enum Damage {
     /// There are rows but no schema number.
     #[error("there are rows but no schema number")]
     Schema,
-    /// The database refused, in its own words.
+    /// The database failed with this error message.
     #[error("the database reported: {0}")]
     Database(String),
     /// The database did not finish opening in time.
     #[error("the database did not open within {seconds} s")]
     Stuck {
-        /// How long it was given.
+        /// The timeout that expired.
         seconds: u64,
     },
 }
@@ -93,19 +93,19 @@ pub enum Damage {
 /// Why a data directory could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Nothing was ever initialised here, or initialising was interrupted.
+    /// The directory was never initialised, or its initialisation was interrupted.
     #[error("{} contains no node data; create it with `ganglion init`", dir.display())]
     NotInitialised {
         /// The data directory.
         dir: PathBuf,
     },
-    /// There is something that a new start would destroy.
+    /// The directory contains data that initialising it would destroy.
     #[error("{} already contains node data; choose another directory", dir.display())]
     AlreadyInitialised {
         /// The data directory.
         dir: PathBuf,
     },
-    /// Another process has the directory.
+    /// Another process holds the directory's lock.
     #[error(
         "{} is in use{}; stop that node or choose another directory", dir.display(),
         pid.map(|pid| format!(" by process {pid}")).unwrap_or_default()
@@ -122,43 +122,43 @@ pub enum OpenError {
         /// The data directory.
         dir: PathBuf,
     },
-    /// Written by a newer release.
+    /// The data was written by a newer release.
     #[error(
         "the {part} has format {found}, but this release supports up to {known}; run the newer release"
     )]
     Newer {
-        /// What is newer.
+        /// The part that has a newer format.
         part: Part,
         /// Format number found.
         found: u32,
         /// Newest format number known.
         known: u32,
     },
-    /// Something on the disk is not what was written.
+    /// Stored data is corrupt or missing.
     #[error("the {part} in {} is damaged: {damage}; {}", dir.display(), hint(*part))]
     Damaged {
         /// The data directory.
         dir: PathBuf,
-        /// What is damaged.
+        /// The damaged part.
         part: Part,
-        /// How.
+        /// The kind of damage.
         damage: Damage,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot use {}: {source}", path.display())]
     Io {
         /// File or directory.
         path: PathBuf,
-        /// The refusal.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
-    /// What is only looked at is copied first, and the copy could not be made.
+    /// The temporary copy that read-only inspection needs could not be created.
     #[error("cannot create a temporary copy for inspection in {} (TMPDIR): {source}", dir.display())]
     NoCopy {
-        /// The copy, or where it should be.
+        /// The copy's directory, or the directory in which it was to be created.
         dir: PathBuf,
-        /// The refusal.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
@@ -193,7 +193,8 @@ impl OpenError {
         Self::Damaged { dir: dir.to_owned(), part, damage }
     }
 
-    /// Whether [`crate::quarantine`] and a second open mend it: only the state is hurt, and the log has everything.
+    /// Whether only the state is damaged, so that [`crate::quarantine`] and a second open allow it
+    /// to be rebuilt from the certificate log.
     #[must_use]
     pub fn is_rebuildable(&self) -> bool {
         matches!(self, Self::Damaged { part: Part::State, .. })
@@ -203,83 +204,84 @@ impl OpenError {
 /// Why a call on an open store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// An earlier write or sync failed; nothing may be written, so nothing may be signed, until a restart.
+    /// An earlier write or sync failed. Nothing may be written or signed until the store is
+    /// reopened.
     #[error("the store is closed for writing after an earlier failure ({first}); restart the node")]
     Poisoned {
         /// The first failure, as text.
         first: String,
-        /// Whether it was that the medium takes no writes, see [`StoreError::is_full`].
+        /// Whether that failure was a full or read-only disk: see [`StoreError::is_full`].
         full: bool,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot use {}: {source}", path.display())]
     Io {
         /// File or directory.
         path: PathBuf,
-        /// The refusal.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
-    /// The database refused or panicked.
+    /// The database failed or panicked.
     #[error("the state database failed: {reason}")]
     Database {
-        /// Its own words.
+        /// The database's own error message.
         reason: String,
-        /// Whether the medium is full or read-only.
+        /// Whether the disk is full or read-only.
         full: bool,
     },
-    /// What was read is not what was written, or is gone.
+    /// Stored data is corrupt or missing.
     #[error("the {part} is damaged: {damage}; {}", hint(*part))]
     Damaged {
-        /// What is damaged.
+        /// The damaged part.
         part: Part,
-        /// How.
+        /// The kind of damage.
         damage: Damage,
     },
-    /// A key, value or record is over its bound.
+    /// A key, value or record exceeds its size limit.
     #[error("{bytes} bytes of {what} are over the limit of {max}")]
     TooLarge {
-        /// What is too large.
+        /// Description of the oversized data.
         what: &'static str,
-        /// Its size.
+        /// The actual size.
         bytes: usize,
-        /// The bound.
+        /// The size limit.
         max: usize,
     },
-    /// A table is at its bound and holds nothing old enough to go.
+    /// A table is at its size limit and has no older rows to evict.
     #[error("table {table} is at its limit of {bytes_max} bytes")]
     Full {
         /// Name of the table.
         table: &'static str,
-        /// The bound.
+        /// The table's size limit.
         bytes_max: u64,
     },
-    /// Epochs are committed and begun one by one.
+    /// An epoch was committed or begun out of sequence.
     #[error("epoch {epoch} is out of order, {expected} is next")]
     OutOfOrder {
-        /// The epoch of the call.
+        /// The epoch that the caller passed.
         epoch: u64,
-        /// The only epoch that would do.
+        /// The epoch that the store expects next.
         expected: u64,
     },
-    /// The log holds other bytes for this epoch.
+    /// The log already contains a different payload for this epoch.
     #[error("epoch {epoch} is already in the certificate log with different contents")]
     BundleDiffers {
         /// The epoch.
         epoch: u64,
     },
-    /// A position may only go forward.
+    /// The agreement position precedes the one already persisted.
     #[error("position (round {round}, step {step}) is before the last one written")]
     Backwards {
-        /// Round of the call.
+        /// The round that the caller passed.
         round: u32,
-        /// Step of the call.
+        /// The step that the caller passed.
         step: u8,
     },
-    /// The records of this height are not whole: the node signs nothing at it.
+    /// The node must not sign, because its record of what it already signed is incomplete.
     #[error("this node is mute: it cannot know what it signed{}", epoch.map(|e| format!(" up to epoch {e}")).unwrap_or_default())]
     Mute {
-        /// The last epoch at which it must stay silent; unknown if the watermark is gone.
+        /// The last epoch at which the node must not sign; may be `None` if the watermark is lost.
         epoch: Option<u64>,
     },
 }
@@ -290,7 +292,8 @@ impl StoreError {
         move |source| Self::Io { path, source }
     }
 
-    /// Whether the medium takes no writes for now (full, over its quota, read-only): the cure is room, and opening anew.
+    /// Whether the disk is full, over quota or read-only. To recover, make it writable and reopen
+    /// the store.
     #[must_use]
     pub fn is_full(&self) -> bool {
         match self {
@@ -300,7 +303,7 @@ impl StoreError {
         }
     }
 
-    /// Whether a write or sync failed, after which the store takes no more writes.
+    /// Whether this error, if it occurs during a write, closes the store for writing.
     #[must_use]
     pub(crate) fn poisons(&self) -> bool {
         matches!(self, Self::Io { .. } | Self::Database { .. } | Self::Damaged { .. })

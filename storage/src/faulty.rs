@@ -6,9 +6,9 @@
 //!                              │ killed process: all stay as they are, readable and not durable
 //!                              └ failed sync: lost for good, though still readable
 //! ```
-//! The last line is what Linux does: after a failed `fsync` the pages count as clean, so a second one "succeeds" while
-//! the bytes never reach the medium. Names (create, rename, remove) follow the same rule under `sync_dir`.
-//! Directories themselves are durable at once.
+//! The last case models Linux: after a failed `fsync` the pages are marked clean, so a second one
+//! "succeeds" although the bytes never reach the disk. Directory entries (create, rename, remove)
+//! follow the same rules under `sync_dir`. Creating a directory is durable immediately.
 
 use std::{
     collections::BTreeMap,
@@ -19,18 +19,19 @@ use std::{
 
 use crate::disk::{Disk, DiskFile};
 
-/// What survives of the changes that were never synced.
+/// Selects which unsynced changes survive a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Crash {
-    /// Nothing that was not synced.
+    /// All unsynced changes are lost.
     LoseAll,
-    /// Everything: the system had written it out by itself.
+    /// All unsynced changes survive, as if the kernel had written them back.
     KeepAll,
-    /// The process was killed and the power stays on: everything can be read, and no more is durable than before.
+    /// The process is killed but the power stays on: unsynced changes remain readable and unsynced.
     Killed,
-    /// Everything but the last change of each file, of which only so many bytes survive.
+    /// All changes survive, except that each file's last write is torn after this many bytes.
     TornAt(usize),
-    /// For each file a prefix drawn from this seed, its last write torn.
+    /// Each file keeps a random prefix of its changes, chosen by this seed, with the last write
+    /// torn.
     Seeded(u64),
 }
 
@@ -60,7 +61,7 @@ struct World {
     names: BTreeMap<PathBuf, usize>,
     names_durable: BTreeMap<PathBuf, usize>,
     names_pending: Vec<NameChange>,
-    /// Handles opened before the last crash are dead.
+    /// Number of crashes so far. Handles opened before the last crash are invalid.
     boot: u64,
     operations: u64,
     writes: u64,
@@ -73,7 +74,7 @@ struct World {
     lies: bool,
 }
 
-/// A disk in memory with faults; clones share one medium.
+/// An in-memory disk with fault injection. Clones share the same contents.
 #[derive(Clone, Debug, Default)]
 pub struct FaultyDisk(Arc<Mutex<World>>);
 
@@ -99,54 +100,58 @@ impl FaultyDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changing operations so far: creates, writes, truncates, syncs, renames, removes.
+    /// The number of mutating operations so far: creates, writes, truncates, syncs, renames and
+    /// removes.
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.world().operations
     }
 
-    /// Cuts the power, or kills the process, in the middle of the changing operation with this number, counted from the
-    /// disk's creation and from zero; everything after it fails until [`FaultyDisk::crash`], which says what it was.
+    /// Schedules an interruption in the middle of the mutating operation with this zero-based
+    /// number, counted from the disk's creation. All later operations fail until
+    /// [`FaultyDisk::crash`], whose argument decides whether it was a power loss or a killed
+    /// process.
     pub fn cut_power_at(&self, operation: u64) {
         self.world().power_cut_at = Some(operation);
     }
 
-    /// Whether such a cut has come, and no crash since.
+    /// Whether the scheduled interruption has occurred and `crash` has not been called since.
     #[must_use]
     pub fn is_cut_off(&self) -> bool {
         self.world().power_is_off
     }
 
-    /// Fails the `nth` write from now (0 = the next one) after half of its bytes.
+    /// Fails the `nth` write from now (0 = the next one) after writing half of its bytes.
     pub fn fail_write(&self, nth: u64) {
         let mut world = self.world();
         world.fail_write_at = Some(world.writes + nth);
     }
 
-    /// Fails the `nth` sync from now (0 = the next one); what it should have saved will not survive a crash.
+    /// Fails the `nth` sync from now (0 = the next one). The changes that it covers never become
+    /// durable.
     pub fn fail_sync(&self, nth: u64) {
         let mut world = self.world();
         world.fail_sync_at = Some(world.syncs + nth);
     }
 
-    /// Makes syncs return without doing anything, as a drive that lies about its cache does.
+    /// Makes syncs succeed without doing anything, like a drive that does not flush its cache.
     pub fn lie_about_syncs(&self) {
         self.world().lies = true;
     }
 
-    /// Bounds the sum of all file sizes; `None` lifts the bound.
+    /// Limits the total size of all files; `None` removes the limit.
     pub fn set_capacity(&self, bytes: Option<usize>) {
         self.world().capacity = bytes;
     }
 
-    /// Bytes in all files.
+    /// The total size of all files in bytes.
     #[must_use]
     pub fn used(&self) -> usize {
         self.world().used()
     }
 
-    /// Restarts the machine, or the process alone: un-synced changes survive as `crash` says, open handles die, faults are
-    /// lifted.
+    /// Simulates a restart of the machine or the process. `crash` selects which unsynced changes
+    /// survive. Open handles become invalid, and scheduled faults are cancelled.
     pub fn crash(&self, crash: Crash) {
         let mut world = self.world();
         if crash != Crash::Killed {
@@ -159,7 +164,8 @@ impl FaultyDisk {
         world.power_is_off = false;
     }
 
-    /// Changes the byte at `offset` of a file by `mask`, durably: damage of the medium. `false` if there is no such byte.
+    /// Simulates corruption by durably XOR-ing the byte at `offset` of a file with `mask`. Returns
+    /// `false` if there is no such durable byte.
     #[must_use]
     pub fn flip(&self, path: &Path, offset: usize, mask: u8) -> bool {
         let mut world = self.world();
@@ -183,20 +189,21 @@ impl FaultyDisk {
         world.inodes.get(inode).map(|inode| inode.content.clone())
     }
 
-    /// The bytes that a file has after the worst crash; `None` if it would not even be there.
+    /// The bytes of a file after losing all unsynced changes; `None` if the file would not exist.
     #[must_use]
     pub fn durable(&self, path: &Path) -> Option<Vec<u8>> {
         self.look_at_durable(path, <[u8]>::to_vec)
     }
 
-    /// What `look` makes of the same bytes, which are not copied for it. It must not use the disk.
+    /// Calls `look` with a file's durable bytes, without copying them. `look` must not use the
+    /// disk, which is locked meanwhile.
     pub fn look_at_durable<T>(&self, path: &Path, look: impl FnOnce(&[u8]) -> T) -> Option<T> {
         let world = self.world();
         let inode = *world.names_durable.get(path)?;
         world.inodes.get(inode).map(|inode| look(&inode.durable))
     }
 
-    /// Puts a file there, durably.
+    /// Creates or replaces a file with durable contents, bypassing fault injection.
     pub fn plant(&self, path: &Path, content: &[u8]) {
         let mut world = self.world();
         let inode = world.inodes.len();
@@ -227,7 +234,7 @@ impl FaultyDisk {
     }
 }
 
-/// Draws how much survives.
+/// Seeded random generator that decides how many unsynced changes survive.
 struct Draw(u64);
 
 impl Draw {
@@ -235,7 +242,7 @@ impl Draw {
         Self(if let Crash::Seeded(seed) = crash { seed } else { 0 })
     }
 
-    /// `SplitMix64`.
+    /// A pseudo-random number below `below`, from `SplitMix64`.
     fn next(&mut self, below: usize) -> usize {
         let word = ganglion_types::splitmix::next(&mut self.0);
         usize::try_from(word % (below.max(1) as u64)).unwrap_or(0)
@@ -269,7 +276,7 @@ impl Inode {
     }
 }
 
-/// Copies as many bytes as both have; how many.
+/// Copies as many bytes as fit in both slices, and returns their number.
 fn copy(from: &[u8], to: &mut [u8]) -> usize {
     let length = from.len().min(to.len());
     to.split_at_mut(length).0.copy_from_slice(from.split_at(length).0);
@@ -277,7 +284,7 @@ fn copy(from: &[u8], to: &mut [u8]) -> usize {
 }
 
 impl Change {
-    /// Applies the change, of a torn write only the first `torn` bytes.
+    /// Applies the change. With `torn`, only that many leading bytes of a write are applied.
     fn apply(&self, content: &mut Vec<u8>, torn: Option<usize>) {
         match self {
             Self::Truncate { size } => content.truncate(*size),
@@ -312,7 +319,7 @@ impl NameChange {
 }
 
 impl World {
-    /// What was not synced reaches the medium, or is lost.
+    /// Makes each unsynced change durable or discards it, as `crash` specifies.
     fn settle(&mut self, crash: Crash) {
         let mut draw = Draw::new(crash);
         for inode in &mut self.inodes {
@@ -341,7 +348,7 @@ impl World {
         Ok(())
     }
 
-    /// Counts a changing operation; `true` if the power goes off during it.
+    /// Counts a mutating operation. Returns `true` if the power fails during it.
     fn count(&mut self) -> io::Result<bool> {
         self.powered()?;
         let cut = self.power_cut_at == Some(self.operations);
@@ -384,7 +391,7 @@ impl World {
         }
     }
 
-    /// Counts a sync; an error if it fails, with `lost` telling whether what is pending is gone.
+    /// Counts a sync. Returns `true` if it is scheduled to fail, and an error if the power is off.
     fn sync(&mut self) -> io::Result<bool> {
         if self.count()? {
             return Err(refused(io::ErrorKind::Other, "the power went off"));
@@ -512,7 +519,7 @@ impl Disk for FaultyDisk {
         if world.lies {
             return Ok(());
         }
-        // Names of other directories stay pending; within one directory order is kept.
+        // Entries of other directories stay pending. Order is preserved within a directory.
         let (here, elsewhere) = std::mem::take(&mut world.names_pending)
             .into_iter()
             .partition::<Vec<_>, _>(|change| change.dir() == Some(dir));

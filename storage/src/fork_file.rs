@@ -18,10 +18,11 @@ use crate::{codec::Context, disk::Disk, small_file};
 static CONTEXT: Context = Context::new("ganglion storage fork file");
 const MAGIC: &[u8; 8] = b"GNGLFORK";
 const FORMAT: u32 = 1;
-/// Bytes of two cuts with their certificates; twice what a message of agreement has, and room.
+/// Maximum size of a fork proof (two cuts with their certificates): twice an agreement message,
+/// plus a margin.
 pub const FORK_BYTES_MAX: usize = 2 << 20;
 
-/// A fork as it was found: the epoch, and the encoded proof unless the file is damaged.
+/// A stored fork: the epoch, and the encoded proof unless the file is damaged.
 pub type KeptFork = (u64, Option<Vec<u8>>);
 
 fn path(dir: &Path, epoch: u64) -> PathBuf {
@@ -32,7 +33,7 @@ fn header(subnet: &[u8; 32], epoch: u64) -> Vec<u8> {
     [MAGIC.as_slice(), &FORMAT.to_be_bytes(), subnet, &epoch.to_be_bytes()].concat()
 }
 
-/// Writes the file durably; without effect if this epoch has one that holds.
+/// Durably writes the file, unless this epoch already has an intact one.
 pub(crate) fn write(
     disk: &dyn Disk,
     dir: &Path,
@@ -56,7 +57,7 @@ fn read(
     small_file::read(disk, path, &CONTEXT, &header(subnet, epoch), FORK_BYTES_MAX)
 }
 
-/// All forks kept, by epoch.
+/// Reads all stored forks, ordered by epoch.
 pub(crate) fn read_all(
     disk: &dyn Disk,
     dir: &Path,

@@ -4,7 +4,8 @@
 //!  header: magic 8 │ format u32 │ identity, fixed per kind of file │ blake3 32
 //!  frame:  length u32 │ sequence u64 │ kind u8 │ check 16 │ payload
 //! ```
-//! A check covers the header's hash, so a frame of another file or epoch never counts. Frames are numbered from 1.
+//! Each frame's checksum covers the header's hash, so a frame from another file or epoch is never
+//! valid. Frames are numbered from 1.
 
 use std::{io, path::Path, sync::Arc};
 
@@ -19,15 +20,15 @@ static HEADER_CONTEXT: Context = Context::new("ganglion storage frame file heade
 static FRAME_CONTEXT: Context = Context::new("ganglion storage frame");
 /// Newest format of frame files that this release reads, and the one it writes.
 pub(crate) const FORMAT: u32 = 1;
-/// Bytes of a frame before its payload.
+/// Size of a frame's header.
 pub(crate) const FRAME_HEADER_BYTES: usize = 29;
 
-/// What kind of file, and which one of that kind.
+/// Identifies a frame file by its type (`magic`) and the instance of that type (`of`).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Identity<'a> {
     pub(crate) magic: &'a [u8; 8],
     pub(crate) of: &'a [u8],
-    /// Bytes that one frame and the whole file may have.
+    /// Maximum size of one frame's payload.
     pub(crate) frame_bytes_max: usize,
 }
 
@@ -49,13 +50,13 @@ pub(crate) struct FrameFile {
 }
 
 pub(crate) enum Opened {
-    /// The header holds; all intact frames up to the first that is not.
+    /// The header is valid. Contains all frames before the first invalid one.
     Frames(FrameFile, Vec<Frame>),
     /// There is no such file.
     Missing,
-    /// The header is not the one asked for.
+    /// The header is damaged or has a different identity.
     BadHeader,
-    /// Written by a newer release.
+    /// The file has this format number, which belongs to a newer release.
     Newer(u32),
 }
 
@@ -70,7 +71,7 @@ fn header(identity: Identity<'_>) -> (Vec<u8>, [u8; 32]) {
 }
 
 impl FrameFile {
-    /// Creates the file, or replaces one of that name; it is there with a whole header or not at all.
+    /// Atomically creates the file with its header, replacing any file of that name.
     pub(crate) fn create(disk: &dyn Disk, path: &Path, identity: Identity<'_>) -> io::Result<Self> {
         let temporary = path.with_extension("new");
         remove_if_there(disk, &temporary)?;
@@ -86,7 +87,8 @@ impl FrameFile {
         Ok(Self { file, header_hash, frame_bytes_max, end: bytes.len() as u64, sequence: 0 })
     }
 
-    /// Opens the file and reads every frame that can be trusted. Cuts nothing: see [`FrameFile::cut_tail`].
+    /// Opens the file and reads all frames before the first invalid one. Does not truncate: see
+    /// [`FrameFile::cut_tail`].
     pub(crate) fn open(disk: &dyn Disk, path: &Path, identity: Identity<'_>) -> io::Result<Opened> {
         let file = match disk.open(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Opened::Missing),
@@ -145,13 +147,13 @@ impl FrameFile {
         check(&FRAME_CONTEXT, &parts)
     }
 
-    /// Bytes behind the last intact frame.
+    /// Number of bytes after the last intact frame.
     pub(crate) fn tail(&self) -> io::Result<u64> {
         Ok(self.file.size()?.saturating_sub(self.end))
     }
 
-    /// Removes what lies behind the last intact frame and makes the rest durable: a process that was killed may have left
-    /// frames that it never synced. The number of bytes removed.
+    /// Truncates the file after the last intact frame, and returns the number of bytes removed. It
+    /// always syncs, because a killed process may have left unsynced frames.
     pub(crate) fn cut_tail(&mut self) -> io::Result<u64> {
         let tail = self.tail()?;
         if injected::is(Bug::TornTailKept) {
@@ -163,9 +165,10 @@ impl FrameFile {
         Ok(tail)
     }
 
-    /// Appends a frame and gives its number. Durable only after [`FrameFile::sync`].
+    /// Appends a frame and returns its sequence number. It is durable only after
+    /// [`FrameFile::sync`].
     ///
-    /// The caller has checked the payload against the bound it gave.
+    /// The caller must ensure that the payload does not exceed `frame_bytes_max`.
     pub(crate) fn append(&mut self, kind: u8, payload: &[u8]) -> io::Result<u64> {
         let sequence = self.sequence + 1;
         let mut out = Vec::with_capacity(FRAME_HEADER_BYTES + payload.len());
@@ -184,18 +187,19 @@ impl FrameFile {
         self.file.sync_data()
     }
 
-    /// Number of the last frame; 0 if there is none.
+    /// Sequence number of the last frame; 0 if there is none.
     pub(crate) fn sequence(&self) -> u64 {
         self.sequence
     }
 
-    /// Bytes of the file up to the last frame.
+    /// The offset at which the last frame ends.
     pub(crate) fn end(&self) -> u64 {
         self.end
     }
 }
 
-/// Tells a newer format from damage: the digest must hold over whatever the newer header says.
+/// Classifies an unexpected header. It belongs to a newer format only if its own hash is valid, and
+/// is damaged otherwise.
 fn other_header(found: &[u8], identity: Identity<'_>) -> Opened {
     let newer = || {
         let (covered, digest) = found.split_last_chunk::<32>()?;

@@ -8,17 +8,18 @@ use crate::{
     table::Step,
 };
 
-/// The most epochs in one group, and so the most that a crash leaves to be executed again.
+/// Maximum number of epochs in one group, and hence the most that a crash leaves to be replayed.
 pub const GROUP_EPOCHS_MAX: usize = 64;
 
 impl Store {
-    /// Writes consecutive epochs durably, as [`Store::commit_epoch`] would one by one. After a crash
-    /// the log ends with any one of them, or before them. The tables apply all of them in one step, so a
-    /// ledger row that changes in each epoch is written once.
+    /// Durably writes consecutive epochs, with the same result as calling [`Store::commit_epoch`]
+    /// for each. After a crash the log may contain any prefix of them. The tables apply all of them
+    /// in one step, so a ledger row that changes in every epoch is written only once.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] unless they follow the last epoch of both the tables and the log;
-    /// [`StoreError::TooLarge`]; what disk and database say.
+    /// [`StoreError::OutOfOrder`] unless the epochs follow the last one of both the tables and the
+    /// log, [`StoreError::TooLarge`] if the group or a value exceeds its limit, or an I/O or
+    /// database error.
     pub fn commit_epochs(&mut self, commits: Vec<EpochCommit>) -> Result<(), StoreError> {
         self.write(|store| {
             store.check_group(&commits)?;
@@ -30,7 +31,8 @@ impl Store {
                 epochs.push((epoch, store.add_to_step(&mut step, commit, &logged)?, logged));
             }
             if !store.grouping {
-                // Tells the next start that a gap in the log's unapplied records is no damage.
+                // This flag makes recovery treat a gap among unapplied log records as a torn tail,
+                // not damage.
                 let mut step = Step::default();
                 step.put(&META, &MetaKey::Grouping, Vec::new());
                 store.reader.tables.commit(step)?;

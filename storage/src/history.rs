@@ -9,12 +9,12 @@ use crate::{
     table::Step,
 };
 
-/// Epochs that one step handles at most.
+/// Maximum number of epochs or rows that one pruning step handles.
 const PAGE: usize = 256;
 
 impl Store {
-    /// Sets for how many epochs results and snapshots are kept; `None`, the default, keeps all. The
-    /// writer of the store acts on it.
+    /// Sets the number of epochs for which results and snapshots are kept; `None`, the default,
+    /// keeps all. The store only records the setting, and its caller does the pruning.
     pub const fn keep_history(&mut self, epochs: Option<u64>) {
         self.history_epochs = epochs;
     }
@@ -25,22 +25,23 @@ impl Store {
         self.history_epochs
     }
 
-    /// Removes the results of some of the oldest epochs before `before`, each as a whole. Returns the
-    /// number of rows and epochs removed; 0 if none is left.
+    /// Removes the results of a bounded batch of the oldest epochs before `before`, never part of
+    /// an epoch. Returns the number of rows plus epochs removed, or 0 if none are left.
     ///
-    /// The results are no longer served. A file is deleted once that holds for all its epochs, and the
-    /// certificate log has taken over their committees.
+    /// Removed results are no longer served. A results file is deleted once all its epochs are
+    /// removed and their committees are in the certificate log.
     ///
     /// # Errors
-    /// An error of the disk or the database.
+    /// Returns any I/O or database error.
     pub fn prune_history(&mut self, before: u64) -> Result<usize, StoreError> {
         self.write(|store| store.remove_results(before)).map(|(epochs, rows)| epochs + rows)
     }
 
-    /// Like [`Store::prune_history`], but counts rows only. Cuts and certificates stay.
+    /// Like [`Store::prune_history`], but returns only the number of rows. Cuts and certificates
+    /// are kept.
     ///
     /// # Errors
-    /// An error of the disk or the database.
+    /// Returns any I/O or database error.
     pub fn prune_results(&mut self, before: u64) -> Result<usize, StoreError> {
         loop {
             match self.write(|store| store.remove_results(before))? {
@@ -64,24 +65,27 @@ impl Store {
         self.reader.tables.commit(step)?;
         let files = self.results.files_before(self.reader.needed_results_from()?);
         if !files.is_empty() {
-            // Otherwise a power loss could make the deleted results look lost.
+            // Make the pruning durable first, or after a power loss the deletion would look like
+            // damage.
             self.reader.tables.flush()?;
         }
         files.into_iter().try_for_each(|first| self.results.remove(first))?;
         Ok((epochs, rows))
     }
 
-    /// Removes some of the oldest cuts, certificates and committees in the tables that the log has without items.
-    /// Returns the number of rows removed; 0 if none is left.
+    /// Removes from the tables a bounded batch of the oldest cuts, certificates and committees that
+    /// are duplicated in compacted log records. Returns the number of rows removed, or 0 if none
+    /// are left.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns any database error.
     pub fn prune_copies(&mut self) -> Result<usize, StoreError> {
         self.write(|store| {
             let (tables, mut step) = (&store.reader.tables, Step::default());
             let Some((first, _)) = store.reader.certified() else { return Ok(0) };
             let end = store.reader.complete_from().unwrap_or(0);
-            // The first record may have come with a snapshot, and lack its committee.
+            // Skip the log's first epoch: if it came from a snapshot, its record may lack the
+            // committee.
             let cuts = tables.scan(&CUTS, &[], Some(&first), PAGE)?;
             for (epoch, _) in cuts.into_iter().take_while(|(epoch, _)| *epoch < end) {
                 for table in [&CUTS, &CERTIFICATES, &COMMITTEES_BY_EPOCH] {
@@ -93,11 +97,12 @@ impl Store {
         })
     }
 
-    /// Removes some of the committees kept by [`Store::put_committee`], except those of `roots`.
-    /// [`Reader::committee_of_epoch`](crate::Reader::committee_of_epoch) still finds them.
+    /// Removes a bounded batch of the committees stored with [`Store::put_committee`], except those
+    /// in `roots`. [`Reader::committee_of_epoch`](crate::Reader::committee_of_epoch) still finds
+    /// them.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns any database error.
     pub fn prune_committees(&mut self, roots: &[[u8; 32]]) -> Result<(), StoreError> {
         self.write(|store| {
             let (tables, mut step) = (&store.reader.tables, Step::default());

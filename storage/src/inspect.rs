@@ -19,14 +19,14 @@ use crate::{
     watermark::{Watermark, WatermarkFile},
 };
 
-/// Files that belong together, and how much room they take.
+/// The number and total size of the files in one part of the data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
-    /// What they are, as in `docs/spec/storage.md`.
+    /// Name of the part, as in `docs/spec/storage.md`.
     pub name: &'static str,
-    /// How many.
+    /// Number of files.
     pub files: u64,
-    /// Bytes in them, those of sparse regions included.
+    /// Total size in bytes, including sparse regions.
     pub bytes: u64,
 }
 
@@ -50,39 +50,40 @@ pub const PARTS: [&str; 16] = [
     "strays",
 ];
 
-/// How much room the parts of a data directory take.
+/// The disk usage of a data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sizes {
-    /// By part; parts without files are not listed.
+    /// Sizes by part; parts without files are not listed.
     pub groups: Vec<Group>,
-    /// Damaged parts that were put aside.
+    /// Number of quarantined files and directories.
     pub set_aside: usize,
 }
 
-/// What is in a data directory.
+/// The result of inspecting a data directory.
 #[derive(Debug)]
 pub struct Contents {
-    /// Who has its lock.
+    /// The holder of the directory's lock.
     pub holder: Holder,
     /// Sizes by part; parts without files are not listed.
     pub groups: Vec<Group>,
-    /// First and last epoch in the certificate log and the first from which on all items are there, or what is wrong with it.
+    /// The certificate log's first epoch, last epoch, and first epoch from which all items are
+    /// stored; or the error from opening it.
     pub certificates: Result<Option<(u64, u64, u64)>, OpenError>,
-    /// How far the node signed; `None` if that is lost.
+    /// How far the node has signed; `None` if the watermark is lost.
     pub watermark: Result<Option<Watermark>, OpenError>,
-    /// What the node can vouch for, with no entries. Unknown for a log of a newer release.
+    /// The signing status, with its log entries omitted. `None` if a newer release wrote the data.
     pub standing: Option<SigningStatus>,
     /// Epochs with a snapshot.
     pub snapshots: Vec<u64>,
-    /// Epochs with two certified cuts, and whether the proof holds.
+    /// Epochs with two certified cuts, each with whether its proof file is intact.
     pub forks: Vec<(u64, bool)>,
-    /// What was put aside as damaged.
+    /// Paths of the quarantined parts.
     pub set_aside: Vec<PathBuf>,
     /// Files that no part of the node made.
     pub strays: Vec<PathBuf>,
 }
 
-/// What a name in the data directory stands for; `None` for a stray.
+/// The part to which a file name in the data directory belongs; `None` for an unknown file.
 pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
     let name = signer::plain(name);
     let exact = match name {
@@ -132,16 +133,16 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
     }
 }
 
-/// Whether a name in the data directory is of a part that this crate writes.
+/// Whether a file name in the data directory belongs to a part that this crate writes.
 pub(crate) fn is_made_by_store(name: &str) -> bool {
     const OTHERS: [&str; 4] = ["settings", "worker", "anchors", "log"];
     kind_of(name).is_some_and(|kind| !OTHERS.contains(&kind))
 }
 
-/// Files and bytes under a path.
+/// The number of files under a path and their total size in bytes.
 pub(crate) fn size_of(path: &Path) -> io::Result<(u64, u64)> {
     let meta = match fs::symlink_metadata(path) {
-        // It went while we looked.
+        // A running node removed the file after it was listed.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok((0, 0)),
         meta => meta?,
     };
@@ -157,14 +158,15 @@ pub(crate) fn size_of(path: &Path) -> io::Result<(u64, u64)> {
     Ok((files, bytes))
 }
 
-/// Looks at a data directory, and judges what this hotkey signed there; without one, what is in place.
+/// Inspects a data directory. The signing status is that of `hotkey`, or of the currently active
+/// key if there is none.
 ///
-/// Reads the whole certificate log, as opening does. Beside a running node it may catch the log or the agreement log
-/// between two writes; nothing is made of that: a half-written record counts as not there.
+/// Reads the entire certificate log, as opening does. If a node is running, the certificate log or
+/// agreement log may end in a half-written record, which is ignored.
 ///
 /// # Errors
-/// [`OpenError::NotInitialised`] without a directory; [`OpenError::OtherSubnet`]; what the system says. What is damaged is no
-/// error but part of the answer.
+/// [`OpenError::NotInitialised`] if the directory does not exist, [`OpenError::OtherSubnet`] if it
+/// belongs to another subnet, or an I/O error. Damage is reported in the returned value.
 pub fn inspect(
     dir: &Path,
     subnet: [u8; 32],
@@ -185,7 +187,7 @@ pub fn inspect(
         }
     };
     let holder = DirectoryLock::holder(dir).map_err(OpenError::io(dir))?;
-    // A node that runs has put the history of its key in place.
+    // A running node has already activated its own key's slashing-protection data.
     let other = match hotkey.filter(|_| holder == Holder::Nobody) {
         Some(hotkey) => signer::preview(&paths, hotkey)?,
         None => None,
@@ -221,10 +223,10 @@ pub fn inspect(
     })
 }
 
-/// How much room the parts of a data directory take. Reads names and sizes only.
+/// Measures the disk usage of each part of a data directory. Reads only names and sizes.
 ///
 /// # Errors
-/// What the system says.
+/// Returns any I/O error.
 pub fn sizes(dir: &Path) -> io::Result<Sizes> {
     let (groups, set_aside, _) = files(dir)?;
     Ok(Sizes { groups, set_aside: set_aside.len() })
@@ -304,7 +306,7 @@ mod tests {
         fs::write(dir.path().join("node.toml"), b"x").unwrap();
         fs::write(dir.path().join("testnet-node"), b"x").unwrap();
         fs::create_dir(dir.path().join("state.corrupt-1")).unwrap();
-        // A torn tail is what a start would cut; looking leaves it.
+        // Start-up would truncate this torn tail, but inspection must leave it.
         let log = dir.path().join("certificates-00000000.log");
         let torn = [fs::read(&log).unwrap(), b"torn".to_vec()].concat();
         fs::write(&log, torn).unwrap();
@@ -328,7 +330,7 @@ mod tests {
         &files.iter().find(|(path, _)| is_log(path)).unwrap().0
     }
 
-    /// Also before a start with another key puts its history in place.
+    /// The given key's status is reported even before a start with that key activates its data.
     #[test]
     fn what_is_judged_is_what_the_given_key_signed() {
         let dir = tempfile::tempdir().unwrap();

@@ -11,24 +11,27 @@ use crate::{
 };
 
 impl Store {
-    /// Keeps a value of this node's own under a name, durably, in a file that outlives the tables.
+    /// Durably stores a node-local value under a name, in a file that survives a rebuild of the
+    /// tables.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`]; what the disk says.
+    /// [`StoreError::TooLarge`] if the value exceeds its limit, or an I/O error.
     pub fn put_local(&mut self, name: &str, value: &[u8]) -> Result<(), StoreError> {
         self.write(|store| local_file::write(&store.paths, name, value))
     }
 
-    /// Keeps an item under an epoch; `false` if it is there already. Durable after [`Store::flush`] or the next epoch.
+    /// Stores an item under an epoch. Returns `false` if the tables already contain it. It is
+    /// durable after [`Store::flush`] or the next epoch.
     ///
     /// # Errors
-    /// [`StoreError::Full`] if the bound is reached and nothing is of an earlier epoch; [`StoreError::TooLarge`]; what the
-    /// database says. The same for lists and blobs.
+    /// [`StoreError::Full`] if the table is at its limit and has no rows of earlier epochs to
+    /// evict, [`StoreError::TooLarge`] if the item exceeds its limit, or a database error.
+    /// `put_list` and `put_blob` fail in the same cases.
     pub fn put_item(&mut self, epoch: u64, id: [u8; 32], item: &[u8]) -> Result<bool, StoreError> {
         self.put_aged(|store| &mut store.items, epoch, id, item)
     }
 
-    /// Keeps a list body under an epoch; see [`Store::put_item`].
+    /// Stores a list body under an epoch; see [`Store::put_item`].
     pub fn put_list(
         &mut self,
         epoch: u64,
@@ -38,7 +41,7 @@ impl Store {
         self.put_aged(|store| &mut store.lists, epoch, digest, body)
     }
 
-    /// Keeps a blob under an epoch; see [`Store::put_item`].
+    /// Stores a blob under an epoch; see [`Store::put_item`].
     pub fn put_blob(
         &mut self,
         epoch: u64,
@@ -64,11 +67,14 @@ impl Store {
         })
     }
 
-    /// Keeps a peer's record. With [`PEERS_MAX`] of them the one that expires first makes room if it expires before this one.
-    /// `false` if this one was not kept. Durable after [`Store::flush`] or the next epoch.
+    /// Stores a peer's record, and returns whether it was stored. It is durable after
+    /// [`Store::flush`] or the next epoch.
+    ///
+    /// With [`PEERS_MAX`] records stored, a new peer evicts the record that expires first, but only
+    /// if that one expires before the new one.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`] over [`PEER_BYTES_MAX`]; what the database says.
+    /// [`StoreError::TooLarge`] if the record exceeds [`PEER_BYTES_MAX`], or a database error.
     pub fn put_peer(
         &mut self,
         hotkey: [u8; 32],
@@ -100,10 +106,10 @@ impl Store {
         })
     }
 
-    /// Forgets a peer.
+    /// Removes a peer's record.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns any database error.
     pub fn remove_peer(&mut self, hotkey: &[u8; 32]) -> Result<(), StoreError> {
         self.write(|store| {
             if store.peers.remove(hotkey).is_some() {
@@ -115,11 +121,12 @@ impl Store {
         })
     }
 
-    /// Removes items, list bodies and blobs of epochs before `before`, at most 128 of each; how many. Call again, between
-    /// other work, until it is 0. Items in the certificate log stay until it is compacted.
+    /// Removes up to 128 each of the items, list bodies and blobs of epochs before `before`, and
+    /// returns the number removed. Call it repeatedly, between other work, until it returns 0.
+    /// Items in the certificate log stay until it is compacted.
     ///
     /// # Errors
-    /// What the database says.
+    /// Returns any database error.
     pub fn prune(&mut self, before: u64) -> Result<usize, StoreError> {
         self.write(|store| {
             let tables = store.reader.tables.clone();
@@ -133,10 +140,10 @@ impl Store {
         })
     }
 
-    /// Makes everything put so far durable. Committing an epoch does so too.
+    /// Makes all writes so far durable. Committing an epoch does so too.
     ///
     /// # Errors
-    /// What disk and database say.
+    /// Returns any I/O or database error.
     pub fn flush(&mut self) -> Result<(), StoreError> {
         self.write(Self::flush_tables)
     }

@@ -3,8 +3,9 @@
 //! It stores opaque bytes, and only locates the parts of a bundle; higher layers interpret them. It reads no clock,
 //! draws no entropy and spawns no thread of its own beyond the one that opens sled.
 //!
-//! Read [`Store`] first (one data directory, one writer), then [`Recovered`] (the result of recovery), then [`Reader`] (any
-//! thread). The files are [`certificate_log`], [`agreement_log`] and [`watermark`]; the bytes of all of them are in
+//! Start with [`Store`] (one data directory, one writer), then [`Recovered`] (the result of
+//! recovery), then [`Reader`] (reads from any thread). The main files are implemented in
+//! [`certificate_log`], [`agreement_log`] and [`watermark`]. All byte layouts are specified in
 //! `docs/spec/storage.md`.
 //!
 //! ```text
@@ -17,16 +18,17 @@
 //!    └───────────┴───── Disk ┴─────────────┘         └ Backend: sled, or memory over a Disk
 //! ```
 //!
-//! The tables have only live data: the ledger, peers and a few numbers. They share one sled tree, so that a batch is atomic
-//! over all of them; their layout has the number [`SCHEMA`]. Cuts, certificates and items are read from the certificate log,
-//! and results from append-only files.
+//! The tables contain only live data: the ledger, peers and a few counters. They share one sled
+//! tree, so that a batch is atomic across all of them, and [`SCHEMA`] is the version of their
+//! layout. Cuts, certificates and items are read from the certificate log, and results from
+//! append-only files.
 //!
 //! # Invariants
-//! - The unit of atomicity is the step: one call that writes. It is atomic whatever its size.
+//! - The unit of atomicity is the *step*: all table changes of one write call, whatever their size.
 //! - Data for which [`Store::commit_epoch`] or [`Store::persist`] returned `Ok` survives a power loss.
-//! - The certificate log is ahead of the tables by at most one epoch or one group, never behind. So are the results.
+//! - The log and the results are never behind the tables, and at most one epoch or group ahead.
 //! - After a failed write or sync nothing more is written ([`StoreError::Poisoned`]).
-//! - Whatever the disk returns, callers get a value or an error, never a panic and never other bytes than were written.
+//! - Corrupt data on disk causes an error, never a panic or a value that was not written.
 
 #![cfg_attr(
     not(test),

@@ -25,7 +25,7 @@ fn head(paths: &Paths) -> Vec<u8> {
     [MAGIC.as_slice(), &FORMAT.to_be_bytes(), &paths.subnet].concat()
 }
 
-/// Writes a value durably, in place of the one before.
+/// Writes a value atomically and durably, replacing the previous one.
 pub(crate) fn write(paths: &Paths, name: &str, value: &[u8]) -> Result<(), StoreError> {
     let (what, bytes, max) = ("a node-local value", value.len(), VALUE_BYTES_MAX);
     if bytes > max {
@@ -36,7 +36,7 @@ pub(crate) fn write(paths: &Paths, name: &str, value: &[u8]) -> Result<(), Store
         .map_err(StoreError::io(&path))
 }
 
-/// The value; `None` if there is none, or its file is damaged.
+/// Reads a value; `None` if its file is missing or damaged.
 pub(crate) fn read(paths: &Paths, name: &str) -> Result<Option<Vec<u8>>, StoreError> {
     let path = path(paths, name);
     let disk = paths.disk.as_ref();

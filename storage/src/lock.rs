@@ -11,9 +11,10 @@ use std::{
 
 use crate::{error::OpenError, inspect::is_made_by_store};
 
-/// Held as long as the value lives; the operating system frees it when the process dies, however it dies.
+/// An exclusive lock on a data directory, released on drop or when the process dies for any reason.
 ///
-/// Both the file `lock` and the directory are locked: the file can be removed beside a running process.
+/// Both the file `lock` and the directory are locked, because the file can be deleted while the
+/// process runs.
 #[derive(Debug)]
 pub struct DirectoryLock {
     dir: PathBuf,
@@ -31,8 +32,9 @@ impl Drop for DirectoryLock {
     }
 }
 
-/// What root made in the data directory of a service goes to the directory's owner, who could not open it. Only files that the store makes:
-/// settings may be root's on purpose.
+/// Transfers root-owned files in a service's data directory to the directory's owner, who could not
+/// open them otherwise. Only files that the store creates are changed, since settings may belong to
+/// root on purpose.
 fn give_to_owner(dir: &Path) -> io::Result<()> {
     let owner = fs::metadata(dir)?;
     if owner.uid() == 0 {
@@ -49,7 +51,7 @@ fn give_to_owner(dir: &Path) -> io::Result<()> {
 
 fn give(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
     let meta = match fs::symlink_metadata(path) {
-        // The database may still clear up.
+        // The database may still be deleting its files.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         meta => meta?,
     };
@@ -58,14 +60,14 @@ fn give(path: &Path, owner: &fs::Metadata) -> io::Result<()> {
             give(&entry?.path(), owner)?;
         }
     }
-    // A second name may be of a file elsewhere that is not ours to give.
+    // Skip hard-linked files: the link may refer to a file outside the data directory.
     if meta.uid() == 0 && (meta.is_dir() || (meta.is_file() && meta.nlink() == 1)) {
         lchown(path, Some(owner.uid()), Some(owner.gid()))?;
     }
     Ok(())
 }
 
-/// Who has a data directory.
+/// The holder of a data directory's lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Holder {
     /// No running process.
@@ -75,12 +77,13 @@ pub enum Holder {
 }
 
 impl DirectoryLock {
-    /// Who holds the lock of `dir`. Takes nothing and creates nothing.
+    /// Reports which process holds the lock of `dir`, without keeping a lock or creating a file.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn holder(dir: &Path) -> io::Result<Holder> {
-        // Shared, and given back at once: a node that starts meanwhile asks more than once.
+        // The shared lock is released at once, and a node that starts meanwhile retries its own
+        // lock.
         match fs::File::open(dir.join("lock")) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
@@ -95,10 +98,12 @@ impl DirectoryLock {
         Ok(if held { Holder::Process(None) } else { Holder::Nobody })
     }
 
-    /// Locks `<dir>/lock` and writes this process id into it, and the directory itself where the file system can.
+    /// Locks `<dir>/lock` and writes this process's id into it. Also locks the directory itself, if
+    /// the file system supports that.
     ///
     /// # Errors
-    /// [`OpenError::Locked`] with the id found in the file if another process, or another store in this one, has it.
+    /// [`OpenError::Locked`], with the id from the file, if another process or another store in
+    /// this process holds the lock.
     pub fn acquire(dir: &Path) -> Result<Self, OpenError> {
         let path = dir.join("lock");
         let mut options = fs::File::options();
@@ -141,7 +146,8 @@ fn written_by(file: &fs::File) -> Option<u32> {
     text.trim().parse().ok()
 }
 
-/// Asks a few times: a child process just started holds our open files until it runs its own program.
+/// Tries to lock a file, retrying for about 200 ms. A newly forked child process shares this
+/// process's open files, and so their locks, until it calls `exec`.
 #[expect(clippy::disallowed_methods, reason = "the lock can only be polled; the wait is bounded")]
 fn try_lock(file: &fs::File) -> Result<(), fs::TryLockError> {
     for _ in 0..20 {
@@ -191,7 +197,7 @@ mod tests {
         const SERVICE: u32 = 61_234;
         let dir = tempfile::tempdir().unwrap();
         if fs::metadata(dir.path()).unwrap().uid() != 0 {
-            // Only root can give files away.
+            // Only root can change a file's owner.
             return;
         }
         let settings = dir.path().join("node.toml");

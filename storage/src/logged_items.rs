@@ -1,7 +1,7 @@
 //! Finds items by id in the certificate log.
 //!
-//! The index is in memory. It is brought up to date from the cuts when an item is looked up, so committing and
-//! catching up do not pay for it.
+//! The index is kept in memory and updated from the cuts on lookup, so it adds no cost to
+//! committing or syncing.
 
 use std::{collections::BTreeSet, sync::PoisonError};
 
@@ -11,10 +11,10 @@ use crate::{
     reader::Reader,
 };
 
-/// The newest items that can be found by id. Only the log of an archive node has more.
+/// Number of most recent items that can always be found by id. Only an archive node's log has more.
 const INDEXED_ITEMS: usize = 1 << 20;
 
-/// The first 8 bytes of each item's id, with the epoch whose cut names it.
+/// Maps the first 8 bytes of each item id to the epochs whose cuts list the item.
 #[derive(Debug, Default)]
 pub(crate) struct ItemIndex {
     entries: BTreeSet<([u8; 8], u64)>,
@@ -22,7 +22,7 @@ pub(crate) struct ItemIndex {
     from: u64,
     /// The applied epoch at the last update.
     through: u64,
-    /// The bundle that was read last, because peers ask for many items of one cut.
+    /// Cache of the last bundle read, because peers ask for many items of one cut.
     last_read: Option<(u64, Vec<u8>)>,
 }
 
@@ -48,7 +48,8 @@ impl ItemIndex {
         Ok(())
     }
 
-    /// Adds epochs, newest first, up to `limit` entries; whether all were added.
+    /// Indexes `epochs`, newest first, until there are `limit` entries. Returns whether all were
+    /// indexed.
     fn add(
         &mut self,
         reader: &Reader,
@@ -73,7 +74,8 @@ impl ItemIndex {
 }
 
 impl Reader {
-    /// An item from the log, with the first retained epoch whose cut names it.
+    /// Looks up an item in the log, and returns it with the first retained epoch whose cut lists
+    /// it.
     pub(crate) fn logged_item(&self, id: &[u8; 32]) -> Result<Option<(u64, Vec<u8>)>, StoreError> {
         let mut index = self.item_index.lock().unwrap_or_else(PoisonError::into_inner);
         index.update(self)?;

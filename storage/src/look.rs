@@ -1,4 +1,4 @@
-//! Opens a data directory as a start would, without modifying it.
+//! Opens a data directory as node start-up would, but without modifying it.
 //!
 //! Files are read in place. The tables are opened from a copy in the system's temporary directory,
 //! because sled writes when it opens.
@@ -20,13 +20,15 @@ use crate::{
     store::{Paths, Recovered, Store},
 };
 
-/// How the names of copies begin.
+/// Name prefix of the temporary directories.
 const COPY: &str = "ganglion-look-";
 
-/// What a start would find in a data directory that no process has; see [`Store::open`](crate::Store::open).
+/// Like [`Store::open`](crate::Store::open), but read-only and without taking the lock. No process
+/// may be using the directory.
 ///
 /// # Errors
-/// As there, and what the system says of the copy of the tables, which needs room for them.
+/// As `Store::open`, or `OpenError::NoCopy` if the tables cannot be copied, for example for lack of
+/// temporary disk space.
 pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenError> {
     if !dir.is_dir() {
         return Err(OpenError::NotInitialised { dir: dir.to_owned() });
@@ -38,7 +40,7 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
         find(paths, None, |paths| Database::open_copy(paths, None), &mut |_, _| ())
     };
     let (store, found) = found.map_err(|error| match error {
-        // Nothing but the copy is written to.
+        // Only the temporary copy is written to, so it must be that disk which is full.
         OpenError::Io { source, .. } if takes_no_writes(&source) => {
             OpenError::no_copy(&std::env::temp_dir())(source)
         }
@@ -47,32 +49,32 @@ pub fn look(dir: &Path, subnet: [u8; 32]) -> Result<(Reader, Recovered), OpenErr
     Ok((store.reader().clone(), found))
 }
 
-/// A directory of an older layout, as a start would bring it up to date.
+/// Copies a directory that has an older layout, then migrates and opens the copy.
 fn in_a_copy(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
     let copy = Copy::of(dir)?;
     let paths = Paths::new(Arc::new(RealDisk), &copy.dir, subnet);
     migrate::bring_up(&paths)?;
-    // The copy is removed with the database, which every reader holds.
+    // The database owns the copy, so it is removed when the last reader is dropped.
     find(paths, None, |paths| Database::open_copy(paths, Some(copy)), &mut |_, _| ())
 }
 
-/// A copy of a directory among the temporary files, gone with this value.
+/// A temporary copy of a directory, removed on drop.
 #[derive(Debug)]
 pub(crate) struct Copy {
     pub(crate) dir: PathBuf,
-    /// Of the directory itself. Where nobody holds it, a killed process left the copy behind.
+    /// Lock on the directory itself. An unlocked copy was left behind by a killed process.
     _lock: fs::File,
 }
 
 impl Copy {
-    /// With nothing in it yet.
+    /// Creates an empty temporary directory.
     pub(crate) fn empty() -> Result<Self, OpenError> {
         let place = std::env::temp_dir();
         remove_abandoned(&place);
         Self::fresh(&place).map_err(OpenError::no_copy(&place))
     }
 
-    /// Of a directory that is not there it is empty.
+    /// Copies `dir`. If it does not exist, the copy is empty.
     pub(crate) fn of(dir: &Path) -> Result<Self, OpenError> {
         let copy = Self::empty()?;
         if dir.is_dir() {
@@ -99,13 +101,14 @@ impl Drop for Copy {
     }
 }
 
-/// Makes and locks a directory for this user alone: the tables hold what a validator has not shown yet. `None` if the name is taken.
+/// Creates and locks a directory; `None` if the name is taken. Only the owner may access it,
+/// because the copy may contain a validator's unrevealed data.
 fn make(dir: &Path) -> io::Result<Option<fs::File>> {
     match fs::DirBuilder::new().mode(0o700).create(dir) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Ok(None),
         made => made?,
     }
-    // Until it is locked, somebody else who looks may take it for one left behind, and remove it.
+    // Until the directory is locked, another process may take it for abandoned and remove it.
     let lock = match fs::File::open(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened?,
@@ -120,7 +123,7 @@ fn remove(copy: &Path) {
     }
 }
 
-/// Removes the copies of killed processes.
+/// Removes the copies that killed processes left behind.
 fn remove_abandoned(place: &Path) {
     for entry in fs::read_dir(place).into_iter().flatten().flatten() {
         let is_copy = entry.file_name().to_string_lossy().starts_with(COPY)

@@ -1,8 +1,8 @@
-//! A backend in memory, durable on whatever [`Disk`] it is given.
+//! An in-memory backend that is persisted on any [`Disk`].
 //!
-//! Rows live in a map; every batch is one frame of a journal that is replayed at open. With
-//! [`FaultyDisk`](crate::faulty::FaultyDisk) underneath it crashes exactly as its disk does, which is what tests and the
-//! simulator want. It keeps every row in memory, so a node uses sled.
+//! Rows live in a map, and every batch is one frame of a journal that is replayed at open. On a
+//! [`FaultyDisk`](crate::faulty::FaultyDisk) it is subject to that disk's injected faults, which
+//! tests and the simulator rely on. It keeps every row in memory, so real nodes use sled.
 
 use std::{
     collections::BTreeMap,
@@ -21,7 +21,7 @@ use crate::{
 const MAGIC: &[u8; 8] = b"GNGLJRNL";
 const FRAME_BYTES_MAX: usize = 64 << 20;
 
-/// The backend.
+/// An ordered map in memory, persisted as a journal of batches.
 #[derive(Debug)]
 pub struct MemoryBackend(Mutex<Inner>);
 
@@ -36,10 +36,10 @@ fn identity() -> Identity<'static> {
 }
 
 impl MemoryBackend {
-    /// Opens the journal at `path`, or creates it; a torn tail is cut.
+    /// Opens or creates the journal at `path`, truncating any torn tail.
     ///
     /// # Errors
-    /// [`OpenError::Damaged`] if the header or a batch does not hold; what the disk says.
+    /// [`OpenError::Damaged`] if the header or a batch is invalid, or an I/O error.
     pub fn open(disk: &dyn Disk, path: &Path) -> Result<Self, OpenError> {
         let damaged = |damage| OpenError::damaged(crate::disk::parent(path), Part::State, damage);
         let opened = FrameFile::open(disk, path, identity()).map_err(OpenError::io(path))?;

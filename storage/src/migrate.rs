@@ -18,17 +18,17 @@ use crate::{
     store::Paths,
 };
 
-/// A change of layout.
+/// A migration from one older layout.
 struct Migration {
-    /// What is old, for the log.
+    /// Description of the old layout, for log messages.
     from: &'static str,
-    /// Whether a directory has it.
+    /// Returns whether a directory has the old layout.
     found: fn(&Paths) -> io::Result<bool>,
-    /// Makes the new part and removes the old one.
+    /// Writes the new files and removes the old ones.
     run: fn(&Paths) -> Result<(), OpenError>,
 }
 
-/// All of them, oldest first.
+/// All migrations, oldest first.
 const MIGRATIONS: [Migration; 1] = [Migration {
     from: "a certificate log of one file",
     found: single_log::found,
@@ -45,11 +45,12 @@ pub(crate) fn is_due(paths: &Paths) -> Result<bool, OpenError> {
     Ok(false)
 }
 
-/// Brings a data directory to the present layout.
+/// Migrates a data directory to the current layout.
 ///
 /// # Errors
-/// [`OpenError::Damaged`] if what is old does not hold, and it stays as it is; [`OpenError::OtherSubnet`];
-/// [`OpenError::Newer`]; what the disk says.
+/// [`OpenError::Damaged`] if the old data is invalid, in which case it is left unchanged. Also
+/// [`OpenError::OtherSubnet`] or [`OpenError::Newer`] for data of another subnet or a newer
+/// release, or an I/O error.
 pub(crate) fn bring_up(paths: &Paths) -> Result<(), OpenError> {
     for migration in &MIGRATIONS {
         if (migration.found)(paths).map_err(OpenError::io(&paths.dir))? {
@@ -61,7 +62,8 @@ pub(crate) fn bring_up(paths: &Paths) -> Result<(), OpenError> {
     Ok(())
 }
 
-/// `certificates.log` of format 1: one file with a header of 80 bytes, and every record with its items.
+/// Migrates format 1: the single file `certificates.log`, with an 80-byte header and items in every
+/// record.
 mod single_log {
     use super::*;
 
@@ -178,7 +180,7 @@ mod single_log {
             Ok(last)
         }
 
-        /// Whether an intact record stands anywhere behind the end of the chain.
+        /// Whether an intact record exists anywhere after the end of the hash chain.
         fn goes_on(&self, size: u64) -> io::Result<bool> {
             for offset in self.at.saturating_add(1)..size {
                 let mut magic = [0; 4];
@@ -193,7 +195,7 @@ mod single_log {
         }
     }
 
-    /// Under the first free name for what was put aside.
+    /// Renames the old log to `certificates.log.corrupt-<n>`, using the first free number.
     fn move_to_quarantine(paths: &Paths) -> io::Result<()> {
         let names = paths.disk.list(&paths.dir)?;
         let aside = (1_u32..).map(|n| paths.dir.join(format!("certificates.log.corrupt-{n}")));
@@ -208,12 +210,13 @@ mod single_log {
         let (dir, disk) = (&paths.dir, &paths.disk);
         let mut old = Old::open(paths)?;
         let io = |error: io::Error| OpenError::Io { path: path(paths), source: error };
-        // No interrupted run wrote later epochs than it read: somebody put an old copy back.
+        // An interrupted migration cannot write later epochs than the old file has. If the segments
+        // do have later ones, the old file is a stale copy that was restored.
         let present = certificate_log::latest(disk.as_ref(), dir, &paths.subnet)?;
         if present.is_some() && present > Old::open(paths)?.last_epoch().map_err(io)? {
             return move_to_quarantine(paths).map_err(io);
         }
-        // What an interrupted run wrote; as long as the old file is there it is the one that counts.
+        // Discard the output of an interrupted run: the old file is authoritative while it exists.
         for path in disk.list(dir).map_err(io)? {
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             if name.starts_with("certificates-") {
@@ -224,8 +227,8 @@ mod single_log {
         let in_new = |error| crate::open::from_store(dir, error);
         let mut last = None;
         while let Some(record) = old.next(last).map_err(io)? {
-            // The first record of a node that joined by a snapshot has no items. Without them an encoded `EpochBundle` is an
-            // encoded `CertifiedCut`.
+            // The first record of a node that joined from a snapshot has no items, and an
+            // `EpochBundle` without items has the same encoding as a `CertifiedCut`.
             let joined = last.is_none() && record.epoch > 1;
             let logged =
                 if joined { Logged::Cut(record.payload) } else { Logged::Whole(record.payload) };
@@ -367,7 +370,7 @@ mod tests {
         );
         assert_eq!(disk.content(&name), Some(damaged));
 
-        // A lost end shows by the watermark.
+        // The watermark reveals that the end of the log is missing.
         let disk = old();
         disk.plant(&name, &log[..log.len() - 500]);
         assert!(matches!(open(&disk), Err(OpenError::Damaged { .. })));

@@ -1,7 +1,8 @@
-//! Migrates tables of schema 1, which had every past epoch in the database.
+//! Migrates tables of schema 1, which stored every past epoch in the database.
 //!
-//! Results and committees go to the results files, and the live rows to a new database, which then replaces the old one
-//! as in any [rewrite](crate::database). Until then the old database is unchanged, so an interrupted migration starts over.
+//! Results and committees move to the results files. The live rows are copied to a new database,
+//! which replaces the old one as in any [rewrite](crate::database). The old database is unchanged
+//! until then, so an interrupted migration starts over.
 
 use std::{io, sync::Arc};
 
@@ -23,7 +24,7 @@ use crate::{
     table::{Step, Tables},
 };
 
-/// The tables that are copied as they are.
+/// The tables that are copied unchanged.
 const LIVE_TABLES: [u8; 7] = [
     META.prefix,
     STATE.prefix,
@@ -33,16 +34,16 @@ const LIVE_TABLES: [u8; 7] = [
     BLOBS_BY_EPOCH.prefix,
     PEERS.prefix,
 ];
-/// Epochs whose results are measured to estimate the space for all.
+/// Number of epochs sampled to estimate the disk space that all results need.
 const SAMPLED_EPOCHS: u64 = 32;
-/// Space for the new database, and for the node to go on.
+/// Extra disk space required for the new database and for the node to keep running.
 const SPARE_BYTES: u64 = 32 << 20;
-/// Progress is logged after each such part of the epochs.
+/// Maximum number of progress lines that a migration logs.
 const PROGRESS_LINES: u64 = 20;
 
 impl Store {
-    /// Brings tables of schema 1 to the current schema. If rows are damaged, it saves all other results and returns the
-    /// damage, so that a rebuild loses as little as possible.
+    /// Migrates tables of schema 1 to the current schema. If some rows are damaged, it saves all
+    /// other results before returning the error, so that the rebuild loses as little as possible.
     pub(crate) fn migrate_tables(
         &mut self,
         engine: Engine,
@@ -69,9 +70,9 @@ impl Store {
 
 struct Migration<'a> {
     old: &'a Reader,
-    /// The first epoch after genesis that the store knows.
+    /// The first epoch after genesis that is in the tables or the certificate log.
     first: u64,
-    /// The first epoch that gets a record. Retention would delete earlier files.
+    /// The first epoch that gets a results record. Retention would delete any earlier file.
     first_recorded: u64,
     applied: u64,
 }
@@ -85,14 +86,14 @@ impl<'a> Migration<'a> {
         Ok(Self { old, first, first_recorded, applied: old.applied()?.unwrap_or(0) })
     }
 
-    /// Refuses to begin if the results would not fit.
+    /// Fails if the estimated size of the results exceeds the free disk space.
     fn check_space(&self) -> Result<(), StoreError> {
         let dir = &self.old.paths.dir;
         let epochs = (self.applied + 1).saturating_sub(self.first_recorded);
         let (mut sampled, mut bytes) = (0, 0);
         let step = usize::try_from(epochs.div_ceil(SAMPLED_EPOCHS).max(1)).unwrap_or(usize::MAX);
         for epoch in (self.first_recorded..=self.applied).rev().step_by(step) {
-            // Damage is reported by the migration itself.
+            // Skip damaged epochs here; the migration itself reports them.
             let Ok(record) = self.record(epoch, None) else { continue };
             (sampled, bytes) = (sampled + 1, bytes + record.bytes());
         }
@@ -101,7 +102,7 @@ impl<'a> Migration<'a> {
         let needed = (results + results / 10).saturating_sub(written) + SPARE_BYTES;
         let usage = rustix::fs::statvfs(dir).map_err(|error| StoreError::io(dir)(error.into()))?;
         let free = usage.f_bavail.saturating_mul(usage.f_frsize);
-        // A file system that reports no size at all may still have room.
+        // A file system that reports a total size of zero may still have free space.
         if free >= needed || usage.f_blocks == 0 {
             return Ok(());
         }
@@ -140,7 +141,8 @@ impl<'a> Migration<'a> {
         damage.map_or(Ok(()), Err)
     }
 
-    /// Writes an epoch's record, and keeps in the tables what the certificate log lacks.
+    /// Writes an epoch's results record, and copies the rows that the certificate log lacks to the
+    /// new tables.
     fn copy_epoch(
         &self,
         epoch: u64,
@@ -153,7 +155,8 @@ impl<'a> Migration<'a> {
         }
         let logged = self.logged(epoch)?;
         let parts = logged.as_ref().and_then(|logged| Parts::decode(logged.bytes()));
-        // A repaired log may begin after epochs that the tables have, and those before them may be missing.
+        // A repaired log may start later than the tables do, and earlier epochs may have no
+        // results.
         if epoch >= self.first_recorded && self.old.results(epoch)?.is_some() {
             results.put_keeping_results(&self.record(epoch, parts)?)?;
         }
@@ -164,7 +167,7 @@ impl<'a> Migration<'a> {
                 step.put(table, &epoch, row);
             }
         }
-        // The committee of any later epoch is in the record before it.
+        // For later epochs, the committee is stored in the previous epoch's results record.
         if epoch <= self.first_recorded
             && let Some(members) = old.get(&COMMITTEES_BY_EPOCH, &epoch)?
         {
@@ -173,7 +176,8 @@ impl<'a> Migration<'a> {
         new.commit(step)
     }
 
-    /// The log's record; `None` also if it is damaged, so that the copies in the tables are kept.
+    /// Reads an epoch from the certificate log. A damaged record counts as absent, so that the
+    /// copies in the tables are kept.
     fn logged(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
         match self.old.logged(epoch) {
             Err(StoreError::Damaged { .. }) => Ok(None),
@@ -208,7 +212,7 @@ impl<'a> Migration<'a> {
         new.commit(step)
     }
 
-    /// Keeps the items that the certificate log lacks.
+    /// Copies the items that the certificate log does not contain.
     fn copy_items(&self, new: &Tables) -> Result<(), StoreError> {
         let old = &self.old.tables;
         let mut logged: Option<(u64, Vec<[u8; 32]>)> = None;
@@ -231,7 +235,8 @@ impl<'a> Migration<'a> {
         })
     }
 
-    /// Replaces each committee that is also stored by epoch with the number of that epoch.
+    /// Copies the committees that are keyed by root. If a committee is also stored by epoch, only a
+    /// reference to that epoch is written.
     fn copy_committees(&self, new: &Tables) -> Result<(), StoreError> {
         let old = &self.old.tables;
         old.walk(&CUTS, |epoch, cut| {

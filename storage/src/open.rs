@@ -22,12 +22,14 @@ use crate::{
 };
 
 impl Store {
-    /// Makes `dir` the data directory of a new node of `subnet`, with its first watermark, so that it is not mute.
+    /// Initialises `dir` as the data directory of a new node of `subnet`. This writes the first
+    /// watermark, without which the node could not sign.
     ///
-    /// An initialisation that was interrupted is begun anew.
+    /// An interrupted initialisation starts over.
     ///
     /// # Errors
-    /// [`OpenError::AlreadyInitialised`] if anything there would be lost, [`OpenError::Locked`], what the system says.
+    /// [`OpenError::AlreadyInitialised`] if existing data would be lost, [`OpenError::Locked`] if
+    /// the directory is in use, or an I/O error.
     pub fn init(dir: &Path, subnet: [u8; 32]) -> Result<(), OpenError> {
         let disk = RealDisk;
         disk.create_dir(dir).map_err(OpenError::io(dir))?;
@@ -39,17 +41,17 @@ impl Store {
 
     /// Opens the data directory of a node.
     ///
-    /// Reads every ledger row and the chain of all certificates to see that nothing is missing. A damaged state can be
-    /// rebuilt: see [`OpenError::is_rebuildable`].
+    /// Reads every ledger row and the entire hash chain of the certificate log to check that
+    /// nothing is missing. A damaged state can be rebuilt: see [`OpenError::is_rebuildable`].
     ///
     /// # Errors
-    /// See [`OpenError`]; never a panic, whatever is on the disk.
+    /// See [`OpenError`]. Corrupt data never causes a panic.
     pub fn open(dir: &Path, subnet: [u8; 32]) -> Result<(Self, Recovered), OpenError> {
         Self::open_with_progress(dir, subnet, &mut |_, _| ())
     }
 
-    /// Like [`Store::open`]. If the tables of an older release must be migrated, `progress` gets the number of epochs
-    /// done and of all epochs.
+    /// Like [`Store::open`]. If the tables of an older release must be migrated, `progress` is
+    /// called with the number of epochs done and the total.
     ///
     /// # Errors
     /// As [`Store::open`].
@@ -62,8 +64,9 @@ impl Store {
         open(Paths::new(Arc::new(RealDisk), dir, subnet), Some(lock), Engine::Sled, progress)
     }
 
-    /// The same for a node that signs with this hotkey: it goes on from what that key signed here, and no other.
-    /// Old segments of the certificate log are checked only when they are read.
+    /// Opens the data directory for a node that signs with `hotkey`, using only that key's
+    /// slashing-protection data. Old segments of the certificate log are checked only when they are
+    /// read.
     ///
     /// # Errors
     /// As [`Store::open`].
@@ -78,19 +81,20 @@ impl Store {
         open(paths, Some(Arc::new(lock)), Engine::Sled, &mut |_, _| ())
     }
 
-    /// [`Store::init`] on another disk: no lock.
+    /// Like [`Store::init`], but on the given disk and without locking the directory.
     ///
     /// # Errors
-    /// As there.
+    /// As `Store::init`.
     pub fn init_on(disk: Arc<dyn Disk>, dir: &Path, subnet: [u8; 32]) -> Result<(), OpenError> {
         disk.create_dir(dir).map_err(OpenError::io(dir))?;
         init(&Paths::new(disk, dir, subnet))
     }
 
-    /// [`Store::open`] on another disk: no lock, and the state in a [`MemoryBackend`](crate::memory::MemoryBackend) on that disk.
+    /// Like [`Store::open`], but on the given disk and without locking the directory. The tables
+    /// use a [`MemoryBackend`](crate::memory::MemoryBackend) on that disk.
     ///
     /// # Errors
-    /// As there.
+    /// As `Store::open`.
     pub fn open_on(
         disk: Arc<dyn Disk>,
         dir: &Path,
@@ -99,11 +103,11 @@ impl Store {
         Self::open_with_segments(disk, dir, subnet, None, SEGMENT_EPOCHS)
     }
 
-    /// The same, as [`Store::open_for`] if there is a hotkey, and with segments of the certificate log that end with multiples
-    /// of `segment_epochs`.
+    /// Like `Store::open_on`, with certificate log segments that end at multiples of
+    /// `segment_epochs`. With a `hotkey`, it selects that key's data as [`Store::open_for`] does.
     ///
     /// # Errors
-    /// As there.
+    /// As `Store::open`.
     pub fn open_with_segments(
         disk: Arc<dyn Disk>,
         dir: &Path,
@@ -128,7 +132,7 @@ fn lock(dir: &Path) -> Result<DirectoryLock, OpenError> {
     }
 }
 
-/// Which parts of a node are in a directory.
+/// The parts of a store that exist in a directory.
 struct Traces {
     certificates: bool,
     watermark: bool,
@@ -151,7 +155,7 @@ impl Traces {
         })
     }
 
-    /// Whether the node that was here may have said or kept anything.
+    /// Whether a node may have signed or stored anything in this directory.
     fn lived(&self) -> bool {
         self.watermark || self.agreement || self.state || self.retired
     }
@@ -164,14 +168,14 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
     let holds_epochs = || match open_log(paths, Opening::default()) {
         Ok(log) => Ok(log.last().is_some()),
         Err(error @ OpenError::Io { .. }) => Err(error),
-        // Of another subnet, of a newer release, or damaged: not ours to replace.
+        // Never replace a log that is damaged, or belongs to another subnet or a newer release.
         Err(_) => Ok(true),
     };
     if traces.lived() || (traces.certificates && holds_epochs()?) {
         return Err(OpenError::AlreadyInitialised { dir: dir.clone() });
     }
     CertificateLog::create(&paths.disk, dir, &paths.subnet).map_err(OpenError::io(dir))?;
-    // Last: a directory without it was not fully initialised.
+    // The watermark is written last: its absence marks an incomplete initialisation.
     let watermark = paths.watermark();
     WatermarkFile::create(disk, &watermark, &Watermark::default())
         .map_err(OpenError::io(&watermark))?;
@@ -191,13 +195,14 @@ fn open(
         (&recovered.standing, &mut store.watermark)
         && file.is_doubtful()
     {
-        // Both slots hold again, so that the next torn record is only that.
+        // Repair the invalid slot, or the next torn record would be treated as damage and mute the
+        // node.
         file.write(watermark).map_err(OpenError::io(&store.paths.watermark()))?;
     }
     Ok((store, recovered))
 }
 
-/// Refuses a directory that has no certificate log of this subnet, before anything is written.
+/// Rejects a directory that has no certificate log for this subnet, before anything is written.
 fn check_initialised(paths: &Paths) -> Result<(), OpenError> {
     let (dir, disk) = (paths.dir.clone(), &paths.disk);
     let traces = Traces::find(paths).map_err(OpenError::io(&dir))?;
@@ -228,8 +233,8 @@ pub(crate) fn find(
 ) -> Result<(Store, Recovered), OpenError> {
     let (dir, disk) = (paths.dir.clone(), Arc::clone(&paths.disk));
     check_initialised(&paths)?;
-    // What a killed process left can be read and may still be lost. All that follows builds on it, so names are synced here, and
-    // each file as it is opened.
+    // A killed process can leave readable data that a power loss would still erase. Recovery
+    // depends on that data, so sync the directory entries here, and each file when it is opened.
     disk.sync_dir(&dir).map_err(OpenError::io(&dir))?;
     let watermark = WatermarkFile::open(disk.as_ref(), &paths.watermark())?;
     let in_state = |error| from_store(&dir, error);
@@ -287,7 +292,7 @@ pub(crate) fn find(
         logs_listed: false,
         history_epochs: None,
     };
-    // First, so that the results are saved even if the ledger rows turn out to be damaged.
+    // Migrate before verifying, so that the results are saved even if the ledger rows are damaged.
     if let Some(engine) = store.database.engine().filter(|_| schema < SCHEMA) {
         store.migrate_tables(engine, progress).map_err(in_state)?;
     }
@@ -295,7 +300,8 @@ pub(crate) fn find(
     Ok((store, recovered))
 }
 
-/// Checks the ledger rows and the results of the applied epoch, and that the log's items continue from it.
+/// Verifies the ledger rows and the applied epoch's results, and checks that the log has the items
+/// of all later epochs.
 fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
     reader.tables.verify_state()?;
     let Some(applied) = reader.applied()? else { return Ok(()) };
@@ -306,7 +312,8 @@ fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
     reader.results(applied).map(drop)
 }
 
-/// A crash leaves at most `expected` epochs unapplied; more means that the database opened at an earlier state than it once had.
+/// Warns if more than `expected` epochs are unapplied. A crash cannot cause that, so the database
+/// must have reverted to an earlier state.
 fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>, expected: u64) {
     if let (Some(certified), Some(applied)) = (certified, applied)
         && certified > applied.saturating_add(expected)
@@ -359,12 +366,14 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option
 
 pub(crate) type Judgement = (SigningStatus, Option<AgreementLog>, Option<u64>);
 
-/// What the agreement logs are worth beside this watermark.
+/// Determines the signing status by comparing the agreement logs with the watermark. Also returns
+/// the open log, if it is intact, and the last epoch at which the node must not sign.
 pub(crate) fn judge(
     paths: &Paths,
     found: Option<&(WatermarkFile, Watermark)>,
 ) -> Result<Judgement, OpenError> {
-    // A file of its own: a watermark that is lost, or an older copy, must not let two machines sign.
+    // The `retired` file is separate, so that a lost or outdated watermark cannot let two machines
+    // sign.
     let names = paths.disk.list(&paths.dir).map_err(OpenError::io(&paths.dir))?;
     if found.is_some_and(|(_, watermark)| watermark.retired) || names.contains(&paths.retired()) {
         tracing::warn!("this node's slashing-protection data was exported; it signs nothing");
@@ -378,7 +387,8 @@ pub(crate) fn judge(
         return Ok((SigningStatus::MuteUnknown, None, epochs.last().copied()));
     };
     let disk = paths.disk.as_ref();
-    // A log of a later epoch is a leftover of an interrupted start, unless it holds anything: then the watermark is an old one.
+    // An empty log of a later epoch is left over from an interrupted `begin_epoch`. A non-empty one
+    // means that the watermark is an old copy.
     for epoch in epochs.into_iter().rev().take_while(|epoch| *epoch > watermark.epoch) {
         match AgreementLog::open(disk, &paths.dir, &paths.subnet, epoch, 0)? {
             Opened::Whole(_, entries) if entries.is_empty() => {}
@@ -392,8 +402,9 @@ pub(crate) fn judge(
         return Ok((SigningStatus::Whole { entries: Vec::new() }, None, None));
     }
     let (epoch, last) = (watermark.epoch, watermark.last_record);
-    // A slot torn by a loss of power comes with a whole log, for that is synced first. With both hurt, the slot may have named what
-    // the log lost. The tail stays, so that the next start sees it too.
+    // The log is synced before a slot is written, so a power loss never tears both. If both are
+    // invalid, the slot may have referred to the lost record. Keep the tail, so that the next start
+    // detects this too.
     if file.is_doubtful() && agreement_log::has_tail(disk, &paths.dir, &paths.subnet, epoch)? {
         return Ok(mute_through(epoch));
     }
@@ -408,7 +419,7 @@ fn mute_through(epoch: u64) -> Judgement {
     (SigningStatus::MuteThrough { epoch }, None, Some(epoch))
 }
 
-/// An error on the way in, seen from outside.
+/// Converts a store error that occurred during opening into an `OpenError`.
 pub(crate) fn from_store(dir: &Path, error: StoreError) -> OpenError {
     match error {
         StoreError::Io { path, source } => OpenError::Io { path, source },
@@ -417,7 +428,7 @@ pub(crate) fn from_store(dir: &Path, error: StoreError) -> OpenError {
             path: dir.join(STATE_DIR),
             source: io::Error::new(io::ErrorKind::StorageFull, reason),
         },
-        // A device that fails says nothing of what it holds: nothing is put aside for it.
+        // A device error does not imply corrupt data, so it must not lead to a quarantine.
         StoreError::Database { reason, .. } if means_failing(&reason) => {
             OpenError::Io { path: dir.join(STATE_DIR), source: io::Error::from_raw_os_error(EIO) }
         }

@@ -15,12 +15,12 @@ use crate::{
 };
 
 const MAGIC: &[u8; 8] = b"GNGLJOIN";
-/// Kind of all frames.
+/// The frame kind used for every piece.
 const PIECE: u8 = 0;
-/// Bytes of a header before the hash: magic, format, what it is of.
+/// Size of the header before its hash: magic, format and snapshot id.
 const NAMED_BYTES: usize = 44;
 
-/// The open file.
+/// The open file of a snapshot download.
 #[derive(Debug)]
 pub struct Partial {
     file: FrameFile,
@@ -34,7 +34,7 @@ fn identity(of: &[u8; 32]) -> Identity<'_> {
     Identity { magic: MAGIC, of, frame_bytes_max: PART_BYTES_MAX + 4 }
 }
 
-/// What the file is of; `None` without one.
+/// Reads the snapshot id from the file's header; `None` if the file is missing or too short.
 pub(crate) fn named(disk: &dyn Disk, path: &Path) -> io::Result<Option<[u8; 32]>> {
     let file = match disk.open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -45,7 +45,8 @@ pub(crate) fn named(disk: &dyn Disk, path: &Path) -> io::Result<Option<[u8; 32]>
     Ok((read == NAMED_BYTES).then(|| head.last_chunk::<32>().copied()).flatten())
 }
 
-/// Pieces kept for `of`, and the file for more of them. Pieces of anything else go.
+/// Opens the download file of the snapshot with id `of`, and returns it with the pieces already
+/// stored. Pieces of any other snapshot are discarded.
 pub(crate) fn resume(
     disk: &Arc<dyn Disk>,
     path: &Path,
@@ -71,16 +72,16 @@ pub(crate) fn resume(
     Ok((Partial { file, path: path.to_owned() }, pieces.collect()))
 }
 
-/// Removes the file.
+/// Deletes the download file, if it exists.
 pub(crate) fn forget(disk: &dyn Disk, path: &Path) -> Result<(), StoreError> {
     remove_if_there(disk, path).map_err(StoreError::io(path))
 }
 
 impl Partial {
-    /// Keeps a piece. More than a snapshot can have are not kept.
+    /// Appends a piece. Pieces beyond the maximum number in a snapshot are silently dropped.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`]; what the disk says.
+    /// [`StoreError::TooLarge`] if the piece exceeds the size limit of a part, or an I/O error.
     pub fn keep(&mut self, number: u32, bytes: &[u8]) -> Result<(), StoreError> {
         if bytes.len() > PART_BYTES_MAX {
             let (what, max) = ("a snapshot part", PART_BYTES_MAX);
@@ -137,7 +138,8 @@ mod tests {
         partial.keep(0, b"zero").unwrap();
         partial.keep(1, b"one").unwrap();
         let size = faulty.content(&path()).unwrap().len();
-        // Pieces are not synced one by one: only what has reached the disk can be damaged there.
+        // Pieces are not synced, and only bytes that reached the disk can be corrupted, so keep
+        // them all.
         faulty.crash(Crash::KeepAll);
         assert!(faulty.flip(&path(), size - 1, 1));
         let (mut partial, pieces) = resume(&disk, &path(), &of(1)).unwrap();

@@ -24,20 +24,23 @@ use crate::{
 
 /// Reads the store from any thread while the driver writes. Clones are cheap.
 ///
-/// Rows of one epoch (cut, certificate, results) never change once they are there. Ledger rows do: each call sees every row
-/// as of some moment during the call, so what must be consistent is read by epoch. Holds the directory's lock: the store is
-/// closed when the last reader is gone.
+/// An epoch's cut, certificate and results never change once they are stored. Ledger rows do
+/// change: a call sees each row as of some moment during the call, so read data by epoch if it must
+/// be consistent.
+///
+/// Every reader shares the directory lock, so the store is closed only when the last one is
+/// dropped.
 #[derive(Clone, Debug)]
 pub struct Reader {
     pub(crate) paths: Paths,
     pub(crate) tables: Tables,
-    /// With schema 1 the tables have the results.
+    /// Schema of the tables. With schema 1, results are read from the tables instead of files.
     pub(crate) schema: u32,
     pub(crate) certificates: CertificateReader,
     pub(crate) results: ResultFiles,
     pub(crate) item_index: Arc<Mutex<ItemIndex>>,
     pub(crate) snapshots: SnapshotFiles,
-    // Last, so that the database is closed before another process may open it.
+    // Declared last, so that the database is closed before another process can take the lock.
     pub(crate) _lock: Option<Arc<DirectoryLock>>,
 }
 
@@ -47,36 +50,38 @@ pub type StateRow = (Vec<u8>, Vec<u8>);
 /// A result row: uid and value.
 pub type ResultRow = (u16, Vec<u8>);
 
-/// A peer as it was stored.
+/// A stored peer record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerRow {
     /// The peer's hotkey.
     pub hotkey: [u8; 32],
-    /// When its record expires, in unix seconds.
+    /// Expiry time of the record, in unix seconds.
     pub expires: u64,
     /// The signed record.
     pub record: Vec<u8>,
 }
 
-/// Most rows that one call gives.
+/// Maximum number of rows that one call returns.
 pub const PAGE_ROWS_MAX: usize = 4_096;
 
 impl Reader {
-    /// The epoch whose step was applied last; `None` before genesis is.
+    /// The last epoch applied to the tables; `None` until genesis is written.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`], [`StoreError::Database`]; so for every call below.
+    /// [`StoreError::Damaged`] if a row is corrupt, or [`StoreError::Database`] if the database
+    /// fails. The other methods of `Reader` can return the same errors.
     pub fn applied(&self) -> Result<Option<u64>, StoreError> {
         self.number(&META, &MetaKey::Applied)
     }
 
-    /// The schema of the tables: [`SCHEMA`](crate::SCHEMA), unless this is a [look](crate::look) at those of an older release.
+    /// The schema of the tables. This is [`SCHEMA`](crate::SCHEMA), unless [look](crate::look)
+    /// opened the unmigrated tables of an older release.
     #[must_use]
     pub const fn schema(&self) -> u32 {
         self.schema
     }
 
-    /// The most epochs that a crash can have left in the log but not in the tables.
+    /// The maximum number of epochs by which a crash can leave the tables behind the log.
     pub fn unapplied_max(&self) -> Result<u64, StoreError> {
         let is_grouping = self.tables.contains(&META, &MetaKey::Grouping)?;
         Ok(if is_grouping { GROUP_EPOCHS_MAX as u64 } else { 1 })
@@ -88,12 +93,12 @@ impl Reader {
         self.certificates.range()
     }
 
-    /// The encoded cut of an applied epoch; `None` for a later one.
+    /// The encoded cut of an epoch; `None` if the epoch is not applied yet.
     pub fn cut(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
         self.part(&CUTS, epoch, |parts| parts.cut)
     }
 
-    /// The encoded certificate of an applied epoch; `None` for a later one and for genesis.
+    /// The encoded certificate of an epoch; `None` for genesis or if the epoch is not applied yet.
     pub fn certificate(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
         if epoch == 0 {
             return Ok(None);
@@ -101,7 +106,7 @@ impl Reader {
         self.part(&CERTIFICATES, epoch, |parts| parts.certificate)
     }
 
-    /// The encoded committee that certifies an epoch, if it was noted.
+    /// The encoded committee that certifies an epoch, if it is stored.
     pub fn committee_of_epoch(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
         if let Some(members) = self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)? {
             return Ok(Some(members));
@@ -125,7 +130,7 @@ impl Reader {
         &self.snapshots
     }
 
-    /// The encoded bundle of a certified epoch, from the log; `None` too if its items are not kept.
+    /// The encoded bundle of a certified epoch; `None` if the log lacks the epoch or its items.
     pub fn bundle(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
         Ok(match self.certificates.read(epoch)? {
             Some(Logged::Whole(bundle)) => Some(bundle),
@@ -133,18 +138,19 @@ impl Reader {
         })
     }
 
-    /// What the log holds of a certified epoch.
+    /// The certificate log's record of an epoch, with or without items.
     pub fn logged(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
         self.certificates.read(epoch)
     }
 
-    /// A file of the certificate log ends with an epoch that is a multiple of this.
+    /// Epochs per certificate log segment. A segment ends at a multiple of this number.
     #[must_use]
     pub fn segment_epochs(&self) -> u64 {
         self.certificates.segment_epochs()
     }
 
-    /// The first epoch from which on the log has all items; one after the last if it has none. `None` for an empty log.
+    /// The first epoch from which every log record has its items, or the last epoch plus one if
+    /// none has. `None` for an empty log.
     #[must_use]
     pub fn complete_from(&self) -> Option<u64> {
         self.certificates.whole_from()
@@ -157,7 +163,7 @@ impl Reader {
         self.complete_from()
     }
 
-    /// The result row of one uid in one epoch; `None` too if it was pruned.
+    /// The result row of one uid in one epoch; `None` if there is no such row or it was pruned.
     pub fn result(&self, epoch: u64, uid: u16) -> Result<Option<Vec<u8>>, StoreError> {
         if self.schema == 1 {
             return self.tables.get(&RESULTS, &(epoch, uid));
@@ -168,7 +174,8 @@ impl Reader {
         self.results.record(epoch)?.map_or(Ok(None), |record| record.row(uid))
     }
 
-    /// All result rows of an applied epoch by uid; `None` for a later one, empty if they were pruned.
+    /// All result rows of an epoch, ordered by uid. The list is empty if they were pruned, and
+    /// `None` is returned if the epoch is not applied yet.
     pub fn results(&self, epoch: u64) -> Result<Option<Vec<ResultRow>>, StoreError> {
         if epoch == 0 {
             return Ok(self.tables.contains(&CUTS, &0)?.then(Vec::new));
@@ -187,17 +194,18 @@ impl Reader {
         self.required(&RESULTS, epoch, rows?)
     }
 
-    /// Retention has removed the results of the epochs before this one.
+    /// The first epoch whose results retention has not removed.
     pub(crate) fn results_from(&self) -> Result<u64, StoreError> {
         Ok(self.number(&META, &MetaKey::ResultsFrom)?.unwrap_or(0))
     }
 
-    /// The first epoch whose record is needed: for its results, or for the committee of an epoch that the log has yet to compact.
+    /// The first epoch whose results record is still needed, either for its rows or for the
+    /// committee of an epoch that the log has not compacted yet.
     pub(crate) fn needed_results_from(&self) -> Result<u64, StoreError> {
         Ok(self.results_from()?.min(self.complete_from().unwrap_or(0).saturating_sub(1)))
     }
 
-    /// Whether the results files have an undamaged record of an epoch, applied or not.
+    /// Whether the results files contain an intact record of an epoch, applied or not.
     pub(crate) fn has_intact_results(&self, epoch: u64) -> Result<bool, StoreError> {
         self.results.record(epoch)?.map_or(Ok(false), |record| record.is_intact())
     }
@@ -217,7 +225,8 @@ impl Reader {
         self.tables.get(&STATE, &StateKey { table, key: key.to_vec() })
     }
 
-    /// Ledger rows of a table in key order, from behind `after` on: at most `limit`, and at most [`PAGE_ROWS_MAX`].
+    /// Ledger rows of a table in key order, starting after the key `after`. Returns at most `limit`
+    /// rows, capped at [`PAGE_ROWS_MAX`].
     pub fn state_rows(
         &self,
         table: u8,
@@ -229,14 +238,15 @@ impl Reader {
         Ok(rows.into_iter().map(|(key, value)| (key.key, value)).collect())
     }
 
-    /// An item and the epoch it is kept under.
+    /// An item and the epoch under which it is stored.
     pub fn item(&self, id: &[u8; 32]) -> Result<Option<(u64, Vec<u8>)>, StoreError> {
         AGED_ITEMS
             .get(&self.tables, id)?
             .map_or_else(|| self.logged_item(id), |kept| Ok(Some(kept)))
     }
 
-    /// Ids of items kept under an epoch, in order, from behind `after` on: at most `limit`, and at most [`PAGE_ROWS_MAX`].
+    /// Ids of the items stored under an epoch, in ascending order, starting after the id `after`.
+    /// Returns at most `limit` ids, capped at [`PAGE_ROWS_MAX`].
     pub fn items_of(
         &self,
         epoch: u64,
@@ -262,7 +272,7 @@ impl Reader {
         Ok(AGED_BLOBS.get(&self.tables, digest)?.map(|(_, blob)| blob))
     }
 
-    /// All peers kept.
+    /// All stored peer records.
     pub fn peers(&self) -> Result<Vec<PeerRow>, StoreError> {
         let mut peers = Vec::new();
         self.tables.walk(&PEERS, |hotkey, row| {
@@ -276,7 +286,7 @@ impl Reader {
         Ok(peers)
     }
 
-    /// The encoded members of a committee by its root, kept by
+    /// Looks up, by root, the encoded members of a committee stored with
     /// [`Store::put_committee`](crate::Store::put_committee).
     pub fn committee(&self, root: &[u8; 32]) -> Result<Option<Vec<u8>>, StoreError> {
         match self.number(&COMMITTEE_EPOCHS, root)? {
@@ -285,12 +295,13 @@ impl Reader {
         }
     }
 
-    /// A value of this node's own, kept by [`Store::put_local`](crate::Store::put_local).
+    /// A node-local value stored with [`Store::put_local`](crate::Store::put_local).
     pub fn local(&self, name: &str) -> Result<Option<Vec<u8>>, StoreError> {
         local_file::read(&self.paths, name)
     }
 
-    /// Item sequence numbers below this were reserved, as the tables say: an older copy of the watermark may not reach there.
+    /// The exclusive end of the reserved item sequence numbers according to the tables. A watermark
+    /// restored from an older copy may have a lower value.
     pub(crate) fn item_seq(&self) -> Result<Option<u64>, StoreError> {
         self.number(&META, &MetaKey::ItemSeq)
     }
@@ -307,7 +318,7 @@ impl Reader {
         Ok(self.applied()?.is_some_and(|applied| epoch <= applied))
     }
 
-    /// The cut or certificate of an applied epoch: from `table` if the log lacks it, else from the log.
+    /// Reads the cut or certificate of an applied epoch from `table`, falling back to the log.
     fn part(
         &self,
         table: &Table<u64>,
@@ -327,7 +338,8 @@ impl Reader {
         self.required(table, epoch, parts.map(|parts| select(parts).to_vec()))
     }
 
-    /// The log's record up to the end of its certificate, if that saves reading items.
+    /// Reads an epoch's log payload only up to the end of its certificate, to avoid reading the
+    /// items. `None` if the record has no items or no matching prefix is known.
     fn logged_prefix(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
         if self.complete_from().is_none_or(|from| epoch < from) {
             return Ok(None);
@@ -336,7 +348,8 @@ impl Reader {
         prefix.map_or(Ok(None), |prefix| self.certificates.read_prefix(epoch, prefix))
     }
 
-    /// Reports the absence of what every applied epoch has, unless the log begins after the epoch.
+    /// Turns missing data of an applied epoch into a damage error, unless the epoch precedes the
+    /// start of the log.
     fn required<K, T>(
         &self,
         table: &Table<K>,

@@ -11,7 +11,7 @@ const STAYING: [&str; 5] = ["lock", "ballast", "settings", "worker", "log"];
 /// second call moves the rest.
 ///
 /// # Errors
-/// [`OpenError::Locked`] if a node uses `dir`, or an error of the disk.
+/// [`OpenError::Locked`] if a node is using `dir`, or an I/O error.
 pub fn relocate_store(dir: &Path, into: &Path) -> Result<(), OpenError> {
     let _lock = DirectoryLock::acquire(dir)?;
     let entries = fs::read_dir(dir).and_then(Iterator::collect::<Result<Vec<_>, _>>);

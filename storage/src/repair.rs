@@ -1,7 +1,7 @@
 //! Quarantines damaged parts so that the next start can rebuild them. A copy of everything is kept.
 //!
 //! ```text
-//!  certificates-*.log ─ epochs to keep ─► certificates.new/ ─ whole and synced ─► certificates.mended/ ─┐
+//!  certificates-*.log ─ epochs to keep ─► certificates.new/ ─ complete, synced ─► certificates.mended/ ─┐
 //!  certificates-*.log ─► certificates.corrupt-1/                                                         │
 //!  certificates-*.log ◄──────────────────────────────────────────────────────────────────────────────────┘
 //! ```
@@ -33,20 +33,20 @@ use crate::{
 const LOG: &str = "ganglion_storage::mend";
 
 const SAVED: &str = "certificates.new";
-/// The same once all of it is there and synced.
+/// Name of the repaired log's directory once it is complete and synced.
 const REPAIRED: &str = "certificates.mended";
-/// The log of releases before it had segments.
+/// The single-file certificate log of older releases.
 const OLD_LOG: &str = "certificates.log";
 const BALLAST: &str = "ballast";
-/// Room that is kept back: sled wants a few segments of 512 KiB to open.
+/// Disk space reserved for when the disk fills up: sled needs a few 512 KiB segments to open.
 pub const BALLAST_BYTES: u64 = 16 << 20;
 
-/// A locked data directory whose parts can be put aside.
+/// A locked data directory whose damaged parts can be repaired or quarantined.
 #[derive(Debug)]
 pub struct Repair {
     dir: PathBuf,
     subnet: [u8; 32],
-    /// None for whoever only looks.
+    /// `None` when the directory is only inspected.
     lock: Option<DirectoryLock>,
 }
 
@@ -54,32 +54,33 @@ pub struct Repair {
 #[deprecated(note = "renamed to `Repair`")]
 pub type Workshop = Repair;
 
-/// What a certificate log is worth.
+/// The result of checking a certificate log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogState {
     /// First and last epoch before any damage.
     pub whole: Option<(u64, u64)>,
-    /// What the first thing wrong with it is. A torn tail is damage here: whoever asks knows of no later epoch.
+    /// The first damage found. A torn tail counts as damage here, because this check cannot know
+    /// whether the torn record was ever durable.
     pub damage: Option<Damage>,
 }
 
-/// What [`Workshop::mend_log`] keeps of a log.
+/// The part of a damaged log that `Repair::repair_log` keeps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Keep {
     /// The epochs before the damage.
     Before,
-    /// Those behind it, for tables that hold: see [`Workshop::behind_damage`].
+    /// The epochs after the damage, which requires valid tables: see `Repair::behind_damage`.
     Behind,
-    /// None.
+    /// No epochs.
     Nothing,
 }
 
-/// What [`Workshop::mend_log`] did.
+/// The outcome of `Repair::repair_log`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RepairedLog {
     /// First and last epoch kept.
     pub kept: Option<(u64, u64)>,
-    /// Where the old files are; `None` if there were none.
+    /// The directory in which the old files are quarantined; `None` if there were none.
     pub aside: Option<PathBuf>,
 }
 
@@ -91,7 +92,8 @@ impl Repair {
     /// Locks a data directory.
     ///
     /// # Errors
-    /// [`OpenError::NotInitialised`] without one; [`OpenError::Locked`].
+    /// [`OpenError::NotInitialised`] if the directory does not exist, or [`OpenError::Locked`] if
+    /// it is in use.
     pub fn open(dir: &Path, subnet: [u8; 32]) -> Result<Self, OpenError> {
         if !dir.is_dir() {
             return Err(OpenError::NotInitialised { dir: dir.to_owned() });
@@ -99,16 +101,17 @@ impl Repair {
         Ok(Self { dir: dir.to_owned(), subnet, lock: Some(DirectoryLock::acquire(dir)?) })
     }
 
-    /// For [`Workshop::log_state`] and [`Workshop::behind_damage`] alone: takes no lock and changes nothing.
+    /// Creates a handle without taking the lock. Use it only for `Repair::log_state` and
+    /// `Repair::behind_damage`, which then change nothing.
     #[must_use]
     pub fn look(dir: &Path, subnet: [u8; 32]) -> Self {
         Self { dir: dir.to_owned(), subnet, lock: None }
     }
 
-    /// Reads the certificate log, every payload, up to the first damage.
+    /// Reads the certificate log, including every payload, up to the first damage.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn log_state(&self) -> Result<LogState, OpenError> {
         let mut whole = None;
         let damage = salvage(&ReadOnlyDisk, &self.dir, &self.subnet, |epoch, _| {
@@ -119,10 +122,11 @@ impl Repair {
         Ok(LogState { whole, damage })
     }
 
-    /// First and last epoch of the log behind its damage, if the tables hold and need no others: then the damage alone is lost.
+    /// The first and last epoch of the intact segments after the log's last damage. `None` unless
+    /// the tables are valid and the node can resume from those segments alone.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn behind_damage(&self) -> Result<Option<(u64, u64)>, OpenError> {
         let found = behind_damage(&ReadOnlyDisk, &self.dir, &self.subnet);
         let found = found.map_err(|error| from_store(&self.dir, error))?;
@@ -136,7 +140,7 @@ impl Repair {
         Ok((first <= applied && applied.max(decided) <= last).then_some(rest.epochs))
     }
 
-    /// Last epoch in the tables, if they hold.
+    /// The last applied epoch, if the tables are valid.
     fn applied(&self) -> Option<u64> {
         let paths = Paths::new(Arc::new(RealDisk), &self.dir, self.subnet);
         if !self.dir.join(Engine::Sled.current(&paths).ok()?).is_dir() {
@@ -151,11 +155,11 @@ impl Repair {
         applied.filter(|_| tables.verify_state().is_ok())
     }
 
-    /// Puts a file or directory of the data directory aside, durably, under `<name>.corrupt-<n>` with the first number free.
-    /// `None` if there is none.
+    /// Durably renames a file or directory in the data directory to `<name>.corrupt-<n>`, using the
+    /// first free number. Returns the new path, or `None` if `name` does not exist.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn quarantine(&self, name: &str) -> Result<Option<PathBuf>, OpenError> {
         set_aside(&self.dir, name).map_err(OpenError::io(&self.dir.join(name)))
     }
@@ -166,10 +170,11 @@ impl Repair {
         self.quarantine(name)
     }
 
-    /// Replaces the certificate log by what is to be kept of it. The old files stay in a directory of their own.
+    /// Replaces the certificate log with the part that `keep` selects, and quarantines the old
+    /// files in a separate directory. If no epoch is kept, the results are quarantined too.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn repair_log(&self, keep: Keep) -> Result<RepairedLog, OpenError> {
         self.end_repair()?;
         let in_log = |error| from_store(&self.dir, error);
@@ -186,7 +191,8 @@ impl Repair {
         };
         rewrite(&disk, from, &saved, &self.subnet).map_err(in_log)?;
         if Self::look(&saved, self.subnet).log_state()?.whole.is_none() {
-            // The node starts over, perhaps on the other side of a fork.
+            // The node starts over, possibly on the other side of a fork, so its results may not
+            // apply.
             self.quarantine(RESULTS_DIR)?;
         }
         fs::rename(&saved, self.dir.join(REPAIRED))
@@ -208,14 +214,16 @@ impl Repair {
         dir.join(REPAIRED).is_dir()
     }
 
-    /// Ends a repair of the log that was interrupted like this, and gives the place of the old files that were still there.
+    /// Completes a log repair that was interrupted while moving files, if there is one. Returns the
+    /// quarantine directory if any old files still had to be moved.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn end_repair(&self) -> Result<Option<PathBuf>, OpenError> {
         let mended = self.dir.join(REPAIRED);
         let end = || {
-            // The first of the new files is moved first: as long as it is here, whatever is in place is old.
+            // Segment 0 is moved into place first. Until then, every segment in the data directory
+            // is old.
             let is_old = Self::log_files(&mended)?.first().is_some_and(|path| is_first(path));
             let aside = if is_old { self.quarantine_log()? } else { None };
             self.put_log_in_place(&mended)?;
@@ -241,7 +249,7 @@ impl Repair {
         }
         let aside = free_name(&self.dir, "certificates")?;
         fs::create_dir(&aside)?;
-        // The last first: what is left of an interrupted move is a log that ends earlier.
+        // Move the last segment first, so that an interruption leaves a valid prefix of the log.
         for path in files.iter().rev() {
             fs::rename(path, aside.join(path.file_name().unwrap_or_default()))?;
         }
@@ -251,7 +259,7 @@ impl Repair {
     }
 
     fn put_log_in_place(&self, saved: &Path) -> io::Result<()> {
-        // Rising: whatever is there of an interrupted move is the beginning of the log.
+        // Move in ascending order, so that an interruption leaves a valid prefix of the log.
         for path in Self::log_files(saved)? {
             fs::rename(&path, self.dir.join(path.file_name().unwrap_or_default()))?;
         }
@@ -259,16 +267,19 @@ impl Repair {
         remove_dir(saved)
     }
 
-    /// Writes what may hang in the air after a failed write into new files: the watermark, the agreement logs, and the last
-    /// files of the certificate log and the results. The pages that a failed sync left may count as clean, so another sync of the same
-    /// file would prove nothing; a new file's does.
+    /// Rewrites the files that a failed write may have left unsynced: the watermark, the agreement
+    /// logs, the last certificate log segment and the last results file.
+    ///
+    /// After a failed sync the kernel may mark the pages as clean, so syncing the same file again
+    /// proves nothing. Each file is therefore copied to a new one, which is synced and renamed.
     ///
     /// # Errors
-    /// What the system says; whatever was done so far is sound.
+    /// Returns any I/O error. Every file is then either unchanged or completely rewritten.
     pub fn renew(&self) -> Result<(), OpenError> {
         for path in Self::renewed(&self.dir).map_err(OpenError::io(&self.dir))? {
             let renewed = write_atomic(&RealDisk, &path, &[], |new| {
-                // In pieces, since a log may have 1 GiB. `io::copy` could share the old file's blocks.
+                // Copy in pieces, since a log may be 1 GiB. `io::copy` could share the old file's
+                // blocks.
                 let (old, mut buffer) = (RealDisk.open_to_read(&path)?, vec![0; 1 << 20]);
                 for offset in (0..old.size()?).step_by(buffer.len()) {
                     let read = old.read_at(offset, &mut buffer)?;
@@ -298,14 +309,15 @@ impl Repair {
         Ok(logs)
     }
 
-    /// Writes and syncs a file as large as what [`Workshop::renew`] writes and 8 MiB more, and the ballast if it is
-    /// not there, and removes it: whether there is room to go on. Needs no lock.
+    /// Tests whether there is enough disk space to resume, by writing, syncing and removing a file.
+    /// Its size is that of the files that `Repair::renew` rewrites, plus 8 MiB, plus the ballast if
+    /// that is missing. Needs no lock.
     ///
     /// # Errors
-    /// What the system says: there is no room, or the medium is read-only.
+    /// Returns any I/O error, typically because the disk is full or read-only.
     pub fn probe(dir: &Path) -> io::Result<()> {
         const ROOM: u64 = 8 << 20;
-        // Room that was given back to read on is not room to go on.
+        // Space freed by deleting the ballast is only for reading, and does not count as available.
         let ballast = if dir.join(BALLAST).try_exists()? { 0 } else { BALLAST_BYTES };
         let mut bytes = ROOM.saturating_add(ballast);
         for path in Self::renewed(dir)? {
@@ -313,31 +325,32 @@ impl Repair {
         }
         let path = dir.join("probe.new");
         let written = write_zeroes(&path, bytes);
-        // Also of a failed one: it takes the room it found.
+        // Remove the file even if the write failed, because it then occupies all remaining space.
         let removed = fs::remove_file(&path);
         written.and(removed)
     }
 
-    /// Takes [`BALLAST_BYTES`] of the disk, unless they are taken: what is given back when there is no room left, so that
-    /// the store can still be opened to be read. Needs no lock.
+    /// Reserves [`BALLAST_BYTES`] of disk space in a ballast file, unless it already exists. The
+    /// file is deleted when the disk is full, so that the store can still be opened for reading.
+    /// Needs no lock.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn take_ballast(dir: &Path) -> io::Result<()> {
         let path = dir.join(BALLAST);
         match fs::metadata(&path) {
             Ok(meta) if meta.len() == BALLAST_BYTES => Ok(()),
             _ => write_zeroes(&path, BALLAST_BYTES).inspect_err(|_| {
-                // Half of it is of no use, and takes room.
+                // A partial ballast file only wastes space.
                 let _ = fs::remove_file(&path);
             }),
         }
     }
 
-    /// Gives it back; whether it was there.
+    /// Deletes the ballast file, and returns whether it existed.
     ///
     /// # Errors
-    /// What the system says, as that the medium is read-only.
+    /// Returns any I/O error, for example if the disk is read-only.
     pub fn drop_ballast(dir: &Path) -> io::Result<bool> {
         match fs::remove_file(dir.join(BALLAST)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
@@ -345,11 +358,12 @@ impl Repair {
         }
     }
 
-    /// Notes in the watermark that the certificate log may end before it, so that the log is taken as it is and the node stays
-    /// mute through that epoch. Without effect if the watermark is gone, for then the node is mute anyway.
+    /// Sets the watermark's `ahead` flag. Opening then accepts a certificate log that ends before
+    /// the watermark, and the node does not sign through the watermark's epoch. Does nothing if the
+    /// watermark is lost, because the node is then mute anyway.
     ///
     /// # Errors
-    /// What the system says.
+    /// Returns any I/O error.
     pub fn mark_ahead(&self) -> Result<(), OpenError> {
         let path = self.dir.join("watermark");
         if let Some((mut file, watermark)) = WatermarkFile::open(&RealDisk, &path)? {
@@ -404,12 +418,13 @@ fn set_aside(dir: &Path, name: &str) -> io::Result<Option<PathBuf>> {
     Ok(Some(aside))
 }
 
-/// Moves a damaged state database aside, to `state.corrupt-1` or the first number free, and gives the new place.
+/// Quarantines a damaged state database as `state.corrupt-<n>`, using the first free number, and
+/// returns the new path.
 ///
 /// The next open finds no state and reports every certified epoch as not yet applied.
 ///
 /// # Errors
-/// What the system says; [`io::ErrorKind::NotFound`] without one.
+/// [`io::ErrorKind::NotFound`] if there is no state database, or any other I/O error.
 pub fn quarantine(dir: &Path) -> io::Result<PathBuf> {
     set_aside(dir, "state")?.ok_or_else(|| io::ErrorKind::NotFound.into())
 }
@@ -434,7 +449,7 @@ mod tests {
         }
     }
 
-    /// Changes a byte in the middle of a file of the log.
+    /// Flips a bit in the middle of a log file.
     fn damage(dir: &Path, file: &str) {
         let path = dir.join(file);
         let mut bytes = fs::read(&path).unwrap();
@@ -443,7 +458,7 @@ mod tests {
         fs::write(&path, bytes).unwrap();
     }
 
-    /// As the command does it.
+    /// Repairs the log with the same steps as `ganglion recover`.
     fn mend(dir: &Path) -> Option<(u64, u64)> {
         let workshop = Repair::open(dir, SUBNET).unwrap();
         let kept = workshop.repair_log(Keep::Before).unwrap().kept;
@@ -494,7 +509,8 @@ mod tests {
         opens_after(dir.path(), None, 3);
     }
 
-    /// Interrupted after each rename, a second run finishes, and keeps what the first had saved.
+    /// After an interruption at any rename, a second run finishes and keeps the epochs that the
+    /// first saved.
     #[test]
     fn an_interrupted_repair_is_finished_by_the_next() {
         let made = tempfile::tempdir().unwrap();
@@ -547,7 +563,7 @@ mod tests {
         assert_eq!(store.reader().bundle(65).unwrap(), Some(b"bundle 65".to_vec()));
         store.begin_epoch(201).unwrap();
         drop(store);
-        // Damage near the end, or tables that are gone, leave nothing to go on from.
+        // Without valid tables, the node cannot resume from the segments after the damage.
         let workshop = || Repair::open(dir.path(), SUBNET).unwrap();
         workshop().quarantine("state").unwrap();
         damage(dir.path(), "certificates-00000000.log");

@@ -1,20 +1,21 @@
 //! The tables and their key encodings.
 //!
-//! Every key begins with the byte of its table; numbers in keys are big-endian, so key order is number order. This list is
-//! the only place where prefixes are assigned; a new layout raises [`SCHEMA`].
+//! Every key begins with its table's prefix byte. Numbers in keys are big-endian, so keys sort
+//! numerically. Prefixes are assigned only in this file, and any change of layout increments
+//! [`SCHEMA`].
 
 use std::marker::PhantomData;
 
 use crate::codec::Fields;
 
-/// Number of the layout below, checked at open.
+/// Version of the table layout, checked when the store is opened.
 pub const SCHEMA: u32 = 2;
 
 /// A table: keys of type `K`, values of bytes.
 #[derive(Debug)]
 pub(crate) struct Table<K> {
     pub(crate) prefix: u8,
-    /// Its name in errors and in `docs/spec/storage.md`.
+    /// The table's name in errors and in `docs/spec/storage.md`.
     pub(crate) name: &'static str,
     key: PhantomData<fn(K)>,
 }
@@ -25,11 +26,12 @@ impl<K> Table<K> {
     }
 }
 
-/// Single values: see the names below.
+/// Individual metadata values, keyed by `MetaKey`.
 pub(crate) const META: Table<MetaKey> = Table::new(0x00, "meta");
 /// Rows of the ledger, as of the applied epoch.
 pub(crate) const STATE: Table<StateKey> = Table::new(0x01, "state");
-/// Epoch to encoded cut, if the certificate log lacks it, as for genesis. Likewise for certificates, items and committees.
+/// Epoch to encoded cut, for cuts that the certificate log lacks, such as genesis. The tables of
+/// certificates, items and committees also store only data that is not available elsewhere.
 pub(crate) const CUTS: Table<u64> = Table::new(0x02, "cuts");
 /// Epoch to encoded certificate.
 pub(crate) const CERTIFICATES: Table<u64> = Table::new(0x03, "certificates");
@@ -55,25 +57,26 @@ pub(crate) const PEERS: Table<[u8; 32]> = Table::new(0x0c, "peers");
 pub(crate) const COMMITTEES_BY_EPOCH: Table<u64> = Table::new(0x0e, "committees by epoch");
 /// Committee root to encoded members.
 pub(crate) const COMMITTEES: Table<[u8; 32]> = Table::new(0x18, "committees");
-/// Committee root to an epoch that the committee certifies; what the migration leaves of [`COMMITTEES`].
+/// Committee root to an epoch that the committee certifies. The migration writes these rows in
+/// place of those in [`COMMITTEES`].
 pub(crate) const COMMITTEE_EPOCHS: Table<[u8; 32]> = Table::new(0x19, "committee epochs");
-/// Pieces of large values: the whole key of the row, then the piece's number.
+/// Prefix for the pieces of large values, keyed by the row's full key and the piece number.
 pub(crate) const CHUNKS: u8 = 0xf0;
-/// A step too large for one batch, while it is applied.
+/// Prefix of the journal row, which exists while a step too large for one batch is being applied.
 pub(crate) const JOURNAL: u8 = 0xf1;
 
-/// Names in [`META`].
+/// The keys of [`META`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MetaKey {
     /// u32: [`SCHEMA`].
     Schema,
-    /// 32 bytes.
+    /// 32 bytes: the subnet id.
     Subnet,
-    /// u64: the epoch whose step was applied last.
+    /// u64: the last applied epoch.
     Applied,
-    /// u64: item sequence numbers below it may have been used, as the watermark says while there is one.
+    /// u64: item sequence numbers below this may have been used. Duplicates the watermark's value.
     ItemSeq,
-    /// Number of rows in [`STATE`] and the exclusive or of their checks.
+    /// The number of rows in [`STATE`] and the XOR of their checksums.
     StateSum,
     /// Empty: present while epochs are committed in groups.
     Grouping,
@@ -81,18 +84,18 @@ pub(crate) enum MetaKey {
     ResultsFrom,
 }
 
-/// Key of a ledger row: a table of the caller's and a key within it.
+/// Key of a ledger row: a caller-defined table number and a key within that table.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct StateKey {
     pub(crate) table: u8,
     pub(crate) key: Vec<u8>,
 }
 
-/// How a key is written.
+/// The byte encoding of a table key.
 pub(crate) trait Key: Sized {
     /// Appends the key.
     fn write(&self, out: &mut Vec<u8>);
-    /// Reads what [`Key::write`] wrote.
+    /// Decodes a key encoded by [`Key::write`].
     fn read(bytes: &[u8]) -> Option<Self>;
 }
 

@@ -3,8 +3,8 @@
 //!
 //! ```text
 //!  signer                       the hotkey that owns `watermark`, `agreement-<epoch>.log` and `retired`
-//!  <name>.of-<hotkey>           such a file of another key that signed here; it comes back with its key
-//!  <name>.of-unknown            the same of a key that a damaged `signer` named: it may be any key without its own file
+//!  <name>.of-<hotkey>           an archived file of another key that signed here; restored when that key returns
+//!  <name>.of-unknown            archived while `signer` was damaged; may belong to any key without its own files
 //!
 //!  another key: its first watermark, if it never signed here ► active files archived ► signer ► its files restored
 //! ```
@@ -34,26 +34,28 @@ use crate::{
 static CONTEXT: Context = Context::new("ganglion storage signer file");
 const MAGIC: &[u8; 8] = b"GNGLSIGN";
 const FORMAT: u32 = 1;
-/// Between the name of a file and the key whose it is.
+/// Separates an archived file's original name from the hotkey that owns it.
 const OF: &str = ".of-";
-/// What files of a key end with that nobody can name any more.
+/// Suffix of archived files whose hotkey is unknown.
 const OF_UNKNOWN: &str = ".of-unknown";
 
-/// The name without the key that it was put away for.
+/// Strips the `.of-<hotkey>` suffix from the name of an archived file.
 pub(crate) fn plain(name: &str) -> &str {
     name.split_once(OF).map_or(name, |(plain, _)| plain)
 }
 
-/// Puts the signing history of this key in place. A directory from before this file had one key.
+/// Activates this key's slashing-protection data. A directory that predates the `signer` file is
+/// assumed to belong to this key.
 pub(crate) fn serve(paths: &Paths, hotkey: &[u8; 32]) -> Result<(), OpenError> {
-    // What cannot be opened stays as it is.
+    // Leave a directory of another subnet or a newer release unchanged.
     match CertificateLog::check_header(paths.disk.as_ref(), &paths.dir, &paths.subnet) {
         Err(error @ (OpenError::OtherSubnet { .. } | OpenError::Newer { .. })) => Err(error),
         _ => change(paths, hotkey).map_err(OpenError::io(&paths.dir)),
     }
 }
 
-/// The signing history of this key as a start would put it in place, in a copy; `None` if it is in place.
+/// Activates this key's slashing-protection data in a temporary copy, as start-up would. `None` if
+/// that data is already active.
 pub(crate) fn preview(
     paths: &Paths,
     hotkey: &[u8; 32],
@@ -83,7 +85,7 @@ fn change(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
         return Ok(());
     }
     if before != Some(*hotkey) {
-        // This key signed nothing of what is in place if what it signed was put away.
+        // If this key's files are archived, the active files must belong to another key.
         let is_away = has_watermark(paths, &ending(hotkey))?;
         let unknown = is_away.then(|| OF_UNKNOWN.to_owned());
         if let Some(others) = before.as_ref().map(ending).or(unknown) {
@@ -128,7 +130,7 @@ fn is_history(name: &str) -> bool {
     ["watermark", "retired"].contains(&name) || agreement_log::epoch_of(Path::new(name)).is_some()
 }
 
-/// Names of the files of the history in place.
+/// Names of the active slashing-protection files.
 fn in_place(paths: &Paths) -> io::Result<BTreeSet<String>> {
     Ok(names(paths)?.into_iter().filter(|name| is_history(name)).collect())
 }
@@ -138,7 +140,7 @@ fn names(paths: &Paths) -> io::Result<Vec<String>> {
     Ok(paths.disk.list(&paths.dir)?.into_iter().filter_map(name).collect())
 }
 
-/// The watermark of a new node, for a key that has none here: at no height is it known what it signed.
+/// Creates an initial archived watermark for a key that has none, since it never signed here.
 fn begin(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
     let name = format!("watermark{}", ending(hotkey));
     if names(paths)?.contains(&name) {
@@ -152,7 +154,8 @@ fn has_watermark(paths: &Paths, ending: &str) -> io::Result<bool> {
     Ok(names(paths)?.contains(&format!("watermark{ending}")))
 }
 
-/// A watermark that is lost stays lost: without a file its key would pass for one that never signed here.
+/// Archives a lost watermark as an empty file. Without any file, its key would be mistaken for one
+/// that never signed here.
 fn keep_lost(paths: &Paths, ending: &str) -> io::Result<()> {
     if !has_watermark(paths, ending)? {
         let path = paths.dir.join(format!("watermark{ending}"));
@@ -198,7 +201,8 @@ mod tests {
         Paths::new(Arc::new(disk.clone()), Path::new(DIR), SUBNET)
     }
 
-    /// Starts as this key and gives how far it signed, and how many records of its own it finds.
+    /// Opens the store with this key. Also returns its watermark's epoch and its number of
+    /// agreement records.
     fn start(disk: &FaultyDisk, key: u8) -> (Store, Option<u64>, usize) {
         serve(&paths(disk), &[key; 32]).unwrap();
         let (store, found) =
@@ -249,7 +253,8 @@ mod tests {
         assert_eq!(start(&disk, 1).1, None);
     }
 
-    /// Whose the files in place are nobody knows then, only that they are not of a key whose own were put away.
+    /// The owner of the active files is then unknown, except that it is not a key with archived
+    /// files.
     #[test]
     fn with_a_damaged_signer_no_key_takes_anothers_place_nor_begins_anew() {
         let disk = signed();

@@ -22,44 +22,47 @@ use crate::{
     watermark::{Watermark, WatermarkFile},
 };
 
-/// The signing history in a data directory, which is locked as long as this lives.
+/// The slashing-protection data in a data directory. The directory stays locked until this is
+/// dropped.
 #[derive(Debug)]
 pub struct SigningHistory {
     paths: Paths,
     open: Option<(WatermarkFile, Watermark)>,
-    /// What was given away before.
+    /// The previously exported watermark, from the `retired` file.
     given: Option<Watermark>,
     standing: SigningStatus,
     _lock: DirectoryLock,
 }
 
-/// Why a history is not taken over.
+/// Why slashing-protection data could not be imported.
 #[derive(Debug, thiserror::Error)]
 pub enum AdoptError {
-    /// How far this directory has signed is unknown, so nothing can be compared with it.
+    /// This directory's watermark is lost, so the imported data cannot be compared with it.
     #[error("the watermark of this directory is missing or damaged")]
     Unknown,
-    /// This directory has signed at a later epoch, or has taken this over, and reserved as many item numbers.
+    /// The import would change nothing: this directory has signed at a later epoch or has already
+    /// imported the data, and has reserved at least as many item numbers.
     #[error(
         "this directory has already signed up to epoch {epoch} round {round}, which is not before the imported slashing-protection data"
     )]
     NotLater {
-        /// Epoch of the watermark here.
+        /// Epoch of this directory's watermark.
         epoch: u64,
-        /// Its round.
+        /// Round of this directory's watermark.
         round: u32,
     },
-    /// What the disk says.
+    /// Reading or writing the directory failed.
     #[error(transparent)]
     Open(#[from] OpenError),
 }
 
 impl SigningHistory {
-    /// Locks a data directory and reads what this hotkey signed there.
+    /// Locks a data directory and reads this hotkey's slashing-protection data.
     ///
     /// # Errors
-    /// [`OpenError::NotInitialised`] without a directory; [`OpenError::Locked`]; [`OpenError::OtherSubnet`];
-    /// [`OpenError::Newer`]; what the disk says.
+    /// [`OpenError::NotInitialised`] if the directory does not exist, [`OpenError::Locked`] if it
+    /// is in use, [`OpenError::OtherSubnet`] or [`OpenError::Newer`] for data of another subnet or
+    /// a newer release, or an I/O error.
     pub fn open(dir: &Path, subnet: [u8; 32], hotkey: &[u8; 32]) -> Result<Self, OpenError> {
         if !dir.is_dir() {
             return Err(OpenError::NotInitialised { dir: dir.to_owned() });
@@ -70,27 +73,29 @@ impl SigningHistory {
         let open = WatermarkFile::open(paths.disk.as_ref(), &paths.watermark())?;
         let given = WatermarkFile::open(paths.disk.as_ref(), &paths.retired())?;
         let given = given.map(|(_, given)| given);
-        // Looking cuts no tail.
+        // Use a read-only disk, so that no torn tail is truncated.
         let looking = Paths { disk: Arc::new(ReadOnlyDisk), ..paths.clone() };
         let (standing, ..) = judge(&looking, open.as_ref())?;
         Ok(Self { paths, open, given, standing, _lock: lock })
     }
 
-    /// The watermark as it is on the disk; `None` if it is gone or both slots are bad.
+    /// The stored watermark; `None` if its file is missing or both slots are invalid.
     #[must_use]
     pub fn watermark(&self) -> Option<Watermark> {
         self.open.as_ref().map(|(_, watermark)| *watermark)
     }
 
-    /// Whether the history was given away.
+    /// Whether the slashing-protection data was exported.
     #[must_use]
     pub fn is_retired(&self) -> bool {
         self.standing.is_retired()
     }
 
-    /// What a machine that takes the key over must know; `None` if nobody can say it. Never less than was given away before.
+    /// The watermark to export to the machine that takes over the key; `None` if it is unknown. It
+    /// is never lower than an earlier export.
     ///
-    /// Records of an epoch later than the watermark's show that it is an old copy: then that epoch counts, to its last round.
+    /// Agreement records of an epoch later than the watermark's show that the watermark is an old
+    /// copy. The export then covers every round of that later epoch.
     #[must_use]
     pub fn to_give_away(&self) -> Option<Watermark> {
         let here = self.watermark().map(|watermark| match self.standing {
@@ -106,10 +111,11 @@ impl SigningHistory {
         known.map(|known| Watermark { last_record: 0, ahead: false, retired: false, ..known })
     }
 
-    /// Marks this directory, durably, and keeps what it gives away: it signs nothing until [`SigningHistory::reinstate`].
+    /// Durably marks this directory as retired and records the exported watermark. The node signs
+    /// nothing until [`SigningHistory::reinstate`] is called.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn retire(&mut self) -> Result<(), OpenError> {
         let given = Watermark { retired: true, ..self.to_give_away().unwrap_or_default() };
         let path = self.paths.retired();
@@ -119,15 +125,15 @@ impl SigningHistory {
         self.change(|watermark| watermark.retired = true)
     }
 
-    /// Takes the mark away. At the last epoch that it signed it stays mute.
+    /// Reverses `retire`. The node stays mute through the last epoch at which it signed.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn reinstate(&mut self) -> Result<(), OpenError> {
         if !self.is_retired() {
             return Ok(());
         }
-        // What another machine signed meanwhile may be of this epoch too.
+        // Set `ahead`: another machine may have signed in this same epoch meanwhile.
         let back = self.to_give_away().map(|given| Watermark { ahead: true, ..given });
         let (disk, path) = (Arc::clone(&self.paths.disk), self.paths.watermark());
         if let (None, Some(back)) = (&self.open, back) {
@@ -142,7 +148,8 @@ impl SigningHistory {
         Ok(())
     }
 
-    /// Comes last: until it is gone the mark holds.
+    /// Removes the `retired` file. This must be the last step, since the directory is retired while
+    /// it exists.
     fn remove_mark(&mut self) -> Result<(), OpenError> {
         let (disk, mark) = (self.paths.disk.as_ref(), self.paths.retired());
         remove_if_there(disk, &mark)
@@ -162,21 +169,24 @@ impl SigningHistory {
         Ok(())
     }
 
-    /// Takes over what another directory gave away: this one signs nothing at or below its epoch. Item numbers reserved there
-    /// are reserved here. `local` are the values that came with the key, see [`Store::put_local`](crate::Store::put_local).
+    /// Imports the watermark that another directory exported. This node then signs nothing at or
+    /// before its epoch, and does not reuse the item numbers that it reserves. `local` contains the
+    /// node-local values that came with the key: see [`Store::put_local`](crate::Store::put_local).
     ///
-    /// Where the same key was given away before, it comes back with a later history, and may sign here again.
+    /// If this directory is retired and `given` is later than its own export, the key has returned
+    /// and may sign here again.
     ///
     /// # Errors
-    /// [`AdoptError::NotLater`] if that raises nothing; [`AdoptError::Unknown`]; what the disk says. After a failure the same
-    /// history can be taken over again.
+    /// [`AdoptError::NotLater`] if the import would raise nothing, [`AdoptError::Unknown`] if this
+    /// directory's watermark is lost, or an I/O error. A failed import can be repeated.
     pub fn adopt(
         &mut self,
         given: &Watermark,
         local: &BTreeMap<&str, Vec<u8>>,
     ) -> Result<(), AdoptError> {
         let here = self.watermark().ok_or(AdoptError::Unknown)?;
-        // Of the same epoch the log here says nothing of what was signed there, whichever got further.
+        // For the same epoch, the local log lacks what the other machine signed, whichever got
+        // further.
         let is_covered = given.epoch < here.epoch
             || given.epoch == 0
             || (here.ahead && given.position() <= here.position());
@@ -184,7 +194,7 @@ impl SigningHistory {
         if is_covered && given.item_seq_reserved <= here.item_seq_reserved && !comes_back {
             return Err(AdoptError::NotLater { epoch: here.epoch, round: here.round });
         }
-        // Before the watermark, with which the history counts as taken over.
+        // Write the local values first, because writing the watermark completes the import.
         for (name, value) in local {
             local_file::write(&self.paths, name, value)
                 .map_err(|error| from_store(&self.paths.dir, error))?;
@@ -205,24 +215,26 @@ impl SigningHistory {
         Ok(())
     }
 
-    /// Whether this is what became of a key after it was given away here. What was given away itself is no sign that nobody else
-    /// signs with the key.
+    /// Whether `given` is later than this retired directory's own export, which shows that the key
+    /// has returned. Re-importing that same export does not prove that no other machine signs with
+    /// the key.
     fn comes_back(&self, given: &Watermark) -> bool {
         let progress = |one: &Watermark| (one.position(), one.item_seq_reserved);
         let away = self.given.or(self.watermark()).filter(|_| self.is_retired());
         away.is_some_and(|away| progress(given) > progress(&away))
     }
 
-    /// A value of the node's own, see [`Store::put_local`](crate::Store::put_local).
+    /// Reads a node-local value: see [`Store::put_local`](crate::Store::put_local).
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn local(&self, name: &str) -> Result<Option<Vec<u8>>, OpenError> {
         local_file::read(&self.paths, name).map_err(|error| from_store(&self.paths.dir, error))
     }
 
-    /// An agreement log with a record: without the watermark, or with an older copy of it, the node is mute through its epoch all
-    /// the same, and the directory does not pass for a new one.
+    /// Creates a non-empty agreement log for `epoch`. Even if the watermark is then lost or
+    /// replaced by an older copy, the node stays mute through that epoch and the directory is not
+    /// mistaken for a new one.
     fn note_epoch(&self, epoch: u64) -> Result<(), OpenError> {
         let Paths { disk, dir, subnet, .. } = &self.paths;
         if agreement_epochs(&self.paths).map_err(OpenError::io(dir))?.contains(&epoch) {
@@ -234,7 +246,7 @@ impl SigningHistory {
     }
 }
 
-/// The later of two positions, with the item numbers of both.
+/// The watermark with the later position, combined with the higher item number reservation.
 fn later(one: Watermark, other: Watermark) -> Watermark {
     let item_seq_reserved = one.item_seq_reserved.max(other.item_seq_reserved);
     let later = if other.position() > one.position() { other } else { one };
@@ -285,7 +297,8 @@ mod tests {
         Store::init(target.path(), SUBNET).unwrap();
         history(target.path()).adopt(&given, &NONE).unwrap();
         for _ in 0..2 {
-            // An empty certificate log behind it is no damage, however often the node starts.
+            // A certificate log that ends before the imported watermark is not damage, on any
+            // start.
             let (mut store, found) = Store::open(target.path(), SUBNET).unwrap();
             assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 1 });
             assert_eq!(found.item_seq_reserved, 64);
@@ -377,7 +390,7 @@ mod tests {
         let older = Watermark { epoch: 0, ..here };
         assert!(matches!(open().adopt(&older, &NONE), Err(AdoptError::NotLater { .. })));
         assert_eq!(open().watermark(), Some(here));
-        // Numbers reserved elsewhere count even if the position there is older, and the log here stays of use.
+        // Imported item numbers apply even with an older position, and the local log stays usable.
         let numbers = Watermark { epoch: 0, item_seq_reserved: 128, ..here };
         open().adopt(&numbers, &NONE).unwrap();
         assert_eq!(open().watermark(), Some(Watermark { item_seq_reserved: 128, ..here }));
@@ -407,7 +420,7 @@ mod tests {
         assert_eq!(standing(dir.path()), SigningStatus::MuteThrough { epoch: 2 });
     }
 
-    /// The log here has nothing of what was signed there, in whatever round it was.
+    /// The local log lacks what the other machine signed, whatever round that machine reached.
     #[test]
     fn a_history_of_the_same_epoch_silences_it_also_from_an_earlier_round() {
         let dir = signed();
@@ -420,7 +433,7 @@ mod tests {
         let again = history(dir.path()).adopt(&earlier, &NONE);
         assert!(matches!(again, Err(AdoptError::NotLater { .. })), "{again:?}");
     }
-    /// As when the disk is full, or the process is killed.
+    /// Simulates an import that fails midway, as on a full disk or when the process is killed.
     #[test]
     fn a_history_whose_values_could_not_be_kept_is_taken_over_by_the_next_try() {
         let (given, dir) = (given(signed().path()), tempfile::tempdir().unwrap());
@@ -441,7 +454,7 @@ mod tests {
         let away = given(old.path());
         history(old.path()).retire().unwrap();
         let retired = |dir: &Path| history(dir).is_retired();
-        // What left here proves nothing of where the key is.
+        // Re-importing this directory's own export does not prove that the key has returned.
         history(old.path()).adopt(&away, &NONE).unwrap();
         assert!(retired(old.path()));
         Store::init(new.path(), SUBNET).unwrap();
@@ -454,7 +467,7 @@ mod tests {
         drop(store);
         let back = given(new.path());
         history(new.path()).retire().unwrap();
-        // Broken off before its last step, it is ended by the next.
+        // An import that was interrupted before its last step is completed by the next one.
         let mark = std::fs::read(old.path().join("retired")).unwrap();
         for _ in 0..2 {
             history(old.path()).adopt(&back, &NONE).unwrap();

@@ -25,9 +25,10 @@ use crate::{
 };
 
 const CACHE_BYTES: u64 = 64 << 20;
-/// 2 GB reopen in about a second; a database that needs longer than this is stuck.
+/// Timeout for opening. A 2 GB database opens in about a second, so one that takes this long is
+/// stuck.
 const OPEN_LIMIT: Duration = Duration::from_secs(300);
-/// What is left to write when the last handle goes is a few segments of 512 KiB.
+/// Timeout for closing. After the last handle is dropped, sled writes only a few 512 KiB segments.
 const CLOSE_LIMIT: Duration = Duration::from_secs(10);
 
 /// The state database of one node.
@@ -37,7 +38,7 @@ pub struct SledBackend {
     db: Option<sled::Db>,
     file: fs::File,
     blobs: PathBuf,
-    /// Where it is, if it is a copy; gone once the database is closed.
+    /// The temporary directory, if this is a copy. It is removed after the database is closed.
     _copy: Option<Copy>,
 }
 
@@ -45,7 +46,8 @@ impl SledBackend {
     /// Opens or creates the database in `dir`.
     ///
     /// # Errors
-    /// [`OpenError::Damaged`] for whatever makes sled refuse or panic, [`OpenError::Io`] for what the system refuses.
+    /// [`OpenError::Damaged`] if sled rejects the data, panics or times out, or [`OpenError::Io`]
+    /// for an operating system error.
     pub fn open(dir: &Path) -> Result<Self, OpenError> {
         remove_stray_snapshots(dir).map_err(OpenError::io(dir))?;
         let config = sled::Config::new()
@@ -54,7 +56,7 @@ impl SledBackend {
             .flush_every_ms(None)
             .print_profile_on_drop(false);
         let (sender, receiver) = mpsc::sync_channel(1);
-        // A thread of its own: a panic deep in sled may leave its thread-locals in any state.
+        // Open on a separate thread: a panic inside sled may leave its thread-locals in any state.
         thread::Builder::new()
             .name("sled-open".to_owned())
             .spawn(move || drop(sender.send(guarded(|| config.open()))))
@@ -78,14 +80,14 @@ impl SledBackend {
         let file = fs::File::open(&path).map_err(OpenError::io(&path))?;
         let opened = Self { db: Some(db), file, blobs: dir.join("blobs"), _copy: None };
         sync_settings(dir).map_err(OpenError::io(dir))?;
-        // Rows that a killed process wrote and never flushed.
+        // Sync any rows that a killed process wrote but never flushed.
         opened.file.sync_data().map_err(OpenError::io(&path))?;
-        // The names of a new database must survive too.
+        // The directory entries of a new database must be durable too.
         fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(OpenError::io(dir))?;
         Ok(opened)
     }
 
-    /// Opens a copy of the database in `dir`, which stays as it is.
+    /// Opens a temporary copy of the database in `dir`, leaving the original unchanged.
     pub(crate) fn open_copy(dir: &Path) -> Result<Self, OpenError> {
         let copy = Copy::of(dir)?;
         let mut opened = Self::open(&copy.dir).map_err(|error| match error {
@@ -106,10 +108,10 @@ impl SledBackend {
         guarded(|| call(db)).map_err(BackendError::from)
     }
 
-    /// Waits until nothing holds the database file any more.
+    /// Waits until sled has released its lock on the database file.
     ///
-    /// sled's pool threads may still finish a write or a truncation after its last handle is gone. They keep its lock, and
-    /// whoever opened the directory at once would be refused.
+    /// sled's pool threads may still finish a write or truncation after its last handle is dropped.
+    /// They hold the lock meanwhile, so reopening the directory immediately would fail.
     #[expect(
         clippy::disallowed_methods,
         reason = "the lock can only be polled; the wait is bounded"
@@ -119,14 +121,15 @@ impl SledBackend {
         for _ in 0..CLOSE_LIMIT.as_millis() / PAUSE.as_millis() {
             match self.file.try_lock() {
                 Err(fs::TryLockError::WouldBlock) => thread::sleep(PAUSE),
-                // `file` goes next, and the lock with it.
+                // `file` is dropped next, which releases the lock just taken.
                 Ok(()) | Err(fs::TryLockError::Error(_)) => return,
             }
         }
         tracing::warn!("the state database was closed but its threads are still running");
     }
 
-    /// sled never syncs blob files. The row bound keeps it from making any; should it, they are synced here.
+    /// Syncs sled's blob files, which sled itself never does. The row size limit should prevent any
+    /// from being created.
     fn sync_blobs(&self) -> io::Result<()> {
         let mut any = false;
         for entry in fs::read_dir(&self.blobs)? {
@@ -188,7 +191,7 @@ impl Backend for SledBackend {
     }
 }
 
-/// An error of sled, or the message of a panic inside it.
+/// An error returned by sled, or the message of a panic inside it.
 enum Failure {
     Sled(sled::Error),
     Panic(String),
@@ -209,7 +212,7 @@ impl From<Failure> for BackendError {
             Failure::Sled(sled::Error::Io(error)) => {
                 takes_no_writes(error) || means_full(failure.text())
             }
-            // sled passes an error on as the text of a panic.
+            // sled reports some I/O errors only in the text of a panic.
             Failure::Panic(text) => means_full(text.clone()),
             Failure::Sled(_) => false,
         };
@@ -217,23 +220,25 @@ impl From<Failure> for BackendError {
     }
 }
 
-/// Whether a text is that of a medium that takes no writes, by the numbers of the system: ENOSPC, EROFS, EDQUOT.
+/// Whether an error message contains the errno of a full or read-only disk: ENOSPC, EROFS or
+/// EDQUOT.
 fn means_full(text: impl AsRef<str>) -> bool {
     let numbers = ["(os error 28)", "code: 28,", "(os error 30)", "code: 30,", "(os error 122)"];
     numbers.iter().any(|number| text.as_ref().contains(number))
 }
 
-/// Whether a text is that of a device that fails. What it holds may be whole: that is no reason to put tables aside.
+/// Whether an error message contains EIO. The data on a failing device may be intact, so this is no
+/// reason to quarantine the tables.
 pub(crate) fn means_failing(text: impl AsRef<str>) -> bool {
     ["(os error 5)", "code: 5,"].iter().any(|number| text.as_ref().contains(number))
 }
 
-/// Faults of the system or its set-up, not of the database's bytes.
+/// Whether an error comes from the operating system or its configuration, rather than corrupt data.
 fn is_systems_fault(error: &io::Error) -> bool {
     use io::ErrorKind::{
         PermissionDenied, QuotaExceeded, ReadOnlyFilesystem, StorageFull, WouldBlock,
     };
-    // sled reports a lock it cannot take as `Other`, with these words.
+    // sled reports a failure to take its lock as `ErrorKind::Other`, with this message.
     matches!(
         error.kind(),
         PermissionDenied | QuotaExceeded | ReadOnlyFilesystem | StorageFull | WouldBlock
@@ -244,7 +249,8 @@ thread_local! {
     static GUARDED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Runs a call into sled so that neither a panic nor its message gets past this module.
+/// Runs a call into sled, converting a panic into an error and logging its message only at debug
+/// level.
 fn guarded<T>(call: impl FnOnce() -> Result<T, sled::Error>) -> Result<T, Failure> {
     static QUIET: Once = Once::new();
     QUIET.call_once(|| {
@@ -276,7 +282,8 @@ fn message(payload: &(dyn Any + Send)) -> String {
     text.unwrap_or_else(|| "no message".to_owned())
 }
 
-/// Settings torn by a loss of power would keep a sound database from opening for good.
+/// Syncs sled's `conf` file. If a power loss tore it, an intact database could never be opened
+/// again.
 fn sync_settings(dir: &Path) -> io::Result<()> {
     match fs::File::open(dir.join("conf")) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -284,7 +291,8 @@ fn sync_settings(dir: &Path) -> io::Result<()> {
     }
 }
 
-/// A process killed while sled writes its snapshot leaves one of these, and sled then refuses to open.
+/// Removes half-written sled snapshots. A killed process can leave one, and sled then refuses to
+/// open.
 fn remove_stray_snapshots(dir: &Path) -> io::Result<()> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),

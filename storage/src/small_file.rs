@@ -16,7 +16,7 @@ use crate::{
 
 const HASH_BYTES: usize = 32;
 
-/// Writes the file durably, in place of the one that is there.
+/// Writes the file atomically and durably, replacing any existing one.
 pub(crate) fn write(
     disk: &dyn Disk,
     path: &Path,
@@ -29,10 +29,10 @@ pub(crate) fn write(
     disk.sync_dir(parent(path))
 }
 
-/// The payload; `None` if the file does not hold, or has another head.
+/// Reads the payload; `None` if the file is damaged or has a different head.
 ///
 /// # Errors
-/// [`io::ErrorKind::NotFound`] without a file; what the disk says.
+/// [`io::ErrorKind::NotFound`] if the file does not exist, or any other I/O error.
 pub(crate) fn read(
     disk: &dyn Disk,
     path: &Path,

@@ -24,9 +24,9 @@ use crate::{
 const MAGIC: &[u8; 8] = b"GNGLSNAP";
 /// Newest format that this release reads, and the one it writes.
 pub const FORMAT: u32 = 1;
-/// Parts of one snapshot: header, certified cut, and 256 chunks.
+/// Maximum parts in one snapshot: the header, the certified cut and 256 chunks.
 pub const PARTS_MAX: usize = 258;
-/// Bytes of one part.
+/// Maximum size of one part.
 pub const PART_BYTES_MAX: usize = 8 << 20;
 static HEADER_CONTEXT: Context = Context::new("ganglion storage snapshot header");
 static PART_CONTEXT: Context = Context::new("ganglion storage snapshot part");
@@ -34,14 +34,14 @@ const FIXED_BYTES: usize = 16;
 const ENTRY_BYTES: usize = 36;
 const HASH_BYTES: usize = 32;
 
-/// The snapshots of one data directory; clones share it. Reads from any thread.
+/// A cloneable handle to the snapshots of one data directory, usable from any thread.
 #[derive(Clone, Debug)]
 pub struct SnapshotFiles {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
 }
 
-/// Where each part is, and its digest.
+/// The length and digest of each part of a snapshot file.
 struct Layout {
     parts: Vec<(usize, [u8; 32])>,
 }
@@ -74,7 +74,7 @@ impl Layout {
     }
 }
 
-/// How many parts a file says it has; `None` if it is none of ours.
+/// The part count in a file's fixed header; `None` if the magic, format or count is invalid.
 fn count_of(fixed: &[u8]) -> Option<usize> {
     let mut fields = Fields::new(fixed);
     let (magic, format) = (fields.array::<8>()?, fields.u32()?);
@@ -82,7 +82,7 @@ fn count_of(fixed: &[u8]) -> Option<usize> {
     (magic == *MAGIC && format == FORMAT && count <= PARTS_MAX).then_some(count)
 }
 
-/// The bytes of a snapshot file.
+/// Encodes parts as a snapshot file.
 #[must_use]
 pub fn encode(parts: &[Vec<u8>]) -> Vec<u8> {
     let mut out = MAGIC.to_vec();
@@ -100,7 +100,7 @@ pub fn encode(parts: &[Vec<u8>]) -> Vec<u8> {
     out
 }
 
-/// The parts of a snapshot file; `None` if any byte of it is not as it was written.
+/// Decodes a snapshot file into its parts; `None` if it is damaged in any way.
 #[must_use]
 pub fn decode(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
     let count = count_of(bytes.get(..FIXED_BYTES)?)?;
@@ -134,35 +134,36 @@ impl SnapshotFiles {
         self.dir.join("joining")
     }
 
-    /// The snapshot of which pieces are kept, by the name it was given; `None` if none are.
+    /// The id of the partially downloaded snapshot, as passed to `resume`; `None` if there is none.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn partial(&self) -> Result<Option<[u8; 32]>, StoreError> {
         let path = self.joining();
         partial::named(self.disk.as_ref(), &path).map_err(StoreError::io(&path))
     }
 
-    /// Pieces kept of the snapshot named `of`, and the file that takes more of them. Pieces of another one are removed.
+    /// Opens the download file of the snapshot with id `of`, and returns it with the pieces already
+    /// stored. Pieces of any other snapshot are discarded.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn resume(&self, of: &[u8; 32]) -> Result<(Partial, Vec<Piece>), StoreError> {
         partial::resume(&self.disk, &self.joining(), of)
     }
 
-    /// Removes the pieces.
+    /// Deletes the partially downloaded snapshot.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn forget_partial(&self) -> Result<(), StoreError> {
         partial::forget(self.disk.as_ref(), &self.joining())
     }
 
-    /// Epochs with a snapshot, rising.
+    /// The epochs that have a snapshot, in ascending order.
     ///
     /// # Errors
-    /// What the disk says; so for every call below.
+    /// Returns any I/O error, as do the other methods that access the files.
     pub fn epochs(&self) -> Result<Vec<u64>, StoreError> {
         let names = self.disk.list(&self.dir).map_err(StoreError::io(&self.dir))?;
         let mut epochs: Vec<u64> = names
@@ -175,10 +176,10 @@ impl SnapshotFiles {
         Ok(epochs)
     }
 
-    /// Keeps the snapshot of an epoch, durably. One that is there is replaced.
+    /// Durably stores the snapshot of an epoch, replacing any existing one.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`] over [`PARTS_MAX`] or [`PART_BYTES_MAX`].
+    /// [`StoreError::TooLarge`] if it exceeds [`PARTS_MAX`] or [`PART_BYTES_MAX`], or an I/O error.
     pub fn write(&self, epoch: u64, parts: &[Vec<u8>]) -> Result<(), StoreError> {
         let largest = parts.iter().map(Vec::len).max().unwrap_or(0);
         if parts.len() > PARTS_MAX || largest > PART_BYTES_MAX {
@@ -192,7 +193,7 @@ impl SnapshotFiles {
     /// Removes the snapshots of epochs before `before`.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn remove_before(&self, before: u64) -> Result<(), StoreError> {
         for path in
             self.epochs()?.into_iter().filter(|epoch| *epoch < before).map(|epoch| self.path(epoch))
@@ -214,7 +215,7 @@ impl SnapshotFiles {
         self.disk.sync_dir(&self.dir)
     }
 
-    /// One part of an epoch's snapshot; `None` without such a snapshot or part, or if it is damaged.
+    /// One part of an epoch's snapshot; `None` if the snapshot or part is missing or damaged.
     pub fn part(&self, epoch: u64, part: usize) -> Result<Option<Vec<u8>>, StoreError> {
         let path = self.path(epoch);
         self.read_part(&path, part).map_err(StoreError::io(&path))
@@ -251,7 +252,7 @@ impl SnapshotFiles {
             other => other.map_err(StoreError::io(&path))?,
         };
         let size = file.size().map_err(StoreError::io(&path))?;
-        // More than 256 chunks of 1 MiB, a cut and a header.
+        // A valid file is smaller: at most 256 chunks of 1 MiB, a cut and a header.
         if size > 300 << 20 {
             return Ok(None);
         }

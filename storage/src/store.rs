@@ -41,28 +41,31 @@ use crate::{
     watermark::{RoundCut, Watermark, WatermarkFile},
 };
 
-/// Peers kept.
+/// Maximum number of stored peer records.
 pub const PEERS_MAX: usize = 1_000;
-/// Epochs that the log has already are executed again in lots of so many before their steps are made durable: a rebuild
-/// that is broken off repeats the last lot.
+/// When epochs are replayed from the log, the tables are flushed once per this many epochs. An
+/// interrupted rebuild repeats the last batch.
 const AGAIN_EPOCHS: u64 = 64;
-/// Bytes of one peer record.
+/// Maximum size of one peer record.
 pub const PEER_BYTES_MAX: usize = 8 << 10;
 
-/// What an open store can still vouch for about its own past statements.
+/// How much the store knows about the messages that this node has signed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SigningStatus {
-    /// Everything said at the watermark's epoch is here: replay it, then go on.
+    /// All messages signed at the watermark's epoch are stored. The node replays them and may keep
+    /// signing.
     Whole {
-        /// All records of that epoch, in order; some may lie behind the watermark, which is harmless.
+        /// All records of that epoch, in order. Records later than the watermark are harmless.
         entries: Vec<Entry>,
     },
-    /// The records are not whole: sign nothing at this epoch or below, follow by certificate.
+    /// The agreement log is incomplete. The node must not sign at or before `epoch`, and syncs
+    /// those epochs from certificates.
     MuteThrough {
-        /// The epoch.
+        /// The last epoch at which the node must not sign.
         epoch: u64,
     },
-    /// The watermark is gone: sign nothing until one whole epoch, seen certified from its start, has passed.
+    /// The watermark is lost. The node must not sign until it has seen one full epoch begin and be
+    /// certified.
     MuteUnknown,
 }
 
@@ -71,34 +74,35 @@ pub enum SigningStatus {
 pub use SigningStatus as Standing;
 
 impl SigningStatus {
-    /// Of a node whose signing history was given away: mute at every epoch.
+    /// The status of a node whose slashing-protection data was exported: it signs at no epoch.
     pub(crate) const RETIRED: Self = Self::MuteThrough { epoch: u64::MAX };
 
-    /// Whether the signing history was given away, so that the key may sign elsewhere.
+    /// Whether the slashing-protection data was exported, so that the key may be signing elsewhere.
     #[must_use]
     pub fn is_retired(&self) -> bool {
         *self == Self::RETIRED
     }
 }
 
-/// What was found when the store was opened.
+/// The state that recovery found when the store was opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recovered {
-    /// How far this node had signed; `None` if the watermark is gone.
+    /// How far this node had signed; `None` if the watermark is lost.
     pub watermark: Option<Watermark>,
-    /// What that is worth.
+    /// Whether, and from which epoch, the node may sign.
     pub standing: SigningStatus,
     /// Item sequence numbers below this may have been used.
     pub item_seq_reserved: u64,
     /// Last epoch in the certificate log; `None` if it is empty.
     pub certified: Option<u64>,
-    /// Last epoch whose step is in the tables; `None` if not even genesis is.
+    /// Last epoch applied to the tables; `None` if genesis has not been written.
     pub applied: Option<u64>,
 }
 
 impl Recovered {
-    /// Certified epochs whose step is not in the tables: read each with [`Reader::bundle`], execute it again and hand it to
-    /// [`Store::commit_epoch`]. Without genesis, [`Store::commit_genesis`] comes first.
+    /// The certified epochs that are not applied to the tables. Read each with [`Reader::bundle`],
+    /// execute it and pass it to [`Store::commit_epoch`]. If genesis is missing, call
+    /// [`Store::commit_genesis`] first.
     #[must_use]
     pub fn unapplied(&self) -> RangeInclusive<u64> {
         let first = self.applied.map_or(1, |applied| applied + 1);
@@ -106,12 +110,12 @@ impl Recovered {
     }
 }
 
-/// A change of one ledger row.
+/// A change to one ledger row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateChange {
-    /// Table, numbered by the caller.
+    /// Ledger table, numbered by the caller.
     pub table: u8,
-    /// Key within it, at most 254 bytes.
+    /// Key within the table, at most 254 bytes.
     pub key: Vec<u8>,
     /// New value, `None` to remove the row.
     pub value: Option<Vec<u8>>,
@@ -122,7 +126,8 @@ pub struct StateChange {
 pub struct EpochCommit {
     /// The epoch, one after the last applied.
     pub epoch: u64,
-    /// For the certificate log: an encoded `EpochBundle`, or of a state without its items an encoded `CertifiedCut`.
+    /// Payload for the certificate log: an encoded `EpochBundle`, or an encoded `CertifiedCut` for
+    /// the epoch of a snapshot.
     pub bundle: Vec<u8>,
     /// Encoded cut.
     pub cut: Vec<u8>,
@@ -130,31 +135,32 @@ pub struct EpochCommit {
     pub certificate: Vec<u8>,
     /// Ledger rows that change.
     pub state: Vec<StateChange>,
-    /// Result rows by uid, no uid twice.
+    /// Result rows by uid. Uids must be unique.
     pub results: Vec<(u16, Vec<u8>)>,
-    /// Items of the cut by id. Those that `bundle` contains are read from the log, and may be left out here.
+    /// Items of the cut by id. Items that `bundle` contains are read from the log and may be
+    /// omitted.
     pub items: Vec<([u8; 32], Vec<u8>)>,
-    /// Encoded committee that certifies the next epoch; empty to note none.
+    /// Encoded committee that certifies the next epoch; empty to store none.
     pub next_committee: Vec<u8>,
 }
 
-/// Where in an epoch this node stands.
+/// This node's position in the agreement protocol within an epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Position {
-    /// Round.
+    /// Agreement round.
     pub round: u32,
-    /// Step within it, rising with progress; numbered by the caller.
+    /// Step within the round, numbered by the caller in ascending order.
     pub step: u8,
-    /// Locked value.
+    /// The cut on which this node is locked, with the round of the lock.
     pub locked: Option<RoundCut>,
-    /// Valid value.
+    /// The latest cut for which this node saw a polka, with its round.
     pub valid: Option<RoundCut>,
 }
 
 /// The open store: one writer, any number of [`Reader`]s.
 ///
-/// After any failed write or sync it takes no more writes ([`StoreError::Poisoned`]): nothing that happens later can be known
-/// to be durable, so the process must sign nothing.
+/// After any failed write or sync the store rejects further writes ([`StoreError::Poisoned`]). The
+/// durability of later writes could not be guaranteed, so the process must stop signing.
 #[derive(Debug)]
 pub struct Store {
     pub(crate) paths: Paths,
@@ -162,33 +168,33 @@ pub struct Store {
     pub(crate) results: ResultWriter,
     /// The backend of the reader's tables.
     pub(crate) database: Arc<Database>,
-    /// The size of the database at which it is rewritten, unless its engine's minimum is larger.
+    /// Database size above which it is rewritten, unless the engine's minimum is larger.
     pub(crate) rewrite_at: u64,
     pub(crate) agreement: Option<AgreementLog>,
     pub(crate) watermark: Option<(WatermarkFile, Watermark)>,
     /// Nothing may be signed at this epoch or below.
     pub(crate) mute_through: Option<u64>,
     pub(crate) item_seq_reserved: u64,
-    /// Without a watermark: the epoch that this process has seen begin.
+    /// While the watermark is lost: the first epoch whose start this process has seen.
     pub(crate) seen_beginning: Option<u64>,
     pub(crate) applied: Option<u64>,
     pub(crate) items: AgedTable,
     pub(crate) lists: AgedTable,
     pub(crate) blobs: AgedTable,
     pub(crate) peers: BTreeMap<[u8; 32], u64>,
-    /// The first failure, and whether it was for want of room.
+    /// The first write failure, and whether the disk was full or read-only.
     pub(crate) poisoned: Option<(String, bool)>,
     /// Whether the tables have [`MetaKey::Grouping`].
     pub(crate) grouping: bool,
-    /// Whether this process has looked for agreement logs that earlier processes left.
+    /// Whether this process has scanned for agreement logs left by earlier processes.
     pub(crate) logs_listed: bool,
     /// See [`Store::keep_history`].
     pub(crate) history_epochs: Option<u64>,
-    // Last, because it holds the directory's lock.
+    // Declared last, so that the directory lock is released after everything else is closed.
     pub(crate) reader: Reader,
 }
 
-/// Where a store lives.
+/// The location of a store, and the options with which it is opened.
 #[derive(Clone, Debug)]
 pub(crate) struct Paths {
     pub(crate) disk: Arc<dyn crate::disk::Disk>,
@@ -209,26 +215,27 @@ impl Paths {
         self.dir.join("watermark")
     }
 
-    /// There once the signing history was given away, whatever becomes of the watermark.
+    /// Path of the file that marks the slashing-protection data as exported, even if the watermark
+    /// is lost.
     pub(crate) fn retired(&self) -> PathBuf {
         self.dir.join("retired")
     }
 }
 
 impl Store {
-    /// A handle for other threads; clone it freely.
+    /// A read handle that can be cloned cheaply for other threads.
     #[must_use]
     pub fn reader(&self) -> &Reader {
         &self.reader
     }
 
-    /// The failure after which this store takes no writes.
+    /// The failure that closed this store for writing, if any.
     #[must_use]
     pub fn poisoned(&self) -> Option<&str> {
         self.poisoned.as_ref().map(|(first, _)| first.as_str())
     }
 
-    /// Last epoch whose step is in the tables.
+    /// Last epoch applied to the tables.
     #[must_use]
     pub fn applied(&self) -> Option<u64> {
         self.applied
@@ -240,13 +247,15 @@ impl Store {
         self.watermark.as_ref().map(|(_, watermark)| watermark)
     }
 
-    /// The last epoch at which nothing may be signed here, as far as the logs show one.
+    /// The last epoch at which this node must not sign, if the agreement logs or the watermark show
+    /// one.
     #[must_use]
     pub fn mute_through(&self) -> Option<u64> {
         self.mute_through
     }
 
-    /// Runs a write; remembers a failure for good.
+    /// Runs a write operation. An I/O, database or damage error closes the store for writing until
+    /// it is reopened.
     pub(crate) fn write<T>(
         &mut self,
         write: impl FnOnce(&mut Self) -> Result<T, StoreError>,
@@ -265,10 +274,11 @@ impl Store {
         outcome
     }
 
-    /// Writes genesis, the state that epoch 1 builds on, durably.
+    /// Durably writes genesis, the state that epoch 1 builds on.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] if it is there already; [`StoreError::TooLarge`]; what disk and database say.
+    /// [`StoreError::OutOfOrder`] if the tables already have a state, [`StoreError::TooLarge`] if a
+    /// row exceeds its limit, or an I/O or database error.
     pub fn commit_genesis(
         &mut self,
         cut: Vec<u8>,
@@ -288,14 +298,16 @@ impl Store {
         })
     }
 
-    /// Writes a decided epoch, durably: first the certificate log, then its results, then the tables in one atomic step.
+    /// Durably writes a decided epoch: first the certificate log, then the results, then the tables
+    /// in one atomic step.
     ///
-    /// For an epoch that the log holds already (see [`Recovered::unapplied`]) only results and tables are written, and made durable
-    /// with the last of these epochs at the latest.
+    /// If the log already contains the epoch (see [`Recovered::unapplied`]), only the results and
+    /// tables are written. They are durable at the latest when the log's last epoch is committed.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] unless the epoch follows the last applied; [`StoreError::BundleDiffers`];
-    /// [`StoreError::TooLarge`], before anything is written; what disk and database say.
+    /// [`StoreError::OutOfOrder`] unless the epoch follows the last applied one,
+    /// [`StoreError::BundleDiffers`] if the log has another bundle for it, [`StoreError::TooLarge`]
+    /// (before anything is written), or an I/O or database error.
     pub fn commit_epoch(&mut self, mut commit: EpochCommit) -> Result<(), StoreError> {
         self.write(|store| {
             let epoch = commit.epoch;
@@ -315,7 +327,8 @@ impl Store {
         })
     }
 
-    /// What removes items of old epochs from the certificate log, on any thread.
+    /// Returns a handle that removes the items of old epochs from the certificate log, on any
+    /// thread.
     #[must_use]
     pub fn compactor(&self) -> Compactor {
         self.log.compactor(self.reader._lock.clone())
@@ -346,11 +359,12 @@ impl Store {
             Logged::Cut(_) if !is_new => self.results.put_keeping_results(&record)?,
             _ => self.results.put(&record)?,
         }
-        // Before the step, because sled may write it out at any time.
+        // Sync the results before committing the step, because sled may write it out at any time.
         self.results.sync()?;
         self.reader.tables.commit(step)?;
         self.applied = Some(epoch);
-        // Nothing new is said before the last epoch of the log is in the tables.
+        // A replay can flush in batches: the node signs nothing until the log's last epoch is
+        // applied.
         let last = self.log.last().is_none_or(|last| epoch >= last);
         if last || epoch.is_multiple_of(AGAIN_EPOCHS) {
             self.flush_tables()?;
@@ -361,7 +375,8 @@ impl Store {
         Ok(())
     }
 
-    /// Adds an epoch's changes to a step, with whatever `logged` lacks of it, and returns the record of its results.
+    /// Adds an epoch's ledger changes to `step`, along with any cut, certificate or items that
+    /// `logged` lacks. Returns the epoch's results record.
     pub(crate) fn add_to_step(
         &mut self,
         step: &mut Step,
@@ -384,7 +399,8 @@ impl Store {
                 step.put(&CERTIFICATES, &epoch, certificate);
             }
         }
-        // Before items count against their bound, see that nothing else is refused.
+        // Validate first: adding items updates the size accounting, which a rejected step would
+        // corrupt.
         step.validate()?;
         for (id, item) in items {
             match self.items.put(&self.reader.tables, step, epoch, id, &item) {
@@ -397,14 +413,16 @@ impl Store {
         Ok(record)
     }
 
-    /// Starts the height after the last applied epoch: an empty agreement log, then the watermark in both slots, then the
-    /// earlier logs go. Without effect if this height is the present one and whole.
+    /// Starts the height after the last applied epoch: creates an empty agreement log, writes both
+    /// watermark slots, and removes earlier logs. Does nothing if this height's log is already
+    /// open.
     ///
-    /// After [`Standing::MuteUnknown`] the first call starts nothing: it marks the beginning of the one whole epoch that has to
-    /// pass. The call for a later epoch ends the silence.
+    /// With `SigningStatus::MuteUnknown`, the first call only marks the start of the full epoch
+    /// that must pass without signing. A call for a later epoch allows signing again.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`]; [`StoreError::Mute`] for an epoch at which this node must stay silent; what the disk says.
+    /// [`StoreError::OutOfOrder`] unless `epoch` follows the last stored epoch,
+    /// [`StoreError::Mute`] if this node must not sign at it, or an I/O error.
     pub fn begin_epoch(&mut self, epoch: u64) -> Result<(), StoreError> {
         self.write(|store| {
             let expected = store.applied.max(store.log.last()).map_or(0, |last| last + 1);
@@ -424,8 +442,9 @@ impl Store {
         })
     }
 
-    /// Comes before the watermark is written for anything but a vote. Else one loss of power could tear a record and a slot,
-    /// which cannot be told from damage of what was sent, and the node would be mute.
+    /// Syncs pending agreement records before a watermark write that is not for a vote. Otherwise
+    /// one power loss could tear both a record and a slot. That is indistinguishable from damage to
+    /// a record that was sent, so the node would have to stop signing.
     fn sync_records(&self) -> Result<(), StoreError> {
         match (&self.agreement, &self.watermark) {
             (Some(log), Some((_, watermark))) if log.last_record() > watermark.last_record => {
@@ -452,7 +471,7 @@ impl Store {
                 *none = Some((file.map_err(StoreError::io(&path))?, next));
             }
         }
-        // The directory has a file for every 64 epochs, so it is listed only once.
+        // List the directory only once per process, because it gains a file every 64 epochs.
         match self.agreement.take().filter(|before| self.logs_listed && before.epoch() < epoch) {
             Some(before) => before.remove(disk.as_ref())?,
             None => log.remove_earlier(disk.as_ref())?,
@@ -467,11 +486,12 @@ impl Store {
         StoreError::Mute { epoch: self.mute_through }
     }
 
-    /// Appends to the agreement log of the present height and gives the record's number. Nothing may be sent on its strength
-    /// before [`Store::persist`].
+    /// Appends a record to the current height's agreement log and returns its sequence number. No
+    /// message that depends on the record may be sent before [`Store::persist`].
     ///
     /// # Errors
-    /// [`StoreError::Mute`] without a whole log; [`StoreError::TooLarge`]; what the disk says.
+    /// [`StoreError::Mute`] if no intact agreement log is open, [`StoreError::TooLarge`] if the
+    /// record or the log exceeds its limit, or an I/O error.
     pub fn record(&mut self, kind: u8, bytes: &[u8]) -> Result<u64, StoreError> {
         self.write(|store| match &mut store.agreement {
             Some(log) => log.append(kind, bytes),
@@ -479,12 +499,12 @@ impl Store {
         })
     }
 
-    /// Makes all records durable, then the watermark that covers them and says where this node stands. After `Ok` what they
-    /// say may be sent.
+    /// Syncs all agreement records, then writes a watermark that covers them and stores `position`.
+    /// After `Ok`, the recorded messages may be sent.
     ///
     /// # Errors
-    /// [`StoreError::Mute`]; [`StoreError::Backwards`] for a round, or step in the same round, before the last one; what the
-    /// disk says.
+    /// [`StoreError::Mute`] if no intact agreement log is open, [`StoreError::Backwards`] if the
+    /// round and step precede the watermark's, or an I/O error.
     pub fn persist(&mut self, position: Position) -> Result<(), StoreError> {
         self.write(|store| {
             let path = store.paths.watermark();
@@ -506,25 +526,26 @@ impl Store {
         })
     }
 
-    /// Makes durable that item sequence numbers below `end` may have been used; call it before using them, a block at a time.
-    /// A lower `end` than before is without effect.
+    /// Durably reserves the item sequence numbers below `end`. Reserve a block of numbers before
+    /// using any of them. Does nothing if they are already reserved.
     ///
     /// # Errors
-    /// What disk and database say.
+    /// Returns any I/O or database error.
     pub fn reserve_item_seq(&mut self, end: u64) -> Result<(), StoreError> {
         self.write(|store| {
             if end <= store.item_seq_reserved {
                 return Ok(());
             }
             store.sync_records()?;
-            // A watermark made now would end the silence too early.
+            // Do not recreate a lost watermark here: that would let the node sign too early.
             if let Some((file, watermark)) = &mut store.watermark {
                 let path = store.paths.watermark();
                 let next = Watermark { item_seq_reserved: end, ..*watermark };
                 file.write_both(&next).map_err(StoreError::io(&path))?;
                 *watermark = next;
             }
-            // Also where an older copy of the watermark does not reach: no number is given out twice.
+            // Also write the tables, so that restoring an old watermark cannot cause a number to be
+            // reused.
             let mut step = Step::default();
             step.put(&META, &MetaKey::ItemSeq, end.to_be_bytes().to_vec());
             store.reader.tables.commit(step)?;
@@ -534,11 +555,12 @@ impl Store {
         })
     }
 
-    /// Keeps the encoded members of a committee under its root, unless they are there already. Durable
-    /// after [`Store::flush`] or the next epoch: they can be found again by executing.
+    /// Stores the encoded members of a committee under its root, unless they are already stored.
+    /// They are durable only after [`Store::flush`] or the next epoch, which suffices because
+    /// execution can recompute them.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`]; what the database says.
+    /// [`StoreError::TooLarge`] if `members` exceeds the value limit, or a database error.
     pub fn put_committee(&mut self, root: [u8; 32], members: &[u8]) -> Result<(), StoreError> {
         self.write(|store| {
             if store.reader.tables.contains(&COMMITTEES, &root)? {
@@ -550,11 +572,11 @@ impl Store {
         })
     }
 
-    /// Keeps what proves that an epoch has two certified cuts, durably, in a file of its own. The first
-    /// proof of an epoch stays.
+    /// Durably stores the proof that an epoch has two certified cuts, in a separate file. An
+    /// existing valid proof for the epoch is not replaced.
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`] over [`FORK_BYTES_MAX`]; what the disk says.
+    /// [`StoreError::TooLarge`] if the proof exceeds [`FORK_BYTES_MAX`], or an I/O error.
     pub fn put_fork(&mut self, epoch: u64, proof: &[u8]) -> Result<(), StoreError> {
         self.write(|store| {
             let (what, bytes, max) = ("a fork", proof.len(), FORK_BYTES_MAX);
@@ -566,17 +588,17 @@ impl Store {
         })
     }
 
-    /// The forks kept, by epoch.
+    /// All stored fork proofs, ordered by epoch.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn forks(&self) -> Result<Vec<KeptFork>, StoreError> {
         let Paths { disk, dir, subnet, .. } = &self.paths;
         fork_file::read_all(disk.as_ref(), dir, subnet).map_err(StoreError::io(dir))
     }
 }
 
-/// Adds the changes of the ledger that bring it to `epoch`.
+/// Adds the ledger changes to `step` and sets the applied epoch to `epoch`.
 fn change_state(step: &mut Step, epoch: u64, changes: Vec<StateChange>) {
     for StateChange { table, key, value } in changes {
         match value {
@@ -587,7 +609,7 @@ fn change_state(step: &mut Step, epoch: u64, changes: Vec<StateChange>) {
     step.put(&META, &MetaKey::Applied, epoch.to_be_bytes().to_vec());
 }
 
-/// Epochs with an agreement log, for the opening code.
+/// Lists the epochs that have an agreement log, in ascending order.
 pub(crate) fn agreement_epochs(paths: &Paths) -> std::io::Result<Vec<u64>> {
     agreement_log::epochs(paths.disk.as_ref(), &paths.dir)
 }

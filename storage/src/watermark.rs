@@ -27,9 +27,10 @@ const MAGIC: &[u8; 8] = b"GNGLWMRK";
 static CONTEXT: Context = Context::new("ganglion storage watermark slot");
 /// Newest slot format that this release reads.
 ///
-/// Written only with a mark that a release of format 1 would not obey: it refuses the file.
+/// It is written only if `ahead` or `retired` is set, so that an older release, which would ignore
+/// those flags, rejects the file.
 pub const FORMAT: u32 = 2;
-/// The slot format without marks.
+/// The slot format used when neither `ahead` nor `retired` is set.
 const FORMAT_UNMARKED: u32 = 1;
 const SLOT_BYTES: usize = 154;
 const SLOT_SPACING: u64 = 4096;
@@ -46,49 +47,51 @@ pub struct RoundCut {
 /// How far this node has signed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Watermark {
-    /// Height.
+    /// The epoch (height) being decided.
     pub epoch: u64,
-    /// Round within it.
+    /// Agreement round within the epoch.
     pub round: u32,
-    /// Step within that, rising with progress; numbered by the caller.
+    /// Step within the round, numbered by the caller in ascending order.
     pub step: u8,
-    /// Locked value.
+    /// The cut on which this node is locked, with the round of the lock.
     pub locked: Option<RoundCut>,
-    /// Valid value.
+    /// The latest cut for which this node saw a polka, with its round.
     pub valid: Option<RoundCut>,
     /// Sequence number of the newest agreement-log record this covers; 0 for none.
     pub last_record: u64,
     /// Item sequence numbers below this may have been used.
     pub item_seq_reserved: u64,
-    /// It came from another machine or outlived the certificate log: the log may end before it, no agreement log belongs to
-    /// it, and the node is mute through its epoch. Beginning a later epoch ends this.
+    /// Set if the watermark was imported or outlived the certificate log. The certificate log may
+    /// then end before it, no agreement log is read with it, and the node is mute through its
+    /// epoch. Beginning a later epoch clears the flag.
     pub ahead: bool,
-    /// The signing history was given away: whoever has it may sign, this directory may not.
+    /// Set if the slashing-protection data was exported. Only the importing machine may sign.
     pub retired: bool,
 }
 
 impl Watermark {
-    /// What orders two of them: nothing at or before this may be signed again.
+    /// The epoch, round and step by which watermarks are ordered. The node must not sign again at
+    /// or before this position.
     #[must_use]
     pub const fn position(&self) -> (u64, u32, u8) {
         (self.epoch, self.round, self.step)
     }
 }
 
-/// The open file.
+/// An open watermark file.
 #[derive(Debug)]
 pub struct WatermarkFile {
     file: Arc<dyn DiskFile>,
     generation: u64,
-    /// One slot did not hold when the file was opened: it may have been the newer one.
+    /// Whether one slot was invalid when the file was opened. It may have been the newer one.
     doubtful: bool,
 }
 
 impl WatermarkFile {
-    /// Writes the first watermark, into both slots, and puts the file in place whole or not at all.
+    /// Creates the file atomically, with `first` in both slots.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn create(disk: &dyn Disk, path: &Path, first: &Watermark) -> io::Result<Self> {
         let temporary = path.with_extension("new");
         remove_if_there(disk, &temporary)?;
@@ -99,11 +102,11 @@ impl WatermarkFile {
         Ok(created)
     }
 
-    /// Opens the file and reads the newest whole slot, which is durable then, whoever was killed before syncing it; `None` if the
-    /// file is gone or both slots are bad.
+    /// Opens the file and reads the newest valid slot; `None` if the file is missing or both slots
+    /// are invalid. The file is synced, in case a killed process left it unsynced.
     ///
     /// # Errors
-    /// [`OpenError::Newer`] for a slot of a newer release, else what the disk says.
+    /// [`OpenError::Newer`] if a newer release wrote a slot, or an I/O error.
     pub fn open(disk: &dyn Disk, path: &Path) -> Result<Option<(Self, Watermark)>, OpenError> {
         let file = match disk.open(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -125,7 +128,8 @@ impl WatermarkFile {
                 }
                 Slot::Whole { generation, watermark } => {
                     held += 1;
-                    // A slot in the wrong place was not written by us.
+                    // Ignore a slot whose generation has the wrong parity: this code never writes
+                    // one.
                     let in_place = generation % 2 == slot || injected::is(Bug::WatermarkOneSlot);
                     if in_place && newest.is_none_or(|(other, _)| generation > other) {
                         newest = Some((generation, watermark));
@@ -138,15 +142,16 @@ impl WatermarkFile {
         Ok(newest.map(|(generation, watermark)| (Self { file, generation, doubtful }, watermark)))
     }
 
-    /// Whether a slot did not hold, and was not written since: it may have named a later record of the same epoch.
+    /// Whether a slot was invalid at open and has not been rewritten. It may have referred to a
+    /// later agreement record of the same epoch.
     pub(crate) fn is_doubtful(&self) -> bool {
         self.doubtful
     }
 
-    /// Writes the slot not written last and syncs it.
+    /// Overwrites the older slot and syncs it.
     ///
     /// # Errors
-    /// What the disk says; the caller must then sign nothing more.
+    /// Returns any I/O error. The caller must then stop signing.
     pub fn write(&mut self, watermark: &Watermark) -> io::Result<()> {
         let generation = self.generation.saturating_add(1);
         let slot = if injected::is(Bug::WatermarkOneSlot) { 0 } else { generation % 2 };
@@ -158,7 +163,7 @@ impl WatermarkFile {
         Ok(())
     }
 
-    /// Writes one slot after the other, so that damage of either cannot bring an older value back.
+    /// Writes both slots in turn, so that damage to either cannot restore an older value.
     ///
     /// # Errors
     /// As [`WatermarkFile::write`].
@@ -295,7 +300,7 @@ mod tests {
             let disk = FaultyDisk::new();
             let mut file = WatermarkFile::create(&disk, &path(), &at(1)).unwrap();
             file.write(&at(2)).unwrap();
-            // Written but never synced, as when the power goes off in between.
+            // Write without syncing, as if the power failed between the two.
             let bytes = encode(4, &at(3));
             file.file.write_at(0, &bytes).unwrap();
             disk.crash(Crash::TornAt(torn));
@@ -305,7 +310,8 @@ mod tests {
                 other => panic!("torn at {torn}: {other:?}"),
             }
         }
-        // A suffix of the new slot may equal the old one's bytes, never the whole checksum.
+        // The new slot's last bytes may happen to equal the old ones, but never its entire
+        // checksum.
         assert!(old >= SLOT_BYTES - 2 && new >= 1, "{old} old, {new} new");
     }
 
@@ -369,7 +375,7 @@ mod tests {
         assert!(matches!(refused, OpenError::Newer { found: 3, known: 2, .. }), "{refused}");
     }
 
-    /// A release of format 1 ignores the marks, and would sign.
+    /// A release that knows only format 1 would ignore the flags and sign.
     #[test]
     fn only_a_marked_slot_has_the_format_that_older_releases_refuse() {
         let format = |watermark: &Watermark| encode(1, watermark)[8..12].to_vec();

@@ -16,34 +16,38 @@ use super::{
 };
 use crate::{disk::write_atomic, error::StoreError, lock::DirectoryLock};
 
-/// Removes items of old epochs from the log; for any thread, one at a time.
+/// Removes the items of old epochs from the log. It can be used from any thread, and only one
+/// compaction runs at a time.
 #[derive(Clone, Debug)]
 pub struct Compactor {
     pub(super) shared: Arc<Shared>,
     pub(super) _lock: Option<Arc<DirectoryLock>>,
 }
 
-/// One segment whose items are gone.
+/// The outcome of compacting one segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Compacted {
-    /// First and last epoch in it.
+    /// First and last epoch of the segment.
     pub epochs: (u64, u64),
-    /// Bytes of the file before.
+    /// File size in bytes before compaction.
     pub before: u64,
-    /// Bytes of the file now.
+    /// File size in bytes after compaction.
     pub after: u64,
 }
 
 impl Compactor {
-    /// Rewrites the first segment that still has items and ends with epoch `through` or earlier; `None` if there is none,
-    /// or another thread is at it. `cut_of` makes the record without items from epoch and bundle; `None` from it leaves the
-    /// segment as it is.
+    /// Compacts the first segment that still has items and ends at or before epoch `through`.
+    /// Returns `None` if there is no such segment or another compaction is running.
     ///
-    /// The caller has a durable state of an epoch from `through` on: without it the tables could never be made again.
+    /// `cut_of` converts an epoch's bundle into its record without items. If it returns `None`, the
+    /// segment is left unchanged.
+    ///
+    /// The caller must have a durable snapshot of epoch `through` or later. Without one, the tables
+    /// could never be rebuilt.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] for a segment that does not hold, which is left as it is; what the disk says. Neither
-    /// closes the store for writing: the log is as sound as before.
+    /// [`StoreError::Damaged`] if the segment is invalid, in which case it is left unchanged, or an
+    /// I/O error. Neither harms the log or closes the store for writing.
     pub fn compact(
         &self,
         through: u64,
@@ -116,7 +120,7 @@ impl Compactor {
     }
 }
 
-/// All records of a segment, and what the walk through it found.
+/// Reads all records of a segment, and returns them with the summary of the walk.
 fn records(file: &SegmentFile, path: &Path) -> Result<(Vec<(u64, Logged)>, Walked), StoreError> {
     let mut places = Vec::new();
     let walked = file

@@ -11,9 +11,10 @@
 //!                                                └ hash of the record before; of the file's header for the first
 //! ```
 //!
-//! Epochs have no gaps. Opening verifies the chain of headers, on a node's start only in the recent
-//! segments, and the payloads near the end. Every record is also verified when read. The caller passes the last epoch known to be durable, so
-//! that a lost final record is reported as damage instead of being treated as a torn tail.
+//! Epochs are consecutive. Opening verifies the hash chain of the record headers (only in recent
+//! segments when a node starts) and the payloads near the end. Every record is also verified when
+//! it is read. The caller passes the last epoch known to be durable, so that a lost final record is
+//! reported as damage instead of being treated as a torn tail.
 //!
 //! Items are pruned, while cuts and certificates are kept: see [`Compactor`].
 
@@ -49,19 +50,20 @@ use crate::{
 
 /// Newest format that this release reads, and the one it writes.
 pub const FORMAT: u32 = 2;
-/// Bytes of one record's payload.
+/// Maximum size of one record's payload.
 pub const BUNDLE_BYTES_MAX: usize = 8 << 20;
-/// Payloads this near to the end of the log are checked at open; those before it when they are read.
+/// Payloads within this many bytes of the end of the log are verified at open. Earlier ones are
+/// verified only when they are read.
 pub const VERIFIED_BYTES: u64 = 256 << 20;
-/// A segment ends with an epoch that is a multiple of this.
+/// Epochs per segment. A segment ends at a multiple of this number.
 pub const SEGMENT_EPOCHS: u64 = 64;
 
-/// What the log holds of an epoch.
+/// The payload of an epoch's record in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Logged {
-    /// An encoded `EpochBundle`: it can be executed.
+    /// An encoded `EpochBundle`, which has the items needed to execute the epoch.
     Whole(Vec<u8>),
-    /// An encoded `CertifiedCut`: the items are not here.
+    /// An encoded `CertifiedCut`, which has no items.
     Cut(Vec<u8>),
 }
 
@@ -75,7 +77,7 @@ impl Logged {
     }
 }
 
-/// The open log, for its one writer.
+/// The write handle of an open certificate log.
 #[derive(Debug)]
 pub struct CertificateLog {
     shared: Arc<Shared>,
@@ -85,7 +87,7 @@ pub struct CertificateLog {
     pending: Vec<(u64, bool)>,
 }
 
-/// Reads certified epochs from any thread; sees only what is durable.
+/// Reads certified epochs from any thread. It sees only durable records.
 #[derive(Clone, Debug)]
 pub struct CertificateReader(Arc<Shared>);
 
@@ -95,20 +97,21 @@ struct Shared {
     dir: PathBuf,
     subnet: [u8; 32],
     segment_epochs: u64,
-    /// By ordinal; only the last may be empty.
+    /// All segments, indexed by ordinal. Only the last may be empty.
     segments: RwLock<Vec<Segment>>,
-    /// Held by whoever removes items.
+    /// Locked for the duration of a compaction.
     compacting: Mutex<()>,
-    /// The first epoch of the segment read last, and the offsets of its records as far as they were walked.
+    /// Offset cache for the most recently read segment: its first epoch, and the record offsets
+    /// found so far.
     bookmarks: Mutex<(u64, Vec<u64>)>,
 }
 
-/// Which epochs a file of the log holds, durably.
+/// The range of durable epochs in one segment file.
 #[derive(Clone, Copy, Debug)]
 struct Segment {
     ordinal: u64,
     range: Option<(u64, u64)>,
-    /// The last epoch in it whose items are not here.
+    /// The last epoch in this segment that is stored without items.
     last_cut: Option<u64>,
 }
 
@@ -138,7 +141,7 @@ impl Shared {
         Some((first, last))
     }
 
-    /// The first epoch from which on every record is whole.
+    /// The first epoch from which every record has its items.
     fn whole_from(&self) -> Option<u64> {
         let segments = self.segments.read().unwrap_or_else(PoisonError::into_inner);
         let first = segments.first()?.range?.0;
@@ -146,7 +149,7 @@ impl Shared {
         Some(last_cut.map_or(first, |cut| cut.saturating_add(1)))
     }
 
-    /// The segment with an epoch, and its first epoch.
+    /// The ordinal and first epoch of the segment that contains `epoch`.
     fn segment_of(&self, epoch: u64) -> Option<(u64, u64)> {
         let segments = self.segments.read().unwrap_or_else(PoisonError::into_inner);
         let after = segments
@@ -170,14 +173,16 @@ impl Shared {
         })
     }
 
-    /// Finds an epoch's record and calls `read` with its file, offset and header. `None` from `read` is damage.
+    /// Finds an epoch's record and calls `read` with its file, offset and header. If `read` returns
+    /// `None`, the record is reported as damaged.
     fn read<T>(
         &self,
         epoch: u64,
         read: impl FnOnce(&SegmentFile, u64, &RecordHeader) -> io::Result<Option<T>>,
     ) -> Result<Option<T>, StoreError> {
         let Some((ordinal, first)) = self.segment_of(epoch) else { return Ok(None) };
-        // Opened for each read: the file may have been replaced by one without items, and there may be more files than handles.
+        // The file is opened for each read: compaction may have replaced it, and there may be more
+        // segments than file descriptors.
         let file = self.open(ordinal)?;
         let failed = |source| StoreError::Io { path: path_of(&self.dir, ordinal), source };
         let header_at = |offset, at| {
@@ -187,7 +192,8 @@ impl Shared {
         let bookmarks = || self.bookmarks.lock().unwrap_or_else(PoisonError::into_inner);
         let (of, mut offsets) = std::mem::take(&mut *bookmarks());
         let nearest = (first..=epoch).zip(offsets.iter().copied()).last().filter(|_| of == first);
-        // A record's hash covers its file and offset, so a bookmark into a replaced file finds nothing.
+        // A record's hash covers its file header and offset, so a stale offset into a replaced file
+        // fails verification.
         let found = nearest.and_then(|(at, offset)| Some((offset, header_at(offset, at).ok()??)));
         let (mut offset, mut header) = match found {
             Some(found) => found,
@@ -214,10 +220,10 @@ fn lost(epoch: u64, offset: u64) -> StoreError {
 }
 
 impl CertificateLog {
-    /// Creates an empty log, or replaces one that holds nothing; it is there with a whole header or not at all.
+    /// Atomically creates an empty log. The directory must have no log, or one without records.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn create(disk: &Arc<dyn Disk>, dir: &Path, subnet: &[u8; 32]) -> io::Result<Self> {
         let header = SegmentHeader { ordinal: 0, link: [0; 32], end: [0; 32] };
         let active = SegmentFile::create(disk.as_ref(), dir, subnet, header)?;
@@ -251,15 +257,16 @@ impl CertificateLog {
         }
     }
 
-    /// Opens the log, checks it, cuts a torn tail and makes the rest durable.
+    /// Opens and verifies the log, truncates a torn tail, and syncs the rest.
     ///
-    /// `durable` is the last epoch that something else shows to have been in the log (the applied epoch, the watermark). A log that
-    /// ends before it is damaged, whatever its tail looks like. New segments end with an epoch that is a multiple of
-    /// `segment_epochs`; those that are there may be of any length.
+    /// `durable` is the last epoch that other data (the applied epoch or the watermark) proves to
+    /// have been in the log. A log that ends earlier is damaged, even if its tail only looks torn.
+    /// New segments end at multiples of `segment_epochs`; existing ones may have any length.
     ///
     /// # Errors
-    /// [`OpenError::Damaged`] with the first epoch that is lost, and nothing is cut; [`OpenError::OtherSubnet`];
-    /// [`OpenError::Newer`]; what the disk says.
+    /// [`OpenError::Damaged`] with the first lost epoch, in which case nothing is truncated. Also
+    /// [`OpenError::OtherSubnet`] or [`OpenError::Newer`] for a log of another subnet or a newer
+    /// release, or an I/O error.
     pub fn open(
         disk: &Arc<dyn Disk>,
         dir: &Path,
@@ -292,15 +299,15 @@ impl CertificateLog {
         Ok(log)
     }
 
-    /// Whether a directory holds a log.
+    /// Whether a directory contains any segment of a log.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any I/O error.
     pub fn is_in(disk: &dyn Disk, dir: &Path) -> io::Result<bool> {
         Ok(!ordinals(disk, dir)?.is_empty())
     }
 
-    /// Checks that the first file is of this subnet and format, and no more.
+    /// Checks only the header of the first segment: its subnet and its format.
     ///
     /// # Errors
     /// As [`CertificateLog::open`].
@@ -308,11 +315,12 @@ impl CertificateLog {
         SegmentFile::open(disk, dir, subnet, 0).map(drop)
     }
 
-    /// Appends the record of the next epoch; any epoch may come first. Not durable, and not readable, before
-    /// [`CertificateLog::sync`].
+    /// Appends the record of the next epoch. An empty log accepts any epoch. The record is neither
+    /// durable nor readable until [`CertificateLog::sync`].
     ///
     /// # Errors
-    /// [`StoreError::TooLarge`], [`StoreError::OutOfOrder`], what the disk says.
+    /// [`StoreError::TooLarge`] if the payload exceeds its limit, [`StoreError::OutOfOrder`] if the
+    /// epoch does not follow the last one, or an I/O error.
     pub fn append(&mut self, epoch: u64, record: &Logged) -> Result<(), StoreError> {
         let (bytes, max) = (record.bytes().len(), BUNDLE_BYTES_MAX);
         if bytes > max {
@@ -337,7 +345,7 @@ impl CertificateLog {
     }
 
     fn begin_segment(&mut self) -> Result<(), StoreError> {
-        // The file before must be whole as soon as there is one behind it.
+        // A segment must be complete and durable before the next one exists.
         if !self.pending.is_empty() {
             self.sync()?;
         }
@@ -355,10 +363,10 @@ impl CertificateLog {
         Ok(())
     }
 
-    /// Makes what was appended durable and readable.
+    /// Makes all appended records durable and readable.
     ///
     /// # Errors
-    /// What the disk says; the node must then sign nothing more.
+    /// Returns any I/O error. The node must then stop signing.
     pub fn sync(&mut self) -> Result<(), StoreError> {
         let path = path_of(&self.shared.dir, self.active.header.ordinal);
         if !injected::is(Bug::CertificateNotSynced) {
@@ -385,12 +393,12 @@ impl CertificateLog {
         self.shared.range().map(|(_, last)| last)
     }
 
-    /// What removes items of old epochs; it keeps `lock`.
+    /// Creates a compactor for this log, which keeps `lock` held while it exists.
     pub(crate) fn compactor(&self, lock: Option<Arc<DirectoryLock>>) -> Compactor {
         Compactor { shared: Arc::clone(&self.shared), _lock: lock }
     }
 
-    /// A handle for other threads.
+    /// A read handle for other threads.
     #[must_use]
     pub fn reader(&self) -> CertificateReader {
         CertificateReader(Arc::clone(&self.shared))
@@ -398,15 +406,16 @@ impl CertificateLog {
 }
 
 impl CertificateReader {
-    /// What the log holds of `epoch`; `None` if it does not hold that epoch.
+    /// Reads the record of `epoch`; `None` if the log does not contain that epoch.
     ///
     /// # Errors
-    /// [`StoreError::Damaged`] naming the epoch and its place if it does not hold; what the disk says.
+    /// [`StoreError::Damaged`] with the epoch and offset of an invalid record, or an I/O error.
     pub fn read(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
         self.0.read(epoch, SegmentFile::payload)
     }
 
-    /// The beginning of an epoch's payload; `None` unless it is the one that `prefix` describes.
+    /// Reads the start of an epoch's payload; `None` unless it matches the length and checksum in
+    /// `prefix`.
     pub(crate) fn read_prefix(
         &self,
         epoch: u64,
@@ -425,13 +434,14 @@ impl CertificateReader {
         self.0.range()
     }
 
-    /// New segments end with an epoch that is a multiple of this, which is not 0.
+    /// Epochs per new segment, never 0. A segment ends at a multiple of this number.
     #[must_use]
     pub fn segment_epochs(&self) -> u64 {
         self.0.segment_epochs
     }
 
-    /// The first epoch from which on all records have their items; one after the last if none has. `None` for an empty log.
+    /// The first epoch from which every record has its items, or the last epoch plus one if none
+    /// has. `None` for an empty log.
     #[must_use]
     pub fn whole_from(&self) -> Option<u64> {
         self.0.whole_from()

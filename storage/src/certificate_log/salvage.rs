@@ -1,4 +1,4 @@
-//! Salvages the epochs before the damage from a damaged log.
+//! Salvages the intact epochs of a damaged log.
 
 use std::{path::Path, sync::Arc};
 
@@ -11,11 +11,11 @@ use crate::{
     error::{Damage, OpenError, StoreError},
 };
 
-/// Gives every record from the first on, up to the first that does not hold or is missing, and says how the log ends there;
-/// `None` if it is whole.
+/// Calls `each` for every record before the first invalid or missing one. Returns the damage that
+/// ended the walk, or `None` if the log is intact.
 ///
 /// # Errors
-/// What the disk says, and `each`.
+/// Returns any I/O error, or the first error from `each`.
 pub(crate) fn salvage(
     disk: &dyn Disk,
     dir: &Path,
@@ -25,7 +25,8 @@ pub(crate) fn salvage(
     Ok(salvage_from(disk, dir, subnet, 0, each)?.map(|(damage, _)| damage))
 }
 
-/// The same from a segment on. With the damage comes the next segment that may hold.
+/// Like `salvage`, but starts at segment `from`. The damage is returned with the ordinal of the
+/// next segment that may be intact.
 fn salvage_from(
     disk: &dyn Disk,
     dir: &Path,
@@ -35,7 +36,7 @@ fn salvage_from(
 ) -> Result<Option<(Damage, u64)>, StoreError> {
     let mut numbers = ordinals(disk, dir).map_err(StoreError::io(dir))?;
     numbers.retain(|ordinal| *ordinal >= from);
-    // What the segment before ended with is not known behind damage.
+    // When starting after damage, the expected link to the previous segment is unknown.
     let (mut last, mut link) = (None::<u64>, (from == 0).then_some([0; 32]));
     if numbers.is_empty() {
         return Ok(Some((Damage::Missing, u64::MAX)));
@@ -79,18 +80,19 @@ fn salvage_from(
     Ok(None)
 }
 
-/// The part of a log behind its last damage.
+/// The intact part of a log after its last damaged segment.
 pub(crate) struct Rest {
-    /// Its first segment.
+    /// Ordinal of the first segment of this part.
     pub(crate) segment: u64,
-    /// Its first and last epoch.
+    /// First and last epoch of this part.
     pub(crate) epochs: (u64, u64),
 }
 
-/// What holds behind the last damage of a log. `None` without damage, and if nothing does.
+/// Finds the intact part after a log's last damaged segment. `None` if there is no damage or no
+/// valid record follows it.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any I/O error.
 pub(crate) fn behind_damage(
     disk: &dyn Disk,
     dir: &Path,
@@ -114,10 +116,10 @@ pub(crate) fn behind_damage(
     }
 }
 
-/// The latest epoch that any segment has a record of, whatever is wrong with the others.
+/// The latest epoch with a valid record header in any segment, ignoring damage in other segments.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any I/O error.
 pub(crate) fn latest(
     disk: &dyn Disk,
     dir: &Path,
@@ -138,11 +140,11 @@ pub(crate) fn latest(
     Ok(latest)
 }
 
-/// Writes what can be saved of the log in `from`, beginning with its segment `first`, as a new log in `to`, durably: its first and
-/// last epoch.
+/// Durably copies the log in `from` to a new log in `to`, starting at segment `first` and stopping
+/// at the first damage. Returns the first and last epoch copied.
 ///
 /// # Errors
-/// What the disk says.
+/// Returns any I/O error.
 pub(crate) fn rewrite(
     disk: &Arc<dyn Disk>,
     (from, first): (&Path, u64),

@@ -11,22 +11,22 @@ use crate::{
     error::{Damage, OpenError, Part},
 };
 
-/// Segments at the end of the log that a quick opening checks.
+/// Number of most recent segments that a quick open checks.
 const RECENT_SEGMENTS: u64 = 16;
 
-/// How a log is opened.
+/// Options for opening a log.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Opening {
-    /// The last epoch that something else shows to have been in the log.
+    /// The last epoch that other data proves to have been in the log.
     pub(crate) durable: Option<u64>,
     /// Whether several records after `durable` may have been written without a sync between them.
     /// A power loss can then keep a later one and lose an earlier one.
     pub(crate) grouped: bool,
-    /// Whether to check only the recent segments, so that the time does not grow with the log.
+    /// Whether to check only the recent segments, so that opening time does not grow with the log.
     pub(crate) quick: bool,
 }
 
-/// A log as it was found, before its tail is judged.
+/// The result of scanning a log, before its tail is classified as torn or damaged.
 pub(super) struct Found {
     pub(super) segments: Vec<Segment>,
     pub(super) last: SegmentFile,
@@ -37,10 +37,11 @@ pub(super) fn last_of(segments: &[Segment]) -> Option<u64> {
     segments.iter().rev().find_map(|segment| segment.range).map(|(_, last)| last)
 }
 
-/// Describes the first `count` segments from a few of them, and gives the link to the next one.
-/// `None` unless they are evenly filled and intact where they were read; a full walk then decides.
+/// Infers the epoch ranges of the first `count` segments by sampling a few, and returns them with
+/// the link that the next segment must have. `None` if the samples are damaged or the segments are
+/// of uneven length; the caller then walks all of them.
 ///
-/// Items are pruned oldest first, so a binary search finds where they begin.
+/// Items are pruned oldest first, so a binary search finds the first segment that has them.
 fn skim(
     open: impl Fn(u64) -> Option<SegmentFile>,
     count: u64,
@@ -80,8 +81,8 @@ fn skim(
     Some((segments, link))
 }
 
-/// Walks through the segments; with `skimmed`, their length in epochs, only through the recent
-/// ones. Only the last may end with invalid data.
+/// Walks the segments' hash chain. If `skimmed` gives the epochs per segment, only the recent
+/// segments are walked in full. Only the last segment may end with invalid data.
 pub(super) fn scan(
     disk: &dyn Disk,
     dir: &Path,
@@ -100,7 +101,7 @@ pub(super) fn scan(
     let skimmed = skimmed.and_then(|epochs| skim(|ordinal| open(ordinal).ok(), old, epochs));
     let (mut segments, mut link) = skimmed.unwrap_or_default();
     let rest = segments.len() as u64..count;
-    // One handle at a time: there may be more segments than a process may have files.
+    // Open one file at a time: there may be more segments than file descriptors.
     let size = |ordinal| open(ordinal)?.file.size().map_err(OpenError::io(&path_of(dir, ordinal)));
     let sizes: Vec<u64> = rest.clone().map(size).collect::<Result<_, _>>()?;
     let (total, mut before, mut found) = (sizes.iter().sum::<u64>(), 0, None);
@@ -109,7 +110,8 @@ pub(super) fn scan(
         if file.header.link != link {
             return Err(damaged(Damage::Header));
         }
-        // How much of this file is within the last bytes of the whole log.
+        // The size of all later segments determines how much of this one is within
+        // `VERIFIED_BYTES`.
         let behind = total.saturating_sub(before).saturating_sub(*size);
         let walked = file
             .walk(VERIFIED_BYTES.saturating_sub(behind), |_, _| Ok(()))
@@ -135,7 +137,8 @@ pub(super) fn scan(
     Ok(Found { segments, last, walked })
 }
 
-/// Decides whether what lies behind the last good record is a torn tail or damage.
+/// Classifies the bytes after the last valid record: truncates a torn tail, and reports damage as
+/// an error.
 pub(super) fn settle_tail(
     dir: &Path,
     last: &SegmentFile,
@@ -158,6 +161,7 @@ pub(super) fn settle_tail(
         last.file.truncate(walked.end).map_err(OpenError::io(&path))?;
         tracing::warn!(bytes = tail, "truncated a torn tail of the certificate log");
     }
-    // Without a tail, too: a process that was killed before its sync left a record that can be read and is not durable.
+    // Sync even without a tail: a killed process may have left a record that is readable but not
+    // durable.
     last.file.sync_data().map_err(OpenError::io(&path))
 }

@@ -14,31 +14,31 @@ use crate::{
 };
 
 const MAGIC: &[u8; 8] = b"GNGLCERT";
-/// Begins a record with all items of its epoch.
+/// Magic of a record that has all items of its epoch.
 const COMPLETE_MAGIC: &[u8; 4] = b"CREC";
-/// Begins a record of a cut and its certificate, without items.
+/// Magic of a record that has only the cut and its certificate, without items.
 const CUT_MAGIC: &[u8; 4] = b"CCUT";
 static HEADER_CONTEXT: Context = Context::new("ganglion storage certificate log header");
 static RECORD_CONTEXT: Context = Context::new("ganglion storage certificate log record");
 static PAYLOAD_CONTEXT: Context = Context::new("ganglion storage certificate log payload");
-/// Bytes before the first record.
+/// Size of the segment header.
 pub(super) const HEADER_BYTES: usize = 152;
-/// Bytes of a record before its payload.
+/// Size of a record header.
 pub(super) const RECORD_HEADER_BYTES: usize = 112;
 
-/// What a segment says of itself.
+/// The header fields that place a segment in the log's hash chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct SegmentHeader {
-    /// Place in the log, from zero.
+    /// Index of the segment in the log, from zero.
     pub(super) ordinal: u64,
-    /// Hash that the last record of the segment before was first written with; zero in the first segment.
+    /// The original (pre-compaction) hash of the previous segment's last record; zero in segment 0.
     pub(super) link: [u8; 32],
-    /// Hash that the last record here was first written with, once items were removed; zero before.
+    /// The original hash of this segment's last record if it has been compacted; zero otherwise.
     pub(super) end: [u8; 32],
 }
 
 impl SegmentHeader {
-    /// Its bytes and their hash, the last field.
+    /// Returns the encoded header and its hash, which is also its last field.
     pub(super) fn encode(&self, subnet: &[u8; 32]) -> (Vec<u8>, [u8; 32]) {
         let mut out = Vec::with_capacity(HEADER_BYTES);
         out.extend_from_slice(MAGIC);
@@ -54,7 +54,7 @@ impl SegmentHeader {
     }
 }
 
-/// The header of a record that holds.
+/// A record header whose hash has been verified.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RecordHeader {
     pub(super) whole: bool,
@@ -79,27 +79,26 @@ pub(super) struct SegmentFile {
     pub(super) header_hash: [u8; 32],
 }
 
-/// What a walk through a segment found.
+/// Summary of a walk along a segment's hash chain.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Walked {
-    /// First and last epoch whose records hold.
+    /// First and last epoch with a valid record.
     pub(super) range: Option<(u64, u64)>,
     /// Last epoch without items.
     pub(super) last_cut: Option<u64>,
-    /// Hash of the last record that holds; of the header without one.
+    /// Hash of the last valid record, or of the segment header if there is none.
     pub(super) last_hash: [u8; 32],
-    /// Where it ends.
+    /// The offset at which the valid records end.
     pub(super) end: u64,
-    /// Bytes in the file.
+    /// File size in bytes.
     pub(super) size: u64,
 }
 
-/// Name of a segment's file.
 pub(super) fn path_of(dir: &Path, ordinal: u64) -> PathBuf {
     dir.join(format!("certificates-{ordinal:08}.log"))
 }
 
-/// Ordinals of the segments in a directory, rising.
+/// Ordinals of the segments in a directory, in ascending order.
 pub(super) fn ordinals(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<u64>> {
     let names = disk.list(dir)?;
     let mut ordinals: Vec<u64> = names
@@ -119,7 +118,7 @@ fn record_hash(header_hash: &[u8; 32], offset: u64, fields: &[u8]) -> [u8; 32] {
     hash(&RECORD_CONTEXT, &[header_hash, &offset.to_be_bytes(), fields])
 }
 
-/// The bytes of a record at `offset` and its hash.
+/// Encodes a record for writing at `offset`. Returns its bytes and its hash.
 pub(super) fn encode_record(
     header_hash: &[u8; 32],
     offset: u64,
@@ -157,7 +156,7 @@ impl SegmentFile {
         Ok(Self { file, header, header_hash })
     }
 
-    /// Opens a segment whose header is the one it should have.
+    /// Opens a segment and checks its header against the expected subnet and ordinal.
     pub(super) fn open(
         disk: &dyn Disk,
         dir: &Path,
@@ -226,7 +225,7 @@ impl SegmentFile {
             .then_some(RecordHeader { whole, length, epoch, prev, digest, hash: *found })
     }
 
-    /// The record header at `offset` if one holds there.
+    /// The record header at `offset`, if a valid one is there.
     pub(super) fn record_at(&self, offset: u64) -> io::Result<Option<RecordHeader>> {
         let mut bytes = [0; RECORD_HEADER_BYTES];
         if self.file.read_at(offset, &mut bytes)? < RECORD_HEADER_BYTES {
@@ -235,7 +234,7 @@ impl SegmentFile {
         Ok(self.decode(offset, &bytes))
     }
 
-    /// What the record at `offset` holds, if it is intact.
+    /// The payload of the record at `offset`, if it is intact.
     pub(super) fn payload(&self, offset: u64, header: &RecordHeader) -> io::Result<Option<Logged>> {
         let payload = self.unchecked_payload(offset, header.length)?;
         let intact = payload.len() == header.length && payload_digest(&payload) == header.digest;
@@ -251,8 +250,9 @@ impl SegmentFile {
         Ok(payload)
     }
 
-    /// Follows the chain up to the first record that does not hold. Payloads that end in the last `verified` bytes of
-    /// the file are read too. Every record goes to `each` with its offset.
+    /// Follows the hash chain up to the first invalid record, calling `each` with every valid
+    /// record's offset and header. Payloads of records that start within the last `verified` bytes
+    /// of the file are verified too.
     pub(super) fn walk(
         &self,
         verified: u64,
@@ -288,14 +288,16 @@ impl SegmentFile {
         Ok(walked)
     }
 
-    /// The hash that the last record was first written with, which the next segment names.
+    /// The original (pre-compaction) hash of the last record, to which the next segment links.
     pub(super) fn first_end(&self, walked: &Walked) -> [u8; 32] {
         if self.header.end == [0; 32] { walked.last_hash } else { self.header.end }
     }
 
-    /// Whether a record header of an epoch later than `epoch` holds anywhere behind `from`.
+    /// Whether a valid record header for an epoch later than `epoch` exists at or after offset
+    /// `from`.
     ///
-    /// A record's hash covers its offset, so bytes inside a payload do not pass for one.
+    /// A record's hash covers its offset, so bytes inside a payload cannot be mistaken for a
+    /// header.
     pub(super) fn record_follows(&self, from: u64, epoch: u64) -> io::Result<bool> {
         const WINDOW: usize = 1 << 20;
         let mut window = vec![0; WINDOW];

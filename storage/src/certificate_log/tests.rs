@@ -4,7 +4,7 @@ use crate::faulty::{Crash, FaultyDisk};
 use segment::RECORD_HEADER_BYTES;
 
 const SUBNET: [u8; 32] = [7; 32];
-/// Where a segment's header has its format, and its hash.
+/// Offsets of the format's low byte and of the hash in a segment header.
 const FORMAT_AT: usize = 11;
 const HASH_AT: usize = HEADER_BYTES - 32;
 
@@ -20,7 +20,7 @@ fn bundle(epoch: u64) -> Vec<u8> {
     vec![epoch as u8; 20 + epoch as usize]
 }
 
-/// What is left of a bundle.
+/// The payload that replaces an epoch's bundle after compaction.
 fn cut(epoch: u64) -> Vec<u8> {
     vec![epoch as u8; 3]
 }
@@ -235,7 +235,7 @@ fn compact(log: &CertificateLog, through: u64) -> Result<Vec<(u64, u64)>, StoreE
     Ok(gone)
 }
 
-/// Epochs up to `gone` are cuts, the others whole.
+/// Asserts that epochs up to `gone` have no items, and that the later ones up to `last` do.
 fn assert_holds(log: &CertificateLog, gone: u64, last: u64) {
     let reader = log.reader();
     assert_eq!(reader.range(), Some((1, last)));
@@ -295,7 +295,7 @@ fn a_damaged_segment_is_not_rewritten() {
     assert_eq!(disk.content(&path()), before);
 }
 
-/// The chain holds over compacted files too: neither one of another log nor one out of order passes.
+/// The hash chain also covers compacted segments, so a foreign or misplaced one is rejected.
 #[test]
 fn any_flip_in_a_compacted_log_or_a_segment_that_is_gone_or_foreign_is_damage() {
     let (disk, log) = segments();
@@ -325,8 +325,8 @@ fn any_flip_in_a_compacted_log_or_a_segment_that_is_gone_or_foreign_is_damage() 
     assert!(open_segments(&disk, 4, Some(14)).is_err(), "a segment of another log");
 }
 
-/// The power goes at every operation of a compaction between appends: every epoch is there, whole or as a cut, and
-/// what was not due is whole.
+/// Cuts the power at every operation of a compaction between appends. Every epoch must survive, and
+/// epochs that were not due for compaction must keep their items.
 #[test]
 fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
     let live = |disk: &FaultyDisk| -> (u64, Result<(), StoreError>) {
@@ -350,7 +350,7 @@ fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
     let operations = done.operations() - before;
     assert!(operations >= 20, "{operations}");
     let mut half_done = 0;
-    // The first is the sync of the opening.
+    // Operation 0 is the sync when the log is opened.
     for operation in 1..=operations {
         let kinds = [Crash::LoseAll, Crash::KeepAll, Crash::TornAt(30)];
         for crash in kinds.into_iter().chain((0..12).map(Crash::Seeded)) {
@@ -374,7 +374,7 @@ fn wherever_the_power_goes_while_items_are_removed_no_epoch_is_lost() {
     assert!(half_done > 20, "{half_done}");
 }
 
-/// A failed write or sync leaves the old file, and the log goes on.
+/// A failed write or sync during compaction leaves the old file, and the log stays usable.
 #[test]
 fn a_failing_disk_costs_no_epoch_either() {
     for nth in 0..8 {

@@ -1,14 +1,14 @@
-//! Finds the records of one results file.
+//! Index of the records in one results file.
 
 use std::{collections::BTreeMap, io};
 
 use super::record::{Head, MAGIC};
 use crate::disk::DiskFile;
 
-/// Bytes searched at a time for the next record after damage.
+/// Size of the buffer used to search for the next record after damaged bytes.
 const WINDOW_BYTES: usize = 64 << 10;
 
-/// The places of a file's records.
+/// The offsets of the records in one file.
 #[derive(Debug, Default)]
 pub(super) struct Index {
     /// The offset of each epoch's last record.
@@ -18,7 +18,8 @@ pub(super) struct Index {
 }
 
 impl Index {
-    /// Reads the head of every record. Damage costs only the records that it touches.
+    /// Builds the index by reading every record's head. After invalid bytes it searches for the
+    /// next valid head, so damage loses only the records that it touches.
     pub(super) fn read(file: &dyn DiskFile, subnet: &[u8; 32]) -> io::Result<Self> {
         let (mut index, mut offset, size) = (Self::default(), 0, file.size()?);
         while offset < size {

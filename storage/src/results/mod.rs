@@ -1,11 +1,12 @@
-//! The results of past epochs, in append-only files that retention deletes whole.
+//! Stores the results of past epochs in append-only files. Retention deletes entire files.
 //!
 //! ```text
 //!  results/00000000000000000001.log   results/00000000000000000065.log   …   named by their first epoch
 //! ```
 //!
-//! A record is durable before the tables apply its epoch, and counts only from then on. A later record of an epoch
-//! replaces an earlier one. The files do not depend on the tables, so a rebuild of the tables keeps them.
+//! A record is durable before the tables apply its epoch, and is served only from then on. A later
+//! record for an epoch replaces an earlier one. The files do not depend on the tables, so they
+//! survive a rebuild of the tables.
 
 mod index;
 mod record;
@@ -34,12 +35,13 @@ use crate::{
     store::Paths,
 };
 
-/// The directory of the files, in the data directory.
+/// Name of the results directory within the data directory.
 pub(crate) const RESULTS_DIR: &str = "results";
-/// Files whose index stays in memory, at about 2 KiB each.
+/// Number of file indexes, about 2 KiB each, that are loaded before the cache is cleared.
 const INDEXES_MAX: usize = 1_024;
 
-/// A file's index once it has been read. Appending holds the lock, so no reader sees half a record.
+/// A file's lazily loaded index. The writer holds the lock while it appends, so readers never see a
+/// partial record.
 type Slot = Arc<Mutex<Option<Index>>>;
 
 /// Reads the results files from any thread.
@@ -51,7 +53,7 @@ struct Shared {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
     subnet: [u8; 32],
-    /// By first epoch.
+    /// The index of each file, keyed by the file's first epoch.
     files: Mutex<BTreeMap<u64, Slot>>,
     indexes_read: AtomicUsize,
 }
@@ -68,7 +70,7 @@ pub(crate) fn first_epoch_of(path: &Path) -> Option<u64> {
 }
 
 impl ResultFiles {
-    /// Lists the files, and reads none.
+    /// Lists the results files without reading them.
     pub(crate) fn open(paths: &Paths) -> Result<Self, StoreError> {
         let dir = paths.dir.join(RESULTS_DIR);
         let names = paths.disk.list(&dir).map_err(StoreError::io(&dir))?;
@@ -82,7 +84,7 @@ impl ResultFiles {
         })))
     }
 
-    /// The epoch with which the oldest file begins.
+    /// The first epoch that the oldest file may contain.
     pub(crate) fn first_epoch(&self) -> Option<u64> {
         lock(&self.0.files).keys().next().copied()
     }
@@ -91,13 +93,14 @@ impl ResultFiles {
         self.0.dir.join(format!("{first:020}.log"))
     }
 
-    /// The file to which an epoch belongs, by its first epoch.
+    /// The first epoch and index slot of the last file that starts at or before `epoch`.
     fn file_of(&self, epoch: u64) -> Option<(u64, Slot)> {
         let files = lock(&self.0.files);
         files.range(..=epoch).next_back().map(|(first, slot)| (*first, Arc::clone(slot)))
     }
 
-    /// Calls `use_index` with a file's index, under its lock.
+    /// Calls `use_index` with a file's index while holding its lock, loading the index if
+    /// necessary.
     fn with_index<T>(
         &self,
         slot: &Slot,
@@ -115,7 +118,7 @@ impl ResultFiles {
         use_index(index)
     }
 
-    /// Forgets the indexes that are not in use once there are too many.
+    /// Counts an index load. After `INDEXES_MAX` loads, evicts every index that is not in use.
     fn count_index(&self) {
         if self.0.indexes_read.fetch_add(1, Ordering::Relaxed) >= INDEXES_MAX {
             self.0.indexes_read.store(0, Ordering::Relaxed);
@@ -129,7 +132,7 @@ impl ResultFiles {
         let Some((first, slot)) = self.file_of(epoch) else { return Ok(None) };
         let path = self.path(first);
         let find = || {
-            // Opened for each read, because there may be more files than handles.
+            // The file is opened for each read, because there may be more files than descriptors.
             let file = match self.0.disk.open_to_read(&path) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
                 opened => opened?,
@@ -146,7 +149,7 @@ impl ResultFiles {
     }
 }
 
-/// A record in its file. Its body is read and checked on demand.
+/// A handle to a stored record. Its body is read and verified on demand.
 #[derive(Debug)]
 pub(crate) struct Stored {
     file: Arc<dyn DiskFile>,
@@ -160,12 +163,13 @@ impl Stored {
         self.head.rows
     }
 
-    /// Where the certificate log has the cut and the certificate; `None` if the tables have them.
+    /// Length and checksum of the cut and certificate in the epoch's certificate log record; `None`
+    /// if the tables store them instead.
     pub(crate) const fn prefix(&self) -> Option<Prefix> {
         self.head.prefix
     }
 
-    /// The encoded committee that certifies the next epoch, if it was noted.
+    /// The encoded committee that certifies the next epoch, if the record contains one.
     pub(crate) fn next_committee(&self) -> Result<Option<Vec<u8>>, StoreError> {
         Ok(Some(self.block(&self.head.committee)?).filter(|members| !members.is_empty()))
     }
@@ -184,7 +188,7 @@ impl Stored {
         Ok(rows)
     }
 
-    /// Reads the whole body.
+    /// Reads the entire body and verifies the checksum of every block.
     pub(crate) fn is_intact(&self) -> Result<bool, StoreError> {
         for block in self.head.blocks.iter().chain([&self.head.committee]) {
             if block.read(self.file.as_ref()).map_err(StoreError::io(&self.path))?.is_none() {

@@ -6,7 +6,7 @@
 //!  body:   the next committee │ blocks of (uid u16 │ length u32 │ row)*
 //! ```
 //!
-//! Each block has its own check, so that one row can be read without the others.
+//! Each block has its own checksum, so that one row can be read without the others.
 
 use std::io;
 
@@ -22,17 +22,17 @@ use crate::{
 pub(super) const MAGIC: &[u8; 4] = b"GRES";
 static HEAD_CONTEXT: Context = Context::new("ganglion storage results head");
 static BLOCK_CONTEXT: Context = Context::new("ganglion storage results block");
-/// Bytes before the head.
+/// Size of the fixed fields that precede the head.
 const FIXED_BYTES: usize = 36;
-/// A block ends with the row that takes it to this size.
+/// Target block size: a block is closed once a row brings it to at least this size.
 const BLOCK_BYTES: usize = 4 << 10;
-/// Enough for a block for every uid.
+/// Maximum size of a head, large enough to describe one block per uid.
 const HEAD_BYTES_MAX: usize = 2 << 20;
 const BODY_BYTES_MAX: usize = 256 << 20;
-/// One read of this size gets the head of a subnet with a few hundred uids.
+/// Size of the first read of a record, which covers the head for a subnet with a few hundred uids.
 const FIRST_READ_BYTES: usize = 512;
 
-/// An encoded record that has no place in a file yet.
+/// An encoded record that has not been assigned a file offset yet.
 #[derive(Debug)]
 pub(crate) struct Record {
     pub(super) epoch: u64,
@@ -42,7 +42,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Encodes a record. Of two rows with one uid, the later counts.
+    /// Encodes a record. If two rows have the same uid, the later one wins.
     pub(crate) fn new(
         epoch: u64,
         prefix: Option<Prefix>,
@@ -91,7 +91,7 @@ impl Record {
         (FIXED_BYTES + self.head.len() + self.body.len()) as u64
     }
 
-    /// The bytes of the record at `offset` of a file.
+    /// Serializes the record for writing at `offset`, which its checksum covers.
     pub(super) fn encode(&self, subnet: &[u8; 32], offset: u64) -> Vec<u8> {
         let mut out = Vec::with_capacity(FIXED_BYTES + self.head.len() + self.body.len());
         out.extend_from_slice(MAGIC);
@@ -106,12 +106,13 @@ impl Record {
     }
 }
 
-/// The offset keeps bytes inside a row from passing for a record.
+/// Checksum of a record's head. It covers the offset, so bytes inside a row cannot be mistaken for
+/// a record.
 fn head_check(subnet: &[u8; 32], offset: u64, fields: &[u8], head: &[u8]) -> [u8; 16] {
     check(&HEAD_CONTEXT, &[subnet, &offset.to_be_bytes(), fields, head])
 }
 
-/// A part of a record's body, and its place in the file.
+/// Location and checksum of one block of a record's body.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Block {
     first_uid: u16,
@@ -130,7 +131,7 @@ impl Block {
     }
 }
 
-/// The rows of an intact block.
+/// Decodes the rows of a block whose checksum has been verified.
 pub(super) fn decode_rows(mut block: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
     std::iter::from_fn(move || {
         let mut fields = Fields::new(block);
@@ -200,7 +201,7 @@ impl Head {
         Some(Self { epoch, rows, prefix, committee, blocks, end })
     }
 
-    /// The only block that can have the row of `uid`.
+    /// The only block that can contain the row of `uid`.
     pub(super) fn block_of(&self, uid: u16) -> Option<&Block> {
         self.blocks.get(self.blocks.partition_point(|block| block.first_uid <= uid).checked_sub(1)?)
     }

@@ -8,16 +8,16 @@ use crate::{
     error::StoreError,
 };
 
-/// The one writer of the results files.
+/// The single writer of the results files.
 #[derive(Debug)]
 pub(crate) struct ResultWriter {
     files: ResultFiles,
-    /// A file ends with an epoch that is a multiple of this, as a segment of the certificate log does.
+    /// Epochs per file. Like a certificate log segment, a file ends at a multiple of this number.
     file_epochs: u64,
     active: Option<Active>,
 }
 
-/// The file that was written to last.
+/// The results file that is currently open for appending.
 #[derive(Debug)]
 struct Active {
     first: u64,
@@ -38,7 +38,8 @@ impl ResultWriter {
         before - before % self.file_epochs + 1
     }
 
-    /// Appends a record, unless its epoch has the same one already. Durable after [`Self::sync`].
+    /// Appends a record, unless an identical one is already stored for its epoch. The record is
+    /// durable after [`Self::sync`].
     pub(crate) fn put(&mut self, record: &Record) -> Result<(), StoreError> {
         let files = self.files.clone();
         let Active { first, slot, file, is_synced, .. } = self.activate(record.epoch)?;
@@ -73,7 +74,7 @@ impl ResultWriter {
         self.put(record)
     }
 
-    /// Makes every record that was put durable.
+    /// Makes all records written so far durable.
     pub(crate) fn sync(&mut self) -> Result<(), StoreError> {
         let Some(active) = &mut self.active else { return Ok(()) };
         let (disk, dir) = (&self.files.0.disk, &self.files.0.dir);
@@ -87,16 +88,16 @@ impl ResultWriter {
         Ok(())
     }
 
-    /// Deletes the file that was being written if it may not be on the medium: after a failed sync, its pages
-    /// can look intact until the power is lost.
+    /// Deletes the active file if it has unsynced writes. After a failed sync, its cached pages can
+    /// look intact although they never reached the disk.
     pub(crate) fn discard_unsynced(&mut self) {
         if let Some(active) = self.active.take().filter(|active| !active.is_synced) {
-            // The failure that led here is the one to report.
+            // Ignore this error: the caller reports the original failure.
             let _ = self.files.0.disk.remove(&self.files.path(active.first));
         }
     }
 
-    /// The first epochs of the files that have only epochs before `before`.
+    /// Lists, by first epoch, the files that contain only epochs before `before`.
     pub(crate) fn files_before(&self, before: u64) -> Vec<u64> {
         let mut starts: Vec<u64> =
             lock(&self.files.0.files).range(..=before).map(|one| *one.0).collect();
@@ -104,7 +105,8 @@ impl ResultWriter {
         starts
     }
 
-    /// Deletes a file. If a power loss brings it back, it is deleted again.
+    /// Deletes a file without syncing the directory. If a power loss restores the file, retention
+    /// deletes it again.
     pub(crate) fn remove(&mut self, first: u64) -> Result<(), StoreError> {
         self.active.take_if(|active| active.first == first);
         lock(&self.files.0.files).remove(&first);
@@ -112,11 +114,11 @@ impl ResultWriter {
         remove_if_there(self.files.0.disk.as_ref(), &path).map_err(StoreError::io(&path))
     }
 
-    /// Opens the file for an epoch, after syncing the one before.
+    /// Makes the file for `epoch` the active one, syncing the previously active file first.
     fn activate(&mut self, epoch: u64) -> Result<&mut Active, StoreError> {
         let start = self.file_start(epoch);
         let first = match self.files.file_of(epoch) {
-            // A file may have been written with another length.
+            // An existing file may have been written with a different number of epochs per file.
             Some((first, _)) if first >= start || self.files.record(start)?.is_some() => first,
             _ => start,
         };
@@ -143,14 +145,14 @@ impl ResultWriter {
         let slot = Arc::clone(lock(&shared.files).entry(first).or_default());
         *lock(&slot) = None;
         self.files.with_index(&slot, file.as_ref(), |index| {
-            // The head of a torn record would claim the bytes of the records appended after it.
+            // Truncate a torn tail: its head would otherwise claim the bytes of later records.
             if file.size()? > index.end {
                 file.truncate(index.end)?;
                 file.sync_data()?;
             }
             Ok(())
         })?;
-        // A killed process may have left records or a name that it never synced.
+        // A killed process may have left unsynced records or an unsynced directory entry.
         Ok(Active { first, slot, file, is_synced: false, is_name_synced: false })
     }
 }

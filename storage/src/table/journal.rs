@@ -17,14 +17,14 @@ use crate::{
 static JOURNAL_CONTEXT: Context = Context::new("ganglion storage journal");
 
 impl Tables {
-    /// Applies operations over the bounds of a batch so that all of them happen or none.
+    /// Atomically applies operations that exceed the limits of one batch.
     pub(super) fn apply_journaled(&self, operations: Vec<Operation>) -> Result<(), StoreError> {
         self.write_journal(&operations)?;
         self.apply_all(operations, Some((vec![JOURNAL], None)))?;
         self.clear_journal_pieces()
     }
 
-    /// Applies operations in as many batches as they need, `last` in the final one.
+    /// Applies operations in as many batches as they need, with `last` in the final batch.
     fn apply_all(
         &self,
         operations: Vec<Operation>,
@@ -48,7 +48,7 @@ impl Tables {
         Ok(())
     }
 
-    /// Writes the step's pieces, then the row that makes it happen.
+    /// Writes the encoded step in pieces, and then the journal row that commits it.
     fn write_journal(&self, operations: &[Operation]) -> Result<(), StoreError> {
         let bytes = encode_operations(operations);
         let mut head = check(&JOURNAL_CONTEXT, &[&bytes]).to_vec();
@@ -59,7 +59,7 @@ impl Tables {
         self.apply_all(pieces.collect(), Some((vec![JOURNAL], Some(head))))
     }
 
-    /// Finishes a step that was interrupted after its journal was complete, and forgets one that was not.
+    /// Completes an interrupted step whose journal row exists, and discards one without that row.
     pub(crate) fn redo_journal(&self) -> Result<(), StoreError> {
         if let Some(head) = self.backend.get(&[JOURNAL])? {
             let operations = self.read_journal(&head)?.ok_or_else(|| damaged("journal"))?;
@@ -132,7 +132,7 @@ mod tests {
         step
     }
 
-    /// A step of 2,501 operations is four batches for its journal, three for its rows, and some to clean up.
+    /// A step of 2,501 operations takes several batches: for its journal, its rows and the cleanup.
     #[test]
     fn a_step_larger_than_a_batch_happens_whole_or_not_at_all_wherever_the_power_goes() {
         let base = FaultyDisk::new();

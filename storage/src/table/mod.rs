@@ -4,15 +4,16 @@
 //!  row:  0 │ check 16 │ value                              a value of up to 6 KiB
 //!        1 │ check 16 │ length u64 │ pieces u32            a larger one, in pieces under CHUNKS
 //! ```
-//! The check covers key and value, so a row that a damaged database moved or shortened is seen when it is read. The exclusive or
-//! of the checks of all state rows is a row itself, changed in the same step, so rows that vanished are seen at open.
+//! Each row's checksum covers its key and value, so a row that a damaged database moved or
+//! truncated is detected when it is read. The XOR of all ledger rows' checksums is stored in
+//! another row and updated in the same step, so missing rows are detected at open.
 //!
-//! Why 6 KiB: a leaf of sled has up to 20 rows for a moment, and a leaf over 128 KiB goes to a file of its own which sled
-//! never syncs and may leak.
+//! Values are split at 6 KiB because a sled leaf briefly has up to 20 rows, and a leaf over 128 KiB
+//! goes to a separate file that sled never syncs and may leak.
 //!
-//! A step of up to 1,000 operations and 8 MiB is one batch. A larger one is written to a journal row first; from the batch
-//! that completes this row on, the step will happen, by redoing it at the next open if need be. Its rows become visible
-//! to readers bit by bit then.
+//! A step of up to 1,000 operations and 8 MiB is one batch. A larger step is first written to a
+//! journal. Once the journal is complete the step is committed, and it is redone at the next open
+//! if necessary. Readers may see such a step partially applied.
 
 mod journal;
 mod row;
@@ -30,11 +31,11 @@ use crate::{
     schema::{Key, META, MetaKey, STATE, Table},
 };
 
-/// Bytes of one key, table byte and all.
+/// Maximum size of a key, including its table prefix.
 pub const KEY_BYTES_MAX: usize = 256;
-/// Bytes of one value.
+/// Maximum size of a value.
 pub const VALUE_BYTES_MAX: usize = 8 << 20;
-/// Rows fetched at a time by walks over whole tables.
+/// Rows fetched at a time when iterating over an entire table.
 const PAGE: usize = 256;
 
 /// All tables of one store. Clones share the backend.
@@ -43,7 +44,7 @@ pub(crate) struct Tables {
     backend: Arc<dyn Backend>,
 }
 
-/// Changes that happen together or not at all. A later change of a key replaces an earlier one.
+/// A set of changes that is applied atomically. A later change to a key replaces an earlier one.
 #[derive(Debug, Default)]
 pub(crate) struct Step {
     rows: BTreeMap<Vec<u8>, (&'static str, Option<Vec<u8>>)>,
@@ -68,7 +69,7 @@ impl Step {
         self.rows.contains_key(&full_key(table, key))
     }
 
-    /// Refuses what is over its bound, before anything is written.
+    /// Rejects oversized keys and values, before anything is written.
     pub(crate) fn validate(&self) -> Result<(), StoreError> {
         for (key, (what, value)) in &self.rows {
             let bytes = value.as_ref().map_or(0, Vec::len);
@@ -90,7 +91,7 @@ impl From<BackendError> for StoreError {
     }
 }
 
-/// Sum over the state rows: how many, and the exclusive or of their checks.
+/// Digest of all ledger rows: their count and the XOR of their checksums.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct StateSum {
     rows: u64,
@@ -122,12 +123,12 @@ impl Tables {
         Self { backend }
     }
 
-    /// Whether there is no row at all.
+    /// Whether no table has any row.
     pub(crate) fn is_empty(&self) -> Result<bool, StoreError> {
         Ok(self.backend.scan(&[], &[u8::MAX], 1)?.is_empty())
     }
 
-    /// The value of a row.
+    /// Reads a row's value and verifies its checksum.
     pub(crate) fn get<K: Key>(
         &self,
         table: &Table<K>,
@@ -140,14 +141,16 @@ impl Tables {
         }
     }
 
-    /// Whether there is such a row; its value is not looked at.
+    /// Whether a row exists. Its value is not verified.
     pub(crate) fn contains<K: Key>(&self, table: &Table<K>, key: &K) -> Result<bool, StoreError> {
         Ok(self.backend.get(&full_key(table, key))?.is_some())
     }
 
-    /// At most `limit` rows whose keys begin with `prefix` (after the table's byte), from behind the key `after` on.
+    /// Returns at most `limit` rows whose keys (without the table byte) begin with `prefix`,
+    /// starting after the key `after`.
     ///
-    /// A row that another thread removes in between is left out; each row is as of some moment during the call.
+    /// Each row is read as of some moment during the call, and one that is removed concurrently may
+    /// be omitted.
     pub(crate) fn scan<K: Key>(
         &self,
         table: &Table<K>,
@@ -165,7 +168,7 @@ impl Tables {
         self.typed(table, self.backend.scan(&first, &end, limit)?)
     }
 
-    /// At most `limit` of the first rows of a table, ending before the key `end`.
+    /// Returns the first rows of a table whose keys are below `end`, at most `limit` of them.
     pub(crate) fn scan_before<K: Key>(
         &self,
         table: &Table<K>,
@@ -175,7 +178,7 @@ impl Tables {
         self.typed(table, self.backend.scan(&[table.prefix], &full_key(table, end), limit)?)
     }
 
-    /// Keys and values of stored rows.
+    /// Decodes the keys of raw rows and verifies their values.
     fn typed<K: Key>(
         &self,
         table: &Table<K>,
@@ -210,7 +213,7 @@ impl Tables {
         }
     }
 
-    /// The value that a stored row stands for; `None` if the row went away meanwhile.
+    /// Reassembles and verifies the value of a raw row; `None` if the row was removed concurrently.
     fn value(
         &self,
         key: &[u8],
@@ -229,7 +232,7 @@ impl Tables {
             if value.is_some() {
                 return Ok(value);
             }
-            // A writer may have replaced the row between its head and its pieces.
+            // The writer may have replaced the row between the reads of its head and its pieces.
             match self.backend.get(key)? {
                 None => return Ok(None),
                 Some(again) if again == row => return Err(damaged(table)),
@@ -259,7 +262,7 @@ impl Tables {
         Ok(self.backend.flush()?)
     }
 
-    /// Applies a step. One caller at a time.
+    /// Applies a step atomically. Must not be called concurrently.
     pub(crate) fn commit(&self, step: Step) -> Result<(), StoreError> {
         step.validate()?;
         let operations = self.expand(step)?;
@@ -272,7 +275,7 @@ impl Tables {
         self.apply_journaled(operations)
     }
 
-    /// The operations on stored rows that a step comes to, the state sum among them.
+    /// Converts a step into backend operations, including the update of the state sum.
     fn expand(&self, step: Step) -> Result<Vec<Operation>, StoreError> {
         let mut operations = Vec::with_capacity(step.rows.len() + 1);
         let mut sum = None;

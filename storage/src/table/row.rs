@@ -14,7 +14,7 @@ const INLINE: u8 = 0;
 const IN_PIECES: u8 = 1;
 
 pub(super) fn full_key<K: Key>(table: &Table<K>, key: &K) -> Vec<u8> {
-    // Room for an epoch and a digest, which few keys exceed.
+    // Capacity for an epoch and a digest, which few keys exceed.
     let mut out = Vec::with_capacity(48);
     out.push(table.prefix);
     key.write(&mut out);
@@ -29,7 +29,8 @@ pub(super) fn piece_key(full_key: &[u8], piece: u32) -> Vec<u8> {
     out
 }
 
-/// The first key behind all that begin with `prefix`. Table bytes stay below 0xff, so there is one.
+/// The smallest key above all keys that begin with `prefix`. It exists because table prefixes are
+/// below 0xff.
 pub(super) fn behind(prefix: &[u8]) -> Vec<u8> {
     let mut out = prefix.to_vec();
     while let Some(last) = out.pop() {
@@ -41,7 +42,7 @@ pub(super) fn behind(prefix: &[u8]) -> Vec<u8> {
     out
 }
 
-/// A stored row, looked at without its pieces.
+/// A decoded raw row: either its value, or the description of its pieces.
 pub(super) enum Stored<'a> {
     Inline { check: [u8; 16], value: &'a [u8] },
     InPieces { check: [u8; 16], length: usize, pieces: u32 },
@@ -90,7 +91,8 @@ pub(super) fn damaged(table: &'static str) -> StoreError {
     StoreError::Damaged { part: Part::State, damage: Damage::Row { table } }
 }
 
-/// The operations that give one row its new value, where its old one had `pieces_before`.
+/// Appends the operations that set or remove one row, and that delete any of its `pieces_before`
+/// old pieces that are no longer needed.
 pub(super) fn expand_row(
     operations: &mut Vec<Operation>,
     key: &[u8],

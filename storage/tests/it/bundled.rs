@@ -87,7 +87,8 @@ pub(crate) fn compact(store: &Store, through: u64) {
     }
 }
 
-/// Compares all applied epochs with the model. Those for which `is_gone` holds must have no results.
+/// Compares all applied epochs with the model. Epochs for which `is_gone` is true must have no
+/// results.
 pub(crate) fn compare(reader: &Reader, is_gone: impl Fn(u64) -> bool) {
     let applied = reader.applied().unwrap().unwrap();
     assert_eq!(reader.state_rows(3, None, 100).unwrap(), model::ledger(applied));

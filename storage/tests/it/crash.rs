@@ -1,4 +1,4 @@
-//! The power goes off in the middle of every operation, and every kind of un-synced remainder is what a restart finds.
+//! Cuts the power during every disk operation, and restarts with each kind of unsynced remainder.
 
 use std::{path::Path, sync::Arc};
 
@@ -13,16 +13,16 @@ use crate::model::{self, SUBNET};
 const DIR: &str = "/node";
 const EPOCHS: u64 = 4;
 
-/// What the store has acknowledged, noted after each call returned.
+/// The writes that the store has acknowledged, recorded after each call returns.
 #[derive(Clone, Debug, Default)]
 struct Acked {
     init: bool,
     genesis: bool,
     committed: u64,
-    /// An epoch whose commit began.
+    /// The last epoch whose commit was started.
     committing: u64,
     begun: u64,
-    /// Records of the epoch begun last that `persist` has covered.
+    /// The records of the most recently begun epoch that `persist` has covered.
     records: Vec<(u8, Vec<u8>)>,
     position: Position,
     item_seq: u64,
@@ -37,7 +37,7 @@ fn vote(epoch: u64, number: u8) -> (u8, Vec<u8>) {
     (number, format!("vote {number} of epoch {epoch}").into_bytes().repeat(3))
 }
 
-/// One epoch of a node's life, from wherever it stands.
+/// Runs a node from its current state through epoch `until`.
 fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreError> {
     if store.applied().is_none() {
         store.commit_genesis(b"genesis".to_vec(), model::genesis())?;
@@ -57,7 +57,7 @@ fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreErr
                 store.record(*kind, bytes)?;
             }
             let locked = Some(RoundCut { round: u32::from(round), cut: [epoch as u8; 32] });
-            // Rounds go on where a restart found them.
+            // After a restart, rounds continue from the recovered position.
             let round = acked.position.round + 1;
             let position = Position { round, step: 1, locked, valid: None };
             store.persist(position)?;
@@ -65,7 +65,7 @@ fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreErr
             acked.position = position;
         }
         let block = 64 * epoch;
-        // What others say is recorded too, and no sync follows it.
+        // Messages from other nodes are recorded too, without a sync.
         store.record(9, b"heard before numbers are reserved")?;
         store.reserve_item_seq(block)?;
         acked.item_seq = acked.item_seq.max(block);
@@ -76,7 +76,7 @@ fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreErr
         acked.committing = epoch;
         store.commit_epoch(model::commit(epoch))?;
         acked.committed = epoch;
-        // A failure here says nothing about the rest of the store; the next write says whether the power is on.
+        // A failed compaction does not poison the store; the next write reveals a power loss.
         let _ = store.compactor().compact(epoch - 1, |epoch, bundle| {
             assert_eq!(bundle, model::bundle(epoch));
             Some(model::certified(epoch))
@@ -85,7 +85,7 @@ fn live(store: &mut Store, acked: &mut Acked, until: u64) -> Result<(), StoreErr
     Ok(())
 }
 
-/// A node from nothing until the power goes off, or until it is done.
+/// Runs a new node until it finishes or the power fails.
 fn run(disk: &FaultyDisk) -> Acked {
     let mut acked = Acked::default();
     if Store::init_on(Arc::new(disk.clone()), Path::new(DIR), SUBNET).is_err() {
@@ -95,14 +95,14 @@ fn run(disk: &FaultyDisk) -> Acked {
     if let Ok((mut store, _)) = open(disk)
         && live(&mut store, &mut acked, EPOCHS).is_err()
     {
-        // Whatever failed, the store must now refuse to go on.
+        // After any failure, the store must reject further writes.
         let refused = store.begin_epoch(acked.committed + 1).unwrap_err();
         assert!(matches!(refused, StoreError::Poisoned { .. }), "{refused}");
     }
     acked
 }
 
-/// Restarts the node and holds what it finds against what was acknowledged.
+/// Restarts the node and compares the recovered data with the acknowledged writes.
 fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
     let (mut store, recovered) = match open(disk) {
         Ok(opened) => opened,
@@ -136,7 +136,7 @@ fn restart(disk: &FaultyDisk, acked: &mut Acked, what: &str) {
         let position = (watermark.round, watermark.step);
         assert!(position >= (acked.position.round, acked.position.step), "{what}: went back");
     }
-    // Then the node goes on and catches up with what it had not applied.
+    // The node then resumes and applies the remaining certified epochs.
     acked.position.round = watermark.round;
     acked.committed = applied;
     if recovered.applied.is_none() {
@@ -181,7 +181,7 @@ fn wherever_the_power_goes_nothing_acknowledged_is_lost_and_the_node_goes_on() {
     assert!(in_between > 0, "no trial of {trials} died inside a commit");
 }
 
-/// A second crash during recovery is a crash like any other.
+/// A second crash during recovery must be as harmless as the first.
 #[test]
 fn a_crash_during_the_restart_loses_nothing_either() {
     let whole = FaultyDisk::new();
@@ -208,8 +208,8 @@ fn a_crash_during_the_restart_loses_nothing_either() {
     }
 }
 
-/// A killed process leaves what can be read and is not durable. The next one says it again and builds on it, so it must outlive
-/// a loss of power from then on.
+/// A killed process leaves data that is readable but not durable. The next process resends it and
+/// builds on it, so from then on it must survive a power loss.
 #[test]
 fn what_a_restart_found_after_a_kill_is_there_after_a_loss_of_power() {
     let whole = FaultyDisk::new();
@@ -243,7 +243,7 @@ fn what_a_restart_found_after_a_kill_is_there_after_a_loss_of_power() {
     }
 }
 
-/// The check above is awake: under a drive that lies about syncing it does find that something acknowledged is lost.
+/// Shows that the crash check can fail: on a drive that ignores syncs, it detects lost writes.
 #[test]
 fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
     let whole = FaultyDisk::new();
@@ -266,7 +266,8 @@ fn a_drive_that_lies_about_syncing_is_caught_by_the_same_check() {
     assert!(caught * 2 > trials.count(), "caught only {caught}");
 }
 
-/// Epochs that the log has are flushed in lots: power that goes meanwhile costs a part of the last lot, and nothing else.
+/// Replayed epochs are flushed in batches, so a power loss during a rebuild costs at most the last
+/// batch.
 #[test]
 fn tables_that_are_made_again_go_on_from_the_last_lot_wherever_the_power_went() {
     const LAST: u64 = 150;

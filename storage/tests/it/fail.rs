@@ -1,4 +1,5 @@
-//! Writes and syncs that fail: the store stops for good, and what it had acknowledged is there after the restart.
+//! After a failed write or sync the store rejects all writes, and acknowledged data survives the
+//! restart.
 
 use std::{path::Path, sync::Arc};
 
@@ -23,7 +24,7 @@ fn started() -> (FaultyDisk, Store) {
     (disk, store)
 }
 
-/// Lives until something fails; the last epoch acknowledged, and the failure.
+/// Runs epochs until a call fails. Returns the last acknowledged epoch and the error.
 fn live(store: &mut Store, until: u64) -> (u64, Option<StoreError>) {
     let mut committed = 0;
     let mut epochs = || -> Result<(), StoreError> {

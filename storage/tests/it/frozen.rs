@@ -1,6 +1,7 @@
-//! Frozen bytes of every file in a data directory, as one small life leaves them.
+//! Golden bytes of every file in a data directory after a short run.
 //!
-//! The tables are those of the simulated disk, whose journal holds the batches that sled gets.
+//! The tables use the in-memory backend, whose journal contains the same batches that sled would
+//! get.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use crate::model::{self, SUBNET};
 use crate::vectors::{self, Line};
 
 const DIR: &str = "/node";
-/// A watermark slot and the distance between the two.
+/// The size of a watermark slot, and the distance between the two slots.
 const SLOT_BYTES: usize = 154;
 const SLOT_SPACING: usize = 4_096;
 
@@ -72,7 +73,8 @@ fn without_items() -> Vec<u8> {
     disk.content(&path("certificates-00000000.log")).unwrap()
 }
 
-/// Frozen by digest where the bytes are many: they are only compared, never read from here.
+/// Large files are frozen by digest, since they are only compared and never decoded from the
+/// fixture.
 fn lines() -> Vec<Line> {
     let disk = lived();
     let content = |name: &str| disk.content(&path(name)).unwrap();

@@ -16,7 +16,8 @@ use crate::model::{self, SUBNET};
 const DIR: &str = "/node";
 const SEGMENT_EPOCHS: u64 = 8;
 
-/// With a hotkey, as a node starts; without, as a repair does.
+/// Opens the store: quickly, as at node start-up, if there is a hotkey; otherwise with a full
+/// check.
 fn open(disk: &FaultyDisk, hotkey: Option<&[u8; 32]>) -> Result<(Store, Recovered), OpenError> {
     Store::open_with_segments(
         Arc::new(disk.clone()),
@@ -43,7 +44,7 @@ fn segment(ordinal: u64) -> PathBuf {
     Path::new(DIR).join(format!("certificates-{ordinal:08}.log"))
 }
 
-/// Applies what the log is ahead by, and checks everything against the model.
+/// Applies the log's unapplied epochs, and checks everything against the model.
 fn recover(disk: &FaultyDisk) -> u64 {
     let (mut store, found) = open(disk, None).unwrap();
     found.unapplied().for_each(|epoch| store.commit_epoch(model::commit(epoch)).unwrap());

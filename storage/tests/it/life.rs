@@ -1,4 +1,4 @@
-//! Mute or not, which epoch may begin, what is kept and for how long.
+//! Tests when a node may sign, which epoch may begin, and which data is retained for how long.
 
 use std::{
     path::{Path, PathBuf},
@@ -119,7 +119,7 @@ fn a_log_that_lost_a_named_record_makes_the_node_mute_at_that_height_only() {
     }
 }
 
-/// The newer slot named the last vote; with both damaged the older one knows nothing of it.
+/// If the last vote and the newer slot are both damaged, the older slot has no trace of that vote.
 #[test]
 fn a_vote_damaged_with_the_slot_that_names_it_is_not_forgotten() {
     let disk = voting_in_the_third();
@@ -133,7 +133,7 @@ fn a_vote_damaged_with_the_slot_that_names_it_is_not_forgotten() {
     let log = path(THIRD);
     let last = disk.content(&log).unwrap().len() - 1;
     assert!(disk.flip(&path("watermark"), newer, 1));
-    // The slot alone costs nothing: the record says the same.
+    // Damage to the slot alone is harmless, because the log still has the record.
     assert!(matches!(open(&disk.copy()).1.standing, SigningStatus::Whole { .. }));
     assert!(disk.flip(&log, last, 1));
     for _ in 0..2 {
@@ -161,7 +161,7 @@ fn a_lost_watermark_makes_the_node_mute_until_one_whole_epoch_has_passed() {
     let (mut store, recovered) = open(&disk);
     assert_eq!(recovered.standing, SigningStatus::MuteUnknown);
     assert_eq!((recovered.watermark, recovered.item_seq_reserved), (None, 64));
-    // The log that lies there shows that this node spoke at epoch 3.
+    // The remaining agreement log shows that this node signed at epoch 3.
     assert!(matches!(store.begin_epoch(3), Err(StoreError::Mute { epoch: Some(3) })));
     store.reserve_item_seq(128).unwrap();
     store.commit_epoch(model::commit(3)).unwrap();
@@ -169,7 +169,7 @@ fn a_lost_watermark_makes_the_node_mute_until_one_whole_epoch_has_passed() {
     assert!(matches!(store.record(1, b"vote"), Err(StoreError::Mute { .. })));
     assert!(matches!(store.persist(Position::default()), Err(StoreError::Mute { .. })));
     drop(store);
-    // A restart in between begins the wait anew.
+    // A restart during the waiting period starts it over.
     let (mut store, recovered) = open(&disk);
     assert_eq!(recovered.standing, SigningStatus::MuteUnknown);
     assert_eq!(recovered.item_seq_reserved, 128);
@@ -386,7 +386,8 @@ fn a_node_may_begin_with_the_state_of_a_later_epoch() {
     assert_eq!(reader.committee_of_epoch(42).unwrap(), Some(committee));
 }
 
-/// The first start of a node gives it genesis, which says nothing of what it may begin with later.
+/// A node writes genesis at its first start, which must not prevent it from joining from a
+/// snapshot.
 #[test]
 fn genesis_gives_way_to_the_state_of_a_later_epoch() {
     let disk = FaultyDisk::new();

@@ -1,4 +1,5 @@
-//! What the store promises as a whole: after crashes on a simulated disk, and on the real one under sled.
+//! Integration tests of the store's guarantees, after crashes on a simulated disk and with sled on
+//! a real one.
 
 mod bundled;
 mod crash;
@@ -14,5 +15,5 @@ mod rewrite;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;
 
-/// Whether this is the binary that takes minutes.
+/// Whether this is the slow test binary, which runs many more trials.
 const SLOW: bool = false;

@@ -21,7 +21,7 @@ fn key(table: u8, epoch: u64, rest: &[u8]) -> Vec<u8> {
     [&[table][..], &epoch.to_be_bytes(), rest].concat()
 }
 
-/// Writes a row as the specification says.
+/// Writes a row in the format of the specification.
 fn put(backend: &MemoryBackend, key: Vec<u8>, value: &[u8]) {
     let covered = [&(key.len() as u64).to_be_bytes()[..], &key, value].concat();
     let check = blake3::derive_key("ganglion storage row", &covered);

@@ -1,4 +1,5 @@
-//! A made-up subnet whose every byte follows from the epoch, so that any store can be compared with what it should hold.
+//! A model subnet whose data is a function of the epoch, so that any store's contents can be
+//! checked.
 
 use ganglion_storage::{EpochCommit, Logged, Reader, StateChange, StoreError};
 
@@ -62,13 +63,14 @@ pub(crate) fn genesis() -> Vec<StateChange> {
     accounts(1)
 }
 
-/// What must be in the ledger once `epoch` is applied; genesis and epoch 1 are alike.
+/// The expected ledger rows once `epoch` is applied. Genesis has the same rows as epoch 1.
 pub(crate) fn ledger(epoch: u64) -> Vec<(Vec<u8>, Vec<u8>)> {
     let changes = accounts(epoch.max(1)).into_iter();
     changes.filter_map(|change| change.value.map(|value| (change.key, value))).collect()
 }
 
-/// Compares everything of the applied epochs with the model. An error means the store noticed damage; a difference panics.
+/// Compares all applied epochs with the model. Returns an error if the store detects damage, and
+/// panics on wrong data.
 pub(crate) fn compare(reader: &Reader) -> Result<(), StoreError> {
     let Some(applied) = reader.applied()? else { return Ok(()) };
     assert_eq!(reader.state_rows(3, None, 100)?, ledger(applied), "ledger of {applied}");
@@ -84,7 +86,7 @@ pub(crate) fn compare(reader: &Reader) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// What is left of a bundle without items.
+/// The payload that replaces an epoch's bundle after compaction.
 pub(crate) fn certified(epoch: u64) -> Vec<u8> {
     format!("certified cut of epoch {epoch}").into_bytes()
 }

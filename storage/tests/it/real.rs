@@ -1,4 +1,4 @@
-//! The store as it ships: the machine's disk and sled.
+//! Tests of the production configuration: sled on the real file system.
 
 use std::{
     fs,
@@ -99,7 +99,7 @@ fn a_directory_that_is_not_there_or_empty_is_not_initialised() {
 fn readers_on_other_threads_see_whole_epochs_only() {
     let dir = node(1);
     let (mut store, _) = Store::open(dir.path(), SUBNET).unwrap();
-    /// Ends the readers when the writer is done, and when it panics.
+    /// Stops the reader threads when the writer finishes or panics.
     struct Done<'a>(&'a AtomicBool);
     impl Drop for Done<'_> {
         fn drop(&mut self) {
@@ -180,7 +180,8 @@ fn a_store_that_is_closed_can_be_opened_at_once() {
     }
 }
 
-/// What came of opening a damaged copy, checked: no panic, no wrong bytes, no silent loss, and always a way back.
+/// The outcome of opening a damaged copy. In every case there must be no panic, wrong data or
+/// silent loss, and recovery must be possible.
 #[derive(Debug, PartialEq, Eq, Clone, Copy)]
 enum Outcome {
     Refused,
@@ -188,7 +189,7 @@ enum Outcome {
     Whole,
     /// Opened at an earlier epoch, and every row is there once the later ones are applied again.
     RolledBack,
-    /// Opened, and reading named the damage.
+    /// Opened, and a later read reported the damage.
     Noticed,
 }
 
@@ -288,7 +289,7 @@ fn a_damaged_state_never_panics_never_lies_and_is_rebuilt_from_the_log() {
             }
         }
     });
-    // If nothing was ever refused, or nothing ever survived, the trials did not reach what they are for.
+    // Each of these outcomes must occur, or the trials did not cover the intended cases.
     for outcome in ["Refused", "RolledBack", "Whole"] {
         assert!(seen.contains_key(outcome), "{seen:?}");
     }
@@ -308,7 +309,7 @@ fn quarantine_keeps_every_damaged_state() {
 
 const CHILD_DIR: &str = "GANGLION_STORAGE_CHILD_DIR";
 
-/// The other process of the test below; on its own a short life.
+/// The child process of the next test. Run on its own, it writes only a few epochs.
 #[test]
 fn writer() {
     let Some(dir) = std::env::var_os(CHILD_DIR).map(PathBuf::from) else {

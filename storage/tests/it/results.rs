@@ -1,4 +1,5 @@
-//! The results files, and what is read from the certificate log instead of the tables.
+//! Tests of the results files, and of the data that is read from the certificate log instead of the
+//! tables.
 
 use ganglion_storage::{
     EpochCommit, Part, StateChange, Store, StoreError,
@@ -116,7 +117,7 @@ fn a_rebuild_keeps_the_results_of_epochs_without_items() {
 fn damage_to_any_byte_is_reported_and_costs_at_most_one_epoch() {
     let (base, _) = aged(20, 16);
     let size = base.content(&results_file(1)).unwrap().len();
-    // The whole head of the first record, and then bytes of all parts of all records.
+    // Corrupt bytes throughout the first record's head, then sample bytes from all records.
     for at in (0..160).step_by(3).chain((160..size).step_by(2_003)) {
         let disk = base.copy();
         assert!(disk.flip(&results_file(1), at, 0x10));

@@ -1,4 +1,4 @@
-//! Crashes and damage by the thousand: `cargo test --workspace --test slow`.
+//! Thousands of crash and corruption trials: `cargo test --workspace --test slow`.
 
 #[path = "../it/crash.rs"]
 mod crash;
@@ -7,5 +7,5 @@ mod model;
 #[path = "../it/real.rs"]
 mod real;
 
-/// Whether this is the binary that takes minutes.
+/// Whether this is the slow test binary, which runs many more trials.
 const SLOW: bool = true;
