@@ -7,10 +7,11 @@ use prost::Message as _;
 
 use crate::snapshots::serve;
 
-/// Bundles that one request for items can make a node read. An honest peer asks for the items of one cut.
+/// Maximum bundles from which one request is served items. An honest peer asks for the items of one
+/// cut.
 const BUNDLES_READ_MAX: usize = 16;
 
-/// The answer to a request for items, epochs, snapshots or cuts; a refusal to any other.
+/// Answers a request for items, epochs, snapshots, chunks or cuts, and refuses any other.
 #[must_use]
 pub fn stored_answer(reader: &Reader, request: proto::Request) -> Response {
     match request.request {

@@ -30,7 +30,7 @@ use crate::store_writer::{committee_of, epoch_commit};
 const MAGIC: &[u8; 8] = b"GNGLARCH";
 /// Newest format that this release reads, and the one it writes.
 pub const FORMAT: u32 = 1;
-/// Bytes of one record's payload.
+/// Maximum size of one record's payload.
 pub const RECORD_BYTES_MAX: usize = 8 << 20;
 const TAG: &str = "ganglion archive";
 const HEADER_BYTES: usize = 92;
@@ -38,75 +38,75 @@ const END: u8 = 0;
 const SNAPSHOT: u8 = 1;
 const EPOCH: u8 = 2;
 
-/// Why an archive is not written or not taken.
+/// Why an archive could not be exported or imported.
 #[derive(Debug, thiserror::Error)]
 pub enum ArchiveError {
-    /// The stream failed.
+    /// Reading or writing the stream failed.
     #[error("the archive cannot be read or written: {0}")]
     Io(#[from] io::Error),
-    /// The store failed.
+    /// A store operation failed.
     #[error("{0}")]
     Store(#[from] StoreError),
-    /// The state here cannot be gone on from.
+    /// The node's stored state could not be recovered.
     #[error("{0}")]
     Restart(#[from] RestartError),
-    /// There is nothing to write.
+    /// The node has no certified epoch to export.
     #[error("this node has no certified epoch yet")]
     Empty,
-    /// Items of the first epochs are gone, and no snapshot replaces them.
+    /// The items of the first epochs were pruned, and no valid snapshot covers them.
     #[error("items are stored only from epoch {from} on, and no local snapshot connects to them")]
     NoSnapshot {
         /// First epoch with items.
         from: u64,
     },
-    /// It is none.
+    /// The stream is not an archive.
     #[error("the file is not an archive of certified epochs")]
     NoArchive,
-    /// Written by a newer release.
+    /// The archive was written by a newer release.
     #[error("the archive has format {found}, but this release supports up to {FORMAT}")]
     Newer {
         /// Format number found.
         found: u32,
     },
-    /// Of another subnet.
+    /// The archive belongs to another subnet.
     #[error("the archive belongs to another subnet")]
     OtherSubnet,
-    /// A byte is not as it was written.
+    /// The archive is corrupt or truncated.
     #[error("the archive is damaged or truncated after epoch {after}")]
     Damaged {
-        /// The last epoch that holds; zero if none does.
+        /// The last intact epoch; zero if there is none.
         after: u64,
     },
-    /// Begins with a snapshot, and nobody said which cut to trust.
+    /// The archive begins with a snapshot whose cut was not given as the trusted checkpoint.
     #[error("the archive begins with the snapshot of epoch {epoch}, whose cut is {cut}")]
     Untrusted {
         /// Epoch of the snapshot.
         epoch: Epoch,
-        /// Its cut.
+        /// Id of the snapshot's cut.
         cut: CutId,
     },
-    /// The snapshot does not hold.
+    /// The archive's snapshot is invalid.
     #[error("the snapshot in the archive is refused: {0}")]
     Snapshot(#[from] BadSnapshot),
-    /// An epoch is not what its committee signed.
+    /// An epoch in the archive failed verification.
     #[error("epoch {epoch} in the archive is refused: {what}")]
     Epoch {
         /// The epoch.
         epoch: u64,
-        /// What is wrong.
+        /// Description of the problem.
         what: String,
     },
-    /// It begins later than what is here ends.
+    /// There is a gap between this node's last epoch and the archive's first.
     #[error(
         "the archive leaves a gap: it starts at epoch {first}, and this node is at epoch {have}"
     )]
     Gap {
         /// The first epoch in the archive.
         first: u64,
-        /// The last one here.
+        /// This node's last epoch.
         have: u64,
     },
-    /// This node has signed later than the archive ends.
+    /// This node has signed at an epoch after the archive's last.
     #[error("this node has signed at epoch {signed}, but the archive ends at epoch {last}")]
     SignedLater {
         /// Epoch of the watermark.
@@ -116,22 +116,22 @@ pub enum ArchiveError {
     },
 }
 
-/// What went through.
+/// Summary of an export or import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Moved {
-    /// Epoch of the snapshot that it begins with; none begins with genesis.
+    /// Epoch of the snapshot with which the archive begins; `None` if it begins at genesis.
     pub snapshot: Option<u64>,
     /// First epoch with items.
     pub first: u64,
     /// Last epoch.
     pub last: u64,
-    /// Epochs that were new here; all of them when written.
+    /// Number of epochs exported, or imported that the store did not already have.
     pub epochs: u64,
-    /// Bytes of the stream.
+    /// Size of the stream in bytes.
     pub bytes: u64,
 }
 
-/// Told of each epoch: how many of how many are done.
+/// Progress callback, called after each epoch with the number of epochs done and the total.
 pub type Progress<'a> = &'a mut dyn FnMut(u64, u64);
 
 struct Out<'a> {
@@ -175,7 +175,8 @@ fn record_head(kind: u8, epoch: u64, length: u32) -> Vec<u8> {
     [&[kind][..], &epoch.to_be_bytes(), &length.to_be_bytes()].concat()
 }
 
-/// Writes every certified epoch whose items are here, from genesis or the oldest snapshot that leads on to them.
+/// Writes an archive of the certified epochs, starting from genesis if all items are stored, and
+/// otherwise from the oldest valid snapshot after which they are.
 ///
 /// # Errors
 /// See [`ArchiveError`].
@@ -228,7 +229,7 @@ struct In<'a> {
     from: &'a mut dyn Read,
     chain: [u8; 32],
     bytes: u64,
-    /// The last epoch that held.
+    /// The last epoch that was read successfully.
     after: u64,
 }
 
@@ -307,10 +308,11 @@ impl In<'_> {
     }
 }
 
-/// Takes an archive into a store: one that is empty, or has epochs of it already, from an earlier import that was broken off
-/// for instance. Every epoch is checked, executed and durable before the next is read, so what was done stays done.
+/// Imports an archive into a store, which may be empty or already have some of the epochs. Each
+/// epoch is verified, executed and made durable before the next is read, so an interrupted import
+/// can resume.
 ///
-/// `trusted` is the cut of the snapshot that the archive may begin with.
+/// If the archive begins with a snapshot, `trusted` must be that snapshot's epoch and cut.
 ///
 /// # Errors
 /// See [`ArchiveError`].
@@ -324,7 +326,8 @@ pub fn import(
 ) -> Result<Moved, ArchiveError> {
     let mut stream = In { from, chain: [0; 32], bytes: 0, after: 0 };
     let (first, last) = stream.header(manifest)?;
-    // Where the log may end before the watermark, it may end there too: the node is mute through that epoch.
+    // A watermark marked `ahead` may be later than the log, since the node is mute through its
+    // epoch.
     let watermark = found.watermark.filter(|watermark| !watermark.ahead);
     let signed = watermark.map_or(0, |watermark| watermark.epoch);
     if signed > last {
@@ -363,7 +366,7 @@ pub fn import(
     Ok(Moved { snapshot, first, last, epochs, bytes: stream.bytes })
 }
 
-/// The state that the first epoch of the archive, or the first new one, builds on.
+/// Recovers or initialises the state on which the first new epoch of the archive builds.
 fn begin(
     store: &mut Store,
     found: &Found,
@@ -395,7 +398,8 @@ fn begin(
     Ok(loaded.state)
 }
 
-/// Checks, executes and stores an epoch; `None` if it is here already.
+/// Verifies, executes and stores an epoch, and returns the new state; `None` if it is already
+/// applied.
 fn take(
     store: &mut Store,
     state: &State,
@@ -408,7 +412,7 @@ fn take(
     let id = bundle.cut.id();
     if epoch <= state.epoch().get() {
         let here = store.reader().logged(epoch)?.as_ref().and_then(snapshots::cut_of);
-        // Before the snapshot that this node began with there is nothing to compare.
+        // Epochs before the snapshot from which this node started have no stored cut to compare.
         return match here {
             Some(cut) if cut.id() != id => Err(refused("this node has a different cut for it")),
             _ => Ok(None),

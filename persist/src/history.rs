@@ -9,21 +9,22 @@ use crate::restart::is_fresh;
 
 /// Epochs of history that a new node keeps.
 pub const HISTORY_EPOCHS: u64 = 10_000;
-/// The local value that marks a data directory as one that began with retention.
+/// Name of the node-local value that marks a data directory as created with retention enabled.
 const LOCAL_MARK: &str = "retention";
-/// Epochs between removals. Each one lists the snapshots, however little it removes.
+/// Epochs between pruning runs. Each run lists the snapshots, however little it removes.
 const PRUNE_EVERY: u64 = 16;
-/// Rows that a removal takes for each epoch since the last one: twice what the largest subnet adds, so a backlog shrinks.
+/// Pruning budget in rows per elapsed epoch: twice the growth of the largest subnet, so that a
+/// backlog shrinks.
 const ROWS_PER_EPOCH: usize = 8_192;
 
-/// The history to keep if the operator has not chosen: limited in a new data directory, and all of it
-/// in one that already had epochs.
+/// The number of epochs of history to keep if the operator has not configured one. It is limited
+/// for a new data directory, and unlimited (`None`) for one that predates retention.
 ///
 /// # Errors
-/// What the store says.
+/// Returns any error from the store.
 pub fn default_history(store: &mut Store, found: &Found) -> Result<Option<u64>, StoreError> {
     let is_marked = store.reader().local(LOCAL_MARK)?.is_some();
-    // A directory whose log was quarantined is fresh too, but its watermark has moved.
+    // A directory whose log was quarantined also looks fresh, but its watermark has advanced.
     let is_new = is_fresh(found) && found.watermark.is_some_and(|watermark| watermark.epoch == 0);
     if is_new && !is_marked {
         store.put_local(LOCAL_MARK, &[])?;
@@ -31,8 +32,8 @@ pub fn default_history(store: &mut Store, found: &Found) -> Result<Option<u64>, 
     Ok((is_new || is_marked).then_some(HISTORY_EPOCHS))
 }
 
-/// Applies the store's setting after the epochs `stored`. Epochs from `items_from` on keep their
-/// items, and so their results too.
+/// Applies the store's history setting after the epochs in `stored` were committed. Epochs from
+/// `items_from` on keep their items, and therefore also their results.
 pub(crate) fn prune(
     store: &mut Store,
     stored: Range<u64>,
@@ -55,7 +56,7 @@ pub(crate) fn prune(
     };
     let roots: Vec<_> = (stored.end.saturating_sub(2)..stored.end).filter_map(root).collect();
     store.prune_committees(&roots)?;
-    // The tables are rebuilt from a snapshot after which the log has all items.
+    // Keep the snapshots that a rebuild can start from: those after which the log has all items.
     let needed = store.reader().complete_from().unwrap_or(0).saturating_sub(1);
     store.reader().snapshots().remove_before(before.min(needed))
 }

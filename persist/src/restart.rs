@@ -32,27 +32,27 @@ use crate::store_writer::{committee_of, epoch_commit};
 /// Rows read from the store at once.
 const PAGE: usize = 1_000;
 
-/// Why a process cannot go on from what its store holds.
+/// Why a node cannot restart from its stored state.
 #[derive(Debug, thiserror::Error)]
 pub enum RestartError {
-    /// The store failed.
+    /// A store operation failed.
     #[error("{0}")]
     Store(#[from] StoreError),
-    /// The store holds something that cannot be.
+    /// The stored rows do not form a valid ledger state.
     #[error("the store does not contain a valid state of this subnet: {0}")]
     State(#[from] StateError),
-    /// The manifest has no genesis.
+    /// The manifest is invalid, so no genesis state can be derived from it.
     #[error("invalid manifest: {0}")]
     Manifest(String),
-    /// Bytes in the store cannot be read.
+    /// A stored epoch cannot be decoded.
     #[error("epoch {epoch} in the store cannot be read: {source}")]
     Stored {
         /// The epoch.
         epoch: u64,
-        /// What is wrong.
+        /// The decoding error.
         source: DecodeError,
     },
-    /// A certified epoch gives another result than it says.
+    /// The state computed or stored for an epoch does not match its certified cut.
     #[error(
         "executing epoch {epoch} from the store gives a result that differs from the certified one"
     )]
@@ -60,15 +60,16 @@ pub enum RestartError {
         /// The epoch.
         epoch: u64,
     },
-    /// The epochs that this node began with are gone, and no snapshot replaces them.
+    /// The tables must be rebuilt, but the log lacks early items and no valid snapshot covers them.
     #[error("the database is lost, and no local snapshot can replace it")]
     NoSnapshot,
-    /// No ledger leaves such a state behind.
+    /// The state has no valid committee, which the ledger never produces.
     #[error("the state has no committee")]
     NoCommittee,
 }
 
-/// The state that the store holds, brought up to the last certified epoch.
+/// Loads the stored state, rebuilding it if the tables are empty, and applies any remaining
+/// certified epochs.
 ///
 /// # Errors
 /// See [`RestartError`].
@@ -82,7 +83,8 @@ pub fn recover(
         RestartError::Manifest(rules.collect::<Vec<_>>().join("; "))
     })?;
     let mut state = match found.applied {
-        // Items of the first epochs are not here: this node began with a snapshot, or has removed them.
+        // The log lacks the first epochs' items: this node joined from a snapshot or has pruned
+        // them.
         None if store.reader().complete_from().is_some_and(|from| from > 1) => {
             rebuild(store, &genesis)?
         }
@@ -99,7 +101,7 @@ pub fn recover(
         Some(0) => genesis,
         Some(applied) => stored_state(store.reader(), manifest, applied)?,
     };
-    // Certified but not applied: the process ended between the two.
+    // Apply the epochs that reached the certificate log but not the tables.
     let last = found.certified.unwrap_or(0);
     for epoch in state.next_epoch().get()..=last {
         state = apply(store, &state, epoch)?;
@@ -107,8 +109,8 @@ pub fn recover(
     Ok(state)
 }
 
-/// The state of the oldest snapshot here from which on the log has all items, so that as many damaged results as possible
-/// are computed again. Earlier epochs keep the results that are intact.
+/// Rebuilds the tables from the oldest valid snapshot after which the log has all items, so that as
+/// many damaged results as possible are recomputed. Earlier epochs keep their intact results.
 fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
     let reader = store.reader().clone();
     let (first, _) = reader.certified().ok_or(RestartError::NoSnapshot)?;
@@ -161,16 +163,19 @@ fn restore_cut(store: &mut Store, reader: &Reader, epoch: u64) -> Result<(), Res
     Ok(())
 }
 
-/// Whether nothing was ever certified here, so that a snapshot may begin it. Its first start has given it genesis.
+/// Whether the store has no certified epoch, so that it can still start from a snapshot. It may
+/// contain genesis, which a node writes at its first start.
 #[must_use]
 pub fn is_fresh(found: &Found) -> bool {
     found.applied.is_none_or(|applied| applied == 0) && found.certified.is_none()
 }
 
-/// The state that the tables hold, if it is the one that the cut of the applied epoch states.
+/// Loads the state from the tables and verifies it against the state root in the applied epoch's
+/// cut.
 ///
 /// # Errors
-/// [`RestartError::Diverged`] if it is another; what the store says.
+/// [`RestartError::Diverged`] if the roots differ, or another error if the store fails or its data
+/// cannot be decoded.
 pub fn stored_state(
     reader: &Reader,
     manifest: &Arc<Manifest>,
@@ -225,12 +230,14 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
     Ok(next)
 }
 
-/// What the participant must know of the process before this one.
+/// Collects the data that the participant needs from the previous process: how far it signed, its
+/// agreement log, its reserved item numbers and its node-local values.
 ///
 /// # Errors
-/// What the store says.
+/// Returns any error from the store.
 pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, RestartError> {
-    // As far as the store takes no votes: the watermark may be an older copy.
+    // Prefer the epoch through which the store rejects votes, since the watermark may be an old
+    // copy.
     let signed = match found.standing {
         SigningStatus::Whole { .. } => found.watermark.map(|watermark| watermark.epoch),
         SigningStatus::MuteThrough { epoch } => Some(epoch),
@@ -252,17 +259,19 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
     })
 }
 
-/// Without a watermark the participant waits for one whole epoch, whichever it is. Where a log shows that a later one than that
-/// to be closed was signed, it has to be the one after.
+/// The signed epoch to report if the watermark is lost. The participant then waits for one full
+/// epoch in any case. If an agreement log shows a signature later than the epoch being closed, it
+/// must also wait through the epoch after that signature.
 fn silent_unknown(store: &Store) -> Option<u64> {
     let closing = store.applied().map_or(1, |applied| applied.saturating_add(1));
     store.mute_through().filter(|epoch| *epoch > closing).map(|epoch| epoch.saturating_add(1))
 }
 
-/// Stores what a node joined with: the file first, for the tables can be made from it.
+/// Initialises the store from the snapshot with which a node joined. The snapshot file is written
+/// first, because the tables can be rebuilt from it.
 ///
 /// # Errors
-/// What the store says.
+/// Returns any error from the store.
 pub fn begin_with(
     store: &mut Store,
     loaded: &snapshots::Loaded,
@@ -272,7 +281,7 @@ pub fn begin_with(
     let epoch = cut.epoch.get();
     store.reader().snapshots().write(epoch, parts)?;
     if let Some(committee) = committee {
-        // Whoever stands just before this epoch can go on from here.
+        // Store the committee, so that peers at the previous epoch can verify this cut.
         let committee = proof::members_of(committee).to_bytes();
         store.restore_cut(epoch, cut.to_bytes(), certificate.to_bytes(), Some(committee))?;
     }
@@ -283,17 +292,18 @@ pub fn begin_with(
 /// An epoch with two certified cuts, and the proof unless it is damaged.
 pub type KnownFork = (Epoch, Option<Fork>);
 
-/// Epochs known to have two certified cuts.
+/// Reads the epochs known to have two certified cuts.
 ///
 /// # Errors
-/// What the store says.
+/// Returns any error from the store.
 pub fn known_forks(store: &Store) -> Result<Vec<KnownFork>, RestartError> {
     let read = |bytes: Vec<u8>| Fork::from_bytes(&bytes, FORK_BYTES_MAX).ok();
     let forks = store.forks()?.into_iter();
     Ok(forks.map(|(epoch, proof)| (Epoch::new(epoch), proof.and_then(read))).collect())
 }
 
-/// The last decided epoch with whoever closed it, as far as the store can tell at once.
+/// The last decided epoch with its certificate and committee; `None` if the store cannot provide
+/// them without executing epochs.
 fn last_decided(
     reader: &Reader,
     manifest: &Arc<Manifest>,
@@ -306,7 +316,7 @@ fn last_decided(
         let cut = bytes.map(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES));
         cut.transpose().map_err(stored)
     };
-    // A node that joined by a snapshot lacks the cut before it.
+    // A node that joined from a snapshot lacks the cut before the snapshot's.
     let (Some(cut), Some(previous)) = (cut_of(epoch.get())?, cut_of(before)?) else {
         return Ok(None);
     };
@@ -322,25 +332,25 @@ fn last_decided(
             let members = CommitteeMembers::from_bytes(&bytes, limits::AGREEMENT_BYTES);
             members.ok().and_then(|members| proof::committee_of(&members).ok())
         }
-        // Of the first epoch it follows from the manifest.
+        // The first epoch's committee is not stored, but follows from the manifest.
         None => State::genesis(Arc::clone(manifest)).ok().and_then(|state| committee_of(&state)),
     };
     let committee = committee.filter(|committee| committee.digest() == root);
     Ok(committee.map(|committee| Decided { cut, certificate, committee }))
 }
 
-/// Who the participant is.
+/// The participant's identity and behaviour.
 #[derive(Clone, Debug)]
 pub struct Who {
-    /// The key it signs with; `None` only watches.
+    /// The signing key; `None` for a participant that only observes.
     pub key: Option<SigningKey>,
-    /// Starts of its task-seed chains, by index.
+    /// The starting values of the participant's task-seed chains, by index.
     pub seed_chains: Vec<Digest>,
-    /// Honest, but in a testnet.
+    /// The participant's behaviour, which is always honest outside a testnet.
     pub behaviour: Behaviour,
 }
 
-/// The participant as it was when its process ended.
+/// Reconstructs the participant as it was when the previous process ended.
 ///
 /// # Errors
 /// See [`RestartError`].

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  epochs   1 ……………… segment ends ……… snapshot S ……… last − retained ……………… last
-//!           ├─ cuts and certificates ─┤├────────────── whole ──────────────────┤
+//!           ├─ cuts and certificates ─┤├──────────── with items ───────────────┤
 //! ```
 //!
 //! Items are pruned once they are older than the slashing period and are covered by a local
@@ -17,28 +17,28 @@ use prost::Message as _;
 
 use crate::snapshots::{self, cut_of};
 
-/// Removing items that are due; for any thread.
+/// A job that removes old items from the certificate log. It can run on any thread.
 #[derive(Debug)]
 pub struct Compaction {
     pub(crate) compactor: Compactor,
     pub(crate) reader: Reader,
     pub(crate) manifest: Arc<Manifest>,
-    /// Items of this epoch and later ones stay.
+    /// Items of this epoch and later ones are kept.
     pub(crate) before: u64,
 }
 
-/// What a compaction has removed.
+/// The outcome of a compaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Removed {
-    /// Epochs whose items went.
+    /// Number of epochs whose items were removed.
     pub epochs: u64,
-    /// Bytes on the disk before, of the files concerned.
+    /// Total size in bytes of the affected files before compaction.
     pub before: u64,
-    /// Bytes now.
+    /// Total size in bytes of the affected files after compaction.
     pub after: u64,
 }
 
-/// Whether the oldest segment with items may be old enough. Cheap: it looks at no file.
+/// Whether the oldest segment with items may be old enough to compact. This reads no file.
 pub(crate) fn is_due(reader: &Reader, before: u64) -> bool {
     let Some(from) = reader.complete_from() else { return false };
     from.max(1).next_multiple_of(reader.segment_epochs()) < before
@@ -48,7 +48,7 @@ impl Compaction {
     /// Removes the items of every segment that is due.
     ///
     /// # Errors
-    /// What the store says; the log is as sound as before.
+    /// Returns any error from the store. A failure does not harm the log.
     pub fn run(&self) -> Result<Removed, StoreError> {
         let mut removed = Removed::default();
         let Some(through) = self.covered()? else { return Ok(removed) };
@@ -62,7 +62,7 @@ impl Compaction {
         Ok(removed)
     }
 
-    /// The newest epoch before the retained ones of which a snapshot is here and holds.
+    /// The newest epoch before the retained ones that has a valid local snapshot.
     fn covered(&self) -> Result<Option<u64>, StoreError> {
         let Some(from) = self.reader.complete_from() else { return Ok(None) };
         for epoch in self.reader.snapshots().epochs()?.into_iter().rev() {
@@ -84,7 +84,8 @@ impl Compaction {
         Ok(None)
     }
 
-    /// The record that stays of an epoch, with the committee that certified it.
+    /// Encodes an epoch's compacted record: its cut, its certificate and the committee that
+    /// certified it.
     fn without_items(&self, epoch: u64, bundle: &[u8]) -> Option<Vec<u8>> {
         let bundle = proto::EpochBundle::decode(bundle).ok()?;
         let committee = self.reader.committee_of_epoch(epoch).ok()?;

@@ -21,24 +21,25 @@ use crate::{history, snapshots, stored};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_persist::keeper";
 
-// What a peer may send is what can be kept: `docs/spec/ledger.md`, "Sizes".
+// The log must be able to store any bundle that a peer may send: `docs/spec/ledger.md`, "Sizes".
 const _: () = assert!(BUNDLE_BYTES_MAX >= limits::RPC_BYTES);
 
-/// Agreement-log kind of all records; the participant tells them apart itself.
+/// The kind used for all agreement log records. The participant distinguishes them by content.
 const RECORD: u8 = 0;
-/// Epochs whose items are kept at least, whatever the unbonding time is.
+/// Minimum number of epochs whose items are kept, even if the unbonding period is shorter.
 const RETAINED_EPOCHS: u64 = 16;
-/// Calls to prune after one epoch, of 128 rows of a table each: more than the items of one cut.
+/// Maximum calls to `Store::prune` per epoch. At 128 rows per table each, they remove more items
+/// than one cut has.
 const PRUNE_CALLS: usize = 20;
 
-/// An open store, written as a [`ganglion_subnet::runner::Host`] is told to.
+/// Implements the storage operations of a [`ganglion_subnet::runner::Host`] on an open store.
 #[derive(Debug)]
 pub struct StoreWriter {
     store: Store,
     archive: bool,
-    /// Epochs whose items are kept at least.
+    /// Minimum number of epochs whose items are kept.
     retained: u64,
-    /// Root of the committee that was kept last.
+    /// Root of the committee that `keep_committee` stored last.
     committee_kept: Option<[u8; 32]>,
     /// The epochs of the last group commit.
     group: Range<u64>,
@@ -49,13 +50,13 @@ pub struct StoreWriter {
 pub type Keeper = StoreWriter;
 
 impl StoreWriter {
-    /// Takes a store; an archive keeps the items of every epoch.
+    /// Wraps a store. With `archive`, the items of every epoch are kept.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {
         Self { store, archive, retained: RETAINED_EPOCHS, committee_kept: None, group: 0..0 }
     }
 
-    /// The same with the items of fewer epochs, for subnets that last few.
+    /// Overrides the minimum number of epochs whose items are kept, for short-lived subnets.
     #[must_use]
     pub fn retaining(self, epochs: u64) -> Self {
         Self { retained: epochs, ..self }
@@ -66,24 +67,24 @@ impl StoreWriter {
         self.store.keep_history(epochs);
     }
 
-    /// The store's reading half, for other threads.
+    /// The store's read handle, which can be cloned for other threads.
     #[must_use]
     pub fn reader(&self) -> &Reader {
         self.store.reader()
     }
 
-    /// See [`ganglion_subnet::runner::Host::log`].
+    /// Appends a record to the agreement log. See [`ganglion_subnet::runner::Host::log`].
     ///
     /// # Errors
-    /// What the store says; so for all that follow.
+    /// Returns any error from the store.
     pub fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
         self.store.record(RECORD, record).map(|_| ())
     }
 
-    /// See [`ganglion_subnet::runner::Host::sync`].
+    /// Syncs the agreement log and the watermark. See [`ganglion_subnet::runner::Host::sync`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
         self.store.persist(Position {
             round: watermark.round.get(),
@@ -93,30 +94,32 @@ impl StoreWriter {
         })
     }
 
-    /// See [`ganglion_subnet::runner::Host::reset_log`].
+    /// Starts the agreement log of `epoch`. See [`ganglion_subnet::runner::Host::reset_log`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
         match self.store.begin_epoch(epoch.get()) {
-            // A mute participant says nothing at this height, so it needs no log.
+            // A mute participant signs nothing at this height, so it needs no log.
             Err(StoreError::Mute { .. }) => Ok(()),
             other => other,
         }
     }
 
-    /// See [`ganglion_subnet::runner::Host::reserve_seq`].
+    /// Reserves item sequence numbers below `end`. See
+    /// [`ganglion_subnet::runner::Host::reserve_seq`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn reserve_seq(&mut self, end: u64) -> Result<(), StoreError> {
         self.store.reserve_item_seq(end)
     }
 
-    /// See [`ganglion_subnet::runner::Host::commit`]. The rows only; [`Keeper::prune`] follows.
+    /// Stores a decided epoch, unless the last group commit already did. Call `StoreWriter::prune`
+    /// afterwards. See [`ganglion_subnet::runner::Host::commit`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
@@ -124,14 +127,15 @@ impl StoreWriter {
         self.store.commit_epoch(EpochCommit { state: changes(&[commit]), ..logged_parts(commit) })
     }
 
-    /// See [`ganglion_subnet::runner::Host::commit_group`].
+    /// Stores consecutive epochs in groups. See [`ganglion_subnet::runner::Host::commit_group`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
         for group in commits.chunks(GROUP_EPOCHS_MAX) {
             let mut epochs: Vec<_> = group.iter().map(|commit| logged_parts(commit)).collect();
-            // The store applies a group in one step.
+            // The store applies a group in one step, so the last epoch can carry all ledger
+            // changes.
             if let Some(last) = epochs.last_mut() {
                 last.state = changes(group);
             }
@@ -143,17 +147,18 @@ impl StoreWriter {
         Ok(())
     }
 
-    /// Whether a later epoch than `state`'s was stored with it, so that maintenance can wait for that one.
+    /// Whether `state` precedes the last epoch of its group commit, so that maintenance can wait
+    /// for that epoch.
     #[must_use]
     pub fn is_amid_group(&self, state: &State) -> bool {
         self.group.contains(&state.next_epoch().get())
     }
 
-    /// Removes items that are older than the time for which stake can be slashed, and what the
-    /// store's [history setting](Store::keep_history) does not keep.
+    /// Removes items older than the slashing period, and any history beyond the store's [history
+    /// setting](Store::keep_history).
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn prune(&mut self, state: &State) -> Result<(), StoreError> {
         let Some(before) = self.retained_from(state).filter(|_| !self.is_amid_group(state)) else {
             return Ok(());
@@ -169,13 +174,14 @@ impl StoreWriter {
         history::prune(&mut self.store, stored, before)
     }
 
-    /// The first epoch whose items have to stay; `None` if all have to.
+    /// The first epoch whose items must be kept; `None` if all must be kept.
     fn retained_from(&self, state: &State) -> Option<u64> {
         let retained = state.hyperparameters().unbonding_epochs.max(self.retained);
         state.epoch().get().checked_sub(retained).filter(|_| !self.archive)
     }
 
-    /// The removal of items from the certificate log, if it may be due: run it on any thread, and not on this one.
+    /// Returns a job that compacts the certificate log, if that may be due. It is slow, so run it
+    /// on another thread.
     #[must_use]
     pub fn compaction(&self, state: &State) -> Option<Compaction> {
         let before = self.retained_from(state).filter(|_| !self.is_amid_group(state))?;
@@ -188,23 +194,24 @@ impl StoreWriter {
         })
     }
 
-    /// See [`ganglion_subnet::runner::Host::save_local`].
+    /// Stores a node-local value. See [`ganglion_subnet::runner::Host::save_local`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
         self.store.put_local(key, value)
     }
 
-    /// See [`ganglion_subnet::runner::Host::keep_fork`].
+    /// Stores the proof of a fork. See [`ganglion_subnet::runner::Host::keep_fork`].
     ///
     /// # Errors
-    /// What the store says.
+    /// Returns any error from the store.
     pub fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
         self.store.put_fork(fork.first.0.epoch.get(), &fork.to_bytes())
     }
 
-    /// Keeps a peer record, durable with the next epoch: a lost one costs a question to a peer.
+    /// Stores a peer record. It is durable only with the next epoch, since a lost record can be
+    /// requested from peers again.
     pub fn keep_record(&mut self, item: &Item) {
         let Body::PeerRecord(record) = item.body() else { return };
         let hotkey = *record.signer.as_bytes();
@@ -213,8 +220,8 @@ impl StoreWriter {
         }
     }
 
-    /// Keeps the members that close the next epoch under their root. A node has no need for this,
-    /// because every commit stores them by epoch.
+    /// Stores the committee of the next epoch under its root. A node does not need this, because
+    /// every commit stores the committee by epoch.
     pub fn keep_committee(&mut self, state: &State) {
         let Some(committee) = committee_of(state) else { return };
         let root = *committee.digest().as_bytes();
@@ -234,21 +241,22 @@ fn round_cut(value: Option<(Round, CutId)>) -> Option<RoundCut> {
     value.map(|(round, cut)| RoundCut { round: round.get(), cut: *cut.as_bytes() })
 }
 
-/// The committee that closes the epoch after a state; `None` only for a state that no ledger leaves behind.
+/// The committee that certifies the epoch after `state`. `None` only for a state that the ledger
+/// never produces.
 #[must_use]
 pub fn committee_of(state: &State) -> Option<Committee> {
     let members = state.committee().into_iter();
     Committee::new(members.map(|one| Member { hotkey: one.hotkey, stake: one.stake.get() })).ok()
 }
 
-/// A decided epoch as the store wants it.
+/// Encodes a decided epoch for `Store::commit_epoch`.
 #[must_use]
 pub fn epoch_commit(commit: &Commit) -> EpochCommit {
     let items = commit.bundle.items.iter().map(|item| (*item.id().as_bytes(), item.to_bytes()));
     EpochCommit { state: changes(&[commit]), items: items.collect(), ..logged_parts(commit) }
 }
 
-/// The last change of each ledger row in consecutive epochs.
+/// The final change to each ledger row over consecutive epochs.
 fn changes(commits: &[&Commit]) -> Vec<StateChange> {
     let mut last = BTreeMap::new();
     for (table, key, value) in commits.iter().flat_map(|commit| &commit.rows) {
@@ -262,7 +270,7 @@ fn changes(commits: &[&Commit]) -> Vec<StateChange> {
     last.into_iter().map(change).collect()
 }
 
-/// The parts of an epoch that go to append-only files. The bundle has the items.
+/// Encodes the parts of an epoch that go to append-only files. The items are only in the bundle.
 fn logged_parts(commit: &Commit) -> EpochCommit {
     let bundle = &commit.bundle;
     EpochCommit {

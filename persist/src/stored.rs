@@ -22,23 +22,23 @@ const STAGES: u16 = u16::MAX - 1;
 const WEIGHTS: u16 = u16::MAX - 2;
 const STAGE_BYTES: usize = 33;
 
-/// A stored result, taken apart.
+/// An epoch's stored result, split into header, rows and table digests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoredResult {
     /// The encoded header; `None` if the rows were pruned.
     pub header: Option<Vec<u8>>,
-    /// Encoded result rows, rising by uid.
+    /// Encoded result rows, in ascending order of uid.
     pub rows: Vec<(u16, Vec<u8>)>,
-    /// Number and digest of each state table after the epoch, rising by number. Empty for an epoch
-    /// that a snapshot or an earlier version brought.
+    /// Number and digest of each state table after the epoch, in ascending order. Empty if the
+    /// epoch came from a snapshot or was stored by an earlier release.
     pub tables: Vec<(u8, Digest)>,
 }
 
 impl StoredResult {
-    /// The result of an epoch; empty if it is not applied here or was pruned.
+    /// Reads the result of an epoch. It is empty if the epoch is not applied or was pruned.
     ///
     /// # Errors
-    /// The store failed.
+    /// Returns any error from the store.
     pub fn read(reader: &Reader, epoch: Epoch) -> Result<Self, StoreError> {
         let mut rows = reader.results(epoch.get())?.unwrap_or_default();
         let header = rows.pop_if(|(uid, _)| *uid == HEADER).map(|(_, header)| header);
@@ -48,10 +48,10 @@ impl StoredResult {
         Ok(Self { header, rows, tables })
     }
 
-    /// Only the encoded header, which costs one row instead of one per uid.
+    /// Reads only the encoded header, which costs one row instead of one per uid.
     ///
     /// # Errors
-    /// The store failed.
+    /// Returns any error from the store.
     pub fn read_header(reader: &Reader, epoch: Epoch) -> Result<Option<Vec<u8>>, StoreError> {
         reader.result(epoch.get(), HEADER)
     }
@@ -60,7 +60,7 @@ impl StoredResult {
     /// for one that was pruned.
     ///
     /// # Errors
-    /// The store failed.
+    /// Returns any error from the store.
     pub fn read_weights(
         reader: &Reader,
         epoch: Epoch,
@@ -78,7 +78,8 @@ pub(crate) fn result_rows(commit: &Commit) -> Vec<(u16, Vec<u8>)> {
     rows.chain(weights).chain([tables, header]).collect()
 }
 
-/// At most 256 vectors of 4,096 entries, which is half of the largest stored value.
+/// Encodes the weight vectors. At most 256 vectors of 4,096 entries take half of the value size
+/// limit.
 fn encode_weights(vectors: &[(Uid, SparseRow)]) -> Vec<u8> {
     let pairs = vectors.iter().flat_map(|(uid, entries)| {
         let count = u16::try_from(entries.len()).unwrap_or(u16::MAX);

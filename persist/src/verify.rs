@@ -25,10 +25,10 @@ use crate::snapshots;
 use crate::store_writer::committee_of;
 use crate::stored::StoredResult;
 
-/// What is being walked through.
+/// The phase of verification, for progress reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Walk {
-    /// Epochs of the certificate log, with what the tables say of each.
+    /// The epochs of the certificate log, with the stored data of each.
     Epochs,
     /// Rows of the state.
     State,
@@ -36,49 +36,50 @@ pub enum Walk {
     Snapshots,
 }
 
-/// The first thing that is wrong with a part.
+/// The first problem found in one part of the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wrong {
     /// The part, as in `docs/spec/storage.md`.
     pub part: &'static str,
     /// The epoch concerned.
     pub epoch: u64,
-    /// What is wrong.
+    /// Description of the problem.
     pub what: String,
 }
 
-/// What was looked at.
+/// The outcome of verification: counts of the data checked, and the problems found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Verified {
     /// Epochs of the certificate log.
     pub epochs: u64,
-    /// Those of them with items.
+    /// Epochs that are stored with their items.
     pub whole: u64,
-    /// Items, each with its signature.
+    /// Items whose ids and signatures were checked.
     pub items: u64,
     /// Certificates checked against their committee.
     pub certificates: u64,
-    /// Certificates whose committee is not known here: of the first epoch of a node that joined by a snapshot.
+    /// Certificates that were not checked because their committee is unknown, such as the first one
+    /// of a node that joined from a snapshot.
     pub committee_unknown: u64,
     /// Result rows compared with the root in their cut.
     pub results: u64,
     /// Rows of the state.
     pub state_rows: u64,
-    /// Snapshots.
+    /// Snapshots checked.
     pub snapshots: u64,
-    /// The first thing wrong of each part, in the order in which they are walked through.
+    /// The first problem in each part, in the order found.
     pub wrong: Vec<Wrong>,
 }
 
-/// Told now and then: what is done, and how many there are of it.
+/// Progress callback, called with the phase, the units done and the phase's total.
 pub type Progress<'a> = &'a mut dyn FnMut(Walk, u64, u64);
 
-/// One epoch as the log has it.
+/// A decoded record of the certificate log.
 struct Logbook {
     cut: Cut,
     certificate: Certificate,
     items: Option<Vec<Item>>,
-    /// The committee beside a cut without items.
+    /// The committee stored in a record without items.
     committee: Option<Committee>,
 }
 
@@ -106,10 +107,10 @@ fn read(logged: &Logged) -> Result<Logbook, String> {
     }
 }
 
-/// Verifies all that `reader` gives.
+/// Verifies the certificate log, tables, results and snapshots of a store.
 ///
 /// # Errors
-/// What the system says; damage is no error but in [`Verified::wrong`].
+/// Returns any I/O error. Damage is reported in [`Verified::wrong`] instead.
 pub fn verify(
     reader: &Reader,
     manifest: &Arc<Manifest>,
@@ -129,7 +130,8 @@ fn wrong(verified: &mut Verified, part: &'static str, epoch: u64, what: impl Int
     }
 }
 
-/// Damage counts as an answer, other failures do not.
+/// Moves damage and database errors into the inner result as findings. Other errors abort
+/// verification.
 fn told<T>(result: Result<T, StoreError>) -> Result<Result<T, String>, StoreError> {
     match result {
         Ok(value) => Ok(Ok(value)),
@@ -237,7 +239,8 @@ fn certificate(
         None => noted()?,
     };
     let Some(committee) = committee else {
-        // Executing the epoch before would tell; the certificate is checked again by whoever fetches it.
+        // Finding the committee would require executing the previous epoch. Peers verify the
+        // certificate themselves when they fetch it.
         verified.committee_unknown = verified.committee_unknown.saturating_add(1);
         return Ok(());
     };
@@ -265,7 +268,8 @@ fn items(book: &Logbook, epoch: u64, verified: &mut Verified) {
     verified.items = verified.items.saturating_add(items.len() as u64);
 }
 
-/// What the tables say of an epoch that they must have.
+/// Checks the stored cut, certificate, next committee and results of an applied epoch against its
+/// log record.
 fn tables(
     reader: &Reader,
     book: &Logbook,
@@ -295,7 +299,8 @@ fn tables(
     match told(StoredResult::read(reader, book.cut.epoch))? {
         Err(what) => wrong(verified, TABLES, epoch, what),
         Ok(StoredResult { header, rows, .. }) => {
-            // Without the header the rows were pruned, or belong to an epoch before a snapshot.
+            // There is no header if the results were pruned or precede the snapshot that the node
+            // started from.
             if let Some(header) = header {
                 let count = rows.len() as u64;
                 let rows = rows.into_iter().map(|(uid, row)| (uid.to_be_bytes().to_vec(), row));
@@ -341,10 +346,10 @@ fn state(
     Ok(())
 }
 
-/// The first damage to the stored results, which a rebuild of the tables repairs.
+/// Describes the first damaged or missing results record, if any. Rebuilding the tables repairs it.
 ///
 /// # Errors
-/// An error of the disk.
+/// Returns any I/O error.
 pub fn damaged_results(reader: &Reader) -> Result<Option<String>, StoreError> {
     let first = reader.certified().map_or(1, |(first, _)| first);
     for epoch in first..=reader.applied()?.unwrap_or(0) {
@@ -353,7 +358,7 @@ pub fn damaged_results(reader: &Reader) -> Result<Option<String>, StoreError> {
             Err(StoreError::Damaged { part: Part::State, .. }) => {
                 return Ok(Some(format!("the results of epoch {epoch} are damaged or missing")));
             }
-            // The certificate log is checked by itself.
+            // Damage to the certificate log is checked separately.
             Ok(_) | Err(StoreError::Damaged { .. }) => {}
             Err(error) => return Err(error),
         }
@@ -361,7 +366,8 @@ pub fn damaged_results(reader: &Reader) -> Result<Option<String>, StoreError> {
     Ok(None)
 }
 
-/// How tables are told that lost epochs, which a database does that opens at an earlier state.
+/// The message for tables that lag behind the log, as when a damaged database opens at an earlier
+/// state.
 #[must_use]
 pub fn lagging(applied: Option<u64>, certified: u64) -> String {
     let end =
@@ -388,10 +394,11 @@ fn kept_snapshots(
     Ok(())
 }
 
-/// Whether the snapshot of an epoch is whole, is the state that its cut states, and that cut is the one in the log.
+/// Checks that an epoch's snapshot is intact, that its rows match its cut, and that the log has no
+/// different cut for the epoch. The inner error describes the problem.
 ///
 /// # Errors
-/// What the system says.
+/// Returns any I/O error.
 pub fn snapshot(
     reader: &Reader,
     manifest: &Arc<Manifest>,

@@ -5,17 +5,17 @@ use std::str::FromStr;
 
 use ganglion_types::{CutId, Epoch};
 
-/// What a node that joins by a snapshot trusts: `EPOCH:CUTID`, or `genesis`.
+/// The cut that a node trusts when it joins from a snapshot, written as `EPOCH:CUTID` or `genesis`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Checkpoint {
-    /// The synthetic cut of the manifest. Safe only while the subnet is young.
+    /// The genesis cut derived from the manifest. Safe only while the subnet is young.
     Genesis,
     /// A cut, by epoch and id.
     Cut(Epoch, CutId),
 }
 
 impl Checkpoint {
-    /// Its epoch.
+    /// The epoch of the trusted cut.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
         match self {

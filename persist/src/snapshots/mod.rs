@@ -29,58 +29,59 @@ use prost::Message as _;
 
 pub use self::checkpoint::Checkpoint;
 
-/// Parts of a snapshot file before its chunks.
+/// Number of parts in a snapshot file before its chunks: the header and the certified cut.
 pub const PARTS_BEFORE_CHUNKS: usize = 2;
 
-/// Why a snapshot cannot be made, or is none.
+/// Why a snapshot cannot be created or is invalid.
 #[derive(Debug, thiserror::Error)]
 pub enum BadSnapshot {
-    /// Rows and chunks.
+    /// The rows or chunks violate the snapshot format.
     #[error("{0}")]
     Form(#[from] SnapshotError),
-    /// Bytes that are not what they should be.
+    /// The header, cut or certificate cannot be decoded.
     #[error("the snapshot cannot be decoded: {0}")]
     Decode(#[from] DecodeError),
-    /// Damaged, or not a snapshot at all.
+    /// The file is damaged or is not a snapshot.
     #[error("the file is damaged or is not a snapshot")]
     Damaged,
-    /// Of another subnet.
+    /// The snapshot belongs to another subnet.
     #[error("the snapshot belongs to another subnet")]
     OtherSubnet,
-    /// Header and cut do not belong together.
+    /// The header, cut and certificate do not match each other.
     #[error("the snapshot header does not match the cut in the snapshot")]
     OtherCut,
-    /// The rows make no state.
+    /// The rows do not form a valid ledger state.
     #[error("the snapshot rows are not a valid state: {0}")]
     State(#[from] StateError),
-    /// The rows are another state than the cut's.
+    /// The rows do not match the cut's state root.
     #[error("the snapshot rows do not match the state that the cut certifies")]
     Root,
-    /// The store.
+    /// A store operation failed.
     #[error("{0}")]
     Store(#[from] StoreError),
 }
 
-/// A snapshot that was read and whose rows are the state its cut states. That the cut is certified is
-/// not part of it.
+/// A decoded snapshot whose rows match the state root in its cut. This type does not guarantee that
+/// the cut's certificate was verified.
 #[derive(Debug)]
 pub struct Loaded {
-    /// Header.
+    /// The snapshot's header.
     pub header: Snapshot,
-    /// The cut.
+    /// The cut of the snapshot's epoch.
     pub cut: Cut,
-    /// Its certificate.
+    /// The certificate of that cut.
     pub certificate: Certificate,
-    /// The committee that certified it, if the cuts before it have led here: a file does not tell.
+    /// The committee that certified the cut, if it was verified through the preceding cuts. A
+    /// snapshot file does not contain it.
     pub committee: Option<Committee>,
-    /// The state after it.
+    /// The state after the snapshot's epoch.
     pub state: State,
 }
 
-/// The parts of the snapshot of a state.
+/// Encodes a state as the parts of a snapshot.
 ///
 /// # Errors
-/// If the rows are too large for one.
+/// Fails if the rows exceed the size limits of a snapshot.
 pub fn make(
     state: &State,
     cut: &Cut,
@@ -122,8 +123,8 @@ pub fn load(parts: &[Vec<u8>], manifest: &Arc<Manifest>) -> Result<Loaded, BadSn
     Ok(Loaded { header, cut, certificate, committee: None, state })
 }
 
-/// An upper bound of the memory that importing this part of a snapshot takes: its copies, and the
-/// bookkeeping of its rows, which are counted without trusting the header.
+/// An upper bound on the memory needed to import this part of a snapshot, including copies and
+/// per-row overhead. The rows are counted without trusting the header.
 #[must_use]
 pub fn import_bytes(part: &[u8]) -> u64 {
     fn after_row(row: &[u8]) -> Option<&[u8]> {
@@ -136,7 +137,7 @@ pub fn import_bytes(part: &[u8]) -> u64 {
     rows.saturating_mul(384).saturating_add((part.len() as u64).saturating_mul(6))
 }
 
-/// Memory that the import of a snapshot from a file may take: enough for about a million accounts.
+/// Memory limit for importing a snapshot from a file: enough for about a million accounts.
 pub const IMPORT_BYTES_MAX: u64 = 640 << 20;
 
 fn read_certified(bytes: &[u8]) -> Result<(Cut, Certificate), BadSnapshot> {
@@ -146,7 +147,7 @@ fn read_certified(bytes: &[u8]) -> Result<(Cut, Certificate), BadSnapshot> {
     Ok((cut, certificate))
 }
 
-/// The state that chunks hold, if it is the one that the cut states.
+/// Decodes the state from a snapshot's chunks, and verifies it against the cut's state root.
 ///
 /// # Errors
 /// See [`BadSnapshot`].
@@ -166,7 +167,7 @@ pub fn state_of(
     }
 }
 
-/// The cut that the log has for an epoch.
+/// Decodes the cut from a certificate log record.
 #[must_use]
 pub fn cut_of(logged: &Logged) -> Option<Cut> {
     let cut = match logged {
@@ -176,7 +177,7 @@ pub fn cut_of(logged: &Logged) -> Option<Cut> {
     Cut::from_proto(cut?).ok()
 }
 
-/// What a store is given to begin with this state. Items of its epoch are not in it.
+/// Builds the argument of `Store::commit_snapshot` from a snapshot. It has no items or results.
 #[must_use]
 pub fn commit_of(loaded: &Loaded) -> EpochCommit {
     let Loaded { cut, certificate, committee, state, .. } = loaded;
@@ -203,7 +204,7 @@ pub fn committee_of(state: &State) -> Vec<u8> {
     CommitteeMembers(members.map(|one| (one.hotkey, one.stake.get())).collect()).to_bytes()
 }
 
-/// Reads a committee; `None` if it is none.
+/// Decodes a committee; `None` if it is invalid.
 #[must_use]
 pub fn read_committee(committee: &proto::CommitteeMembers) -> Option<Committee> {
     let members = committee.members.iter();
@@ -213,7 +214,7 @@ pub fn read_committee(committee: &proto::CommitteeMembers) -> Option<Committee> 
     Committee::new(members?).ok()
 }
 
-/// Makes and keeps the snapshot of a certified epoch.
+/// Creates and stores the snapshot of a certified epoch. A failure is only logged.
 pub fn keep(files: &SnapshotFiles, state: &State, cut: &Cut, certificate: &Certificate) {
     let made = make(state, cut, certificate);
     match made.and_then(|parts| Ok(files.write(cut.epoch.get(), &parts)?)) {

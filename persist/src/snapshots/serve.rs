@@ -7,23 +7,23 @@ use prost::Message as _;
 
 use super::PARTS_BEFORE_CHUNKS;
 
-/// Code of a refusal: the items of that epoch are not kept here.
+/// Refusal code meaning that this node does not store the requested epoch's items.
 pub const PRUNED: u32 = 20;
 
-/// A bundle that others can execute: with all items of its cut.
+/// Decodes a bundle; `None` unless it has all items of its cut, so that a peer can execute it.
 fn whole(bundle: &[u8]) -> Option<proto::EpochBundle> {
     let bundle = proto::EpochBundle::decode(bundle).ok()?;
     let named = bundle.cut.as_ref()?.items.len();
     (bundle.items.len() == named).then_some(bundle)
 }
 
-/// The oldest epoch that can be had from here with its items.
+/// The oldest epoch that this node can serve with its items.
 #[must_use]
 pub fn oldest(reader: &Reader) -> u64 {
     reader.complete_from().unwrap_or(1)
 }
 
-/// Consecutive epochs with their items; a refusal that says so if those asked for are not kept.
+/// Serves consecutive epochs with their items, or a `PRUNED` refusal if those items are not stored.
 pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response {
     let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(limits::RESPONSE_EPOCHS);
     let oldest = oldest(reader);
@@ -48,7 +48,7 @@ pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response 
     Response::Epochs(proto::Epochs { epochs })
 }
 
-/// Headers of the newest snapshots.
+/// Serves the headers of the newest snapshots.
 pub(crate) fn snapshots(reader: &Reader) -> Response {
     let files = reader.snapshots();
     let epochs = files.epochs().unwrap_or_default();
@@ -60,7 +60,7 @@ pub(crate) fn snapshots(reader: &Reader) -> Response {
     Response::Snapshots(proto::Snapshots { snapshots })
 }
 
-/// One chunk, or nothing.
+/// Serves one chunk of a snapshot. The response is empty if the chunk is not available.
 pub(crate) fn chunk(reader: &Reader, asked: &proto::ChunkRequest) -> Response {
     let index = usize::try_from(asked.index).unwrap_or(usize::MAX);
     let part = index.saturating_add(PARTS_BEFORE_CHUNKS);
@@ -68,7 +68,8 @@ pub(crate) fn chunk(reader: &Reader, asked: &proto::ChunkRequest) -> Response {
     Response::Chunk(proto::Chunk { bytes: bytes.unwrap_or_default() })
 }
 
-/// Certified cuts without their items, each with its committee where that changes.
+/// Serves certified cuts without their items. A cut includes its committee only if that differs
+/// from the previous cut's in the response.
 pub(crate) fn cuts(reader: &Reader, asked: &proto::CutsRequest) -> Response {
     let most = usize::try_from(asked.max).unwrap_or(usize::MAX).min(limits::RESPONSE_CUTS);
     let mut cuts = Vec::new();
@@ -92,8 +93,9 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
     let certificate =
         certificate.and_then(|bytes| proto::Certificate::decode(bytes.as_slice()).ok());
     let committee = reader.committee_of_epoch(epoch).ok()?;
-    // Nobody could check what follows without it. That of the first epoch here is not needed: whoever asks for this one
-    // trusts it, or has the manifest.
+    // Stop at an unknown committee, since the peer could not verify this cut or later ones. The
+    // log's first epoch is exempt: a peer that asks for it trusts it as a checkpoint, or has the
+    // manifest.
     let first = reader.certified().map_or(1, |(first, _)| first);
     if committee.is_none() && epoch > first {
         return None;

@@ -12,23 +12,24 @@ use ganglion_types::{Canonical as _, Hotkey, Snapshot};
 use super::progress::Progress;
 use super::{BadOffer, Peers, Surroundings, ask};
 
-/// Chunks asked for at a time, one per peer: with answers of 8 MiB at most 32 MiB wait to be looked at.
+/// Maximum concurrent chunk requests, one per peer. With 8 MiB responses, at most 32 MiB await
+/// verification.
 const AT_A_TIME: usize = 4;
 
-/// What is here of one snapshot. Everything in it is as the header lists it.
+/// A partially downloaded snapshot. Every chunk in it has been verified against the header.
 pub(super) struct Held {
     header: Snapshot,
     chunks: Vec<Option<Vec<u8>>>,
     file: Partial,
 }
 
-/// The name under which pieces of a snapshot are kept.
+/// The id under which a snapshot's downloaded chunks are stored: the hash of its header.
 pub(super) fn name_of(header: &Snapshot) -> [u8; 32] {
     *blake3::hash(&header.to_bytes()).as_bytes()
 }
 
 impl Held {
-    /// Begins with what an earlier attempt has kept.
+    /// Starts a download, reusing the valid chunks that an earlier attempt stored.
     pub(super) fn resume(files: &SnapshotFiles, header: &Snapshot) -> Result<Self, StoreError> {
         let (file, pieces) = files.resume(&name_of(header))?;
         let mut chunks = vec![None; header.chunks.len()];
@@ -43,7 +44,7 @@ impl Held {
         Ok(Self { header: header.clone(), chunks, file })
     }
 
-    /// Chunks and bytes that are here.
+    /// The number and total size of the chunks downloaded so far.
     pub(super) fn have(&self) -> (usize, u64) {
         let here = self.chunks.iter().flatten();
         here.fold((0, 0), |(many, bytes), one| (many + 1, bytes + one.len() as u64))
@@ -54,7 +55,8 @@ impl Held {
         missing.map(|(index, _)| index).collect()
     }
 
-    /// Keeps a chunk. One that cannot be written is fetched again after a restart, and no worse.
+    /// Stores a chunk. A failed write is harmless: the chunk is only downloaded again after a
+    /// restart.
     fn keep(&mut self, index: usize, bytes: Vec<u8>) {
         let number = u32::try_from(index).unwrap_or(u32::MAX);
         if let Err(error) = self.file.keep(number, &bytes) {
@@ -71,8 +73,9 @@ impl Held {
     }
 }
 
-/// Fetches what is missing. A peer whose answer is not the chunk loses its place, and its chunk is asked of another;
-/// ends when nothing is missing, no peer is left or all of it takes too long.
+/// Downloads the missing chunks. A peer that does not return the requested chunk is dropped, and
+/// another peer is asked. Returns when no chunk is missing, no peer is left, or the time limit
+/// passes.
 pub(super) async fn fetch(
     world: &impl Surroundings,
     offering: &mut Peers,

@@ -41,21 +41,22 @@ use self::progress::Progress;
 use self::way::Way;
 use super::{BadSnapshot, Checkpoint, Loaded, make, state_of};
 
-/// Wait between two rounds of questions.
+/// Delay between two rounds of asking peers for their snapshots.
 const PAUSE: Duration = Duration::from_secs(1);
-/// With peers that answer but offer nothing, how long until this is given up.
+/// Time after which joining fails if peers respond but offer no usable snapshot.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Time for one answer.
+/// Timeout for one request.
 pub const ANSWER: Duration = Duration::from_secs(10);
-/// How long a peer that led nowhere is left alone, in favour of others.
+/// Back-off for a peer that failed, during which other peers are preferred.
 const REST: Duration = Duration::from_secs(30);
-/// Once somebody has offered a snapshot, how much longer the others may take to do so.
+/// Time for which other peers' offers are awaited after the first offer arrives.
 const LATE: Duration = Duration::from_secs(1);
-/// How long one peer may tell cuts before another goes on from there, and how long the chunks of one snapshot may take at
-/// first before another offer is tried. Without it a peer could keep a newcomer for ever, by true but slow answers.
+/// Time for which one peer may serve cuts before another takes over, and the initial time limit for
+/// one snapshot's chunks before another offer is tried. Without it, a peer could stall a joining
+/// node forever with valid but slow responses.
 const TURN: Duration = Duration::from_secs(30);
 
-/// Why a node could not join by a snapshot.
+/// Why a node could not join from a snapshot.
 #[derive(Debug, thiserror::Error)]
 pub enum JoinError {
     /// Peers answer, but none has a snapshot as new as the checkpoint.
@@ -64,15 +65,15 @@ pub enum JoinError {
         /// The checkpoint's epoch.
         epoch: Epoch,
     },
-    /// The manifest has no genesis.
+    /// The manifest is invalid, so no genesis state can be derived from it.
     #[error("the manifest is invalid")]
     Manifest,
-    /// Chunks cannot be kept.
+    /// The file for downloaded chunks cannot be accessed.
     #[error("{0}")]
     Store(#[from] StoreError),
 }
 
-/// Why what a peer gave leads nowhere.
+/// Why a peer's offer or response is unusable.
 #[derive(Debug, thiserror::Error)]
 enum BadOffer {
     #[error("no answer: {0}")]
@@ -109,52 +110,53 @@ impl BadOffer {
     }
 }
 
-/// What joining knows of the world.
+/// The network, clock and status output that joining uses.
 pub trait Surroundings: Sync {
     /// Peers that are connected now.
     fn connected(&self) -> BTreeSet<Hotkey>;
 
-    /// Puts one question to a peer. The error says why there was no answer within [`ANSWER`].
+    /// Sends one request to a peer. The error describes why no response arrived within [`ANSWER`].
     fn ask(
         &self,
         peer: Hotkey,
         request: Request,
     ) -> impl Future<Output = Result<proto::Response, String>> + Send;
 
-    /// This peer gave something that does not hold.
+    /// Penalizes a peer that sent invalid data.
     fn penalize(&self, peer: Hotkey);
 
-    /// Time since some moment before joining began.
+    /// Monotonic time, measured from any fixed moment before joining began.
     fn elapsed(&self) -> Duration;
 
-    /// Waits.
+    /// Waits for the given duration.
     fn sleep(&self, time: Duration) -> impl Future<Output = ()> + Send;
 
-    /// So far joining has come.
+    /// Publishes the current progress of joining.
     fn show(&self, joining: Joining);
 }
 
-/// A snapshot, checked, and its file.
+/// A verified snapshot and the parts of its file.
 pub type Fetched = (Loaded, Vec<Vec<u8>>);
 
-/// What joining works with.
+/// Joins a subnet by downloading and verifying a snapshot from peers.
 #[derive(Debug)]
 pub struct Joiner<'a, S> {
-    /// The world.
+    /// Access to peers and time.
     pub world: &'a S,
-    /// Where chunks are kept meanwhile.
+    /// The snapshot directory, in which downloaded chunks are stored.
     pub files: SnapshotFiles,
-    /// The subnet.
+    /// The subnet's manifest.
     pub manifest: &'a Arc<Manifest>,
     /// The cut that is trusted.
     pub checkpoint: Checkpoint,
 }
 
 impl<S: Surroundings> Joiner<'_, S> {
-    /// Fetches and checks the newest snapshot that follows from the checkpoint.
+    /// Downloads and verifies a snapshot whose cut descends from the checkpoint. It waits
+    /// indefinitely for the first peer.
     ///
     /// # Errors
-    /// See [`JoinError`]. Waits without end for a first peer.
+    /// See [`JoinError`].
     pub async fn join(&self) -> Result<Fetched, JoinError> {
         tracing::info!(checkpoint = %self.checkpoint, "joining by a snapshot, trusting this cut");
         let fetched = self.fetch().await?;
@@ -166,7 +168,8 @@ impl<S: Surroundings> Joiner<'_, S> {
         let genesis = State::genesis(Arc::clone(self.manifest)).map_err(|_| JoinError::Manifest)?;
         let begin = |stops| Way::from(self.checkpoint, &genesis, stops).ok_or(JoinError::Manifest);
         let mut way = begin(BTreeSet::new())?;
-        // To what was offered too late for that one: whoever thinks of such an offer must not undo it.
+        // A second chain serves offers for epochs that `way` has already passed, so that a peer
+        // cannot reset the progress of `way` by making such an offer.
         let mut second = begin(BTreeSet::new())?;
         let mut resting = Resting::default();
         let mut progress = Progress::default();
@@ -194,10 +197,12 @@ impl<S: Surroundings> Joiner<'_, S> {
                 }
             }
             let now = self.world.elapsed();
-            // From the end of the round, so that those who were not heard in this one are heard in the next.
+            // Back-off starts at the end of the round, so peers that it missed get their turn in
+            // the next.
             resting.add(&peers.lost, now);
             if peers.chunks_late {
-                // Perhaps the line is slow. Another offer may have cost the chunks that were here, so this must grow.
+                // The connection may be slow. Trying another offer discards the stored chunks, so
+                // the limit must grow for any download to finish.
                 chunks_time *= 2;
             }
             if is_offered {
@@ -209,7 +214,8 @@ impl<S: Surroundings> Joiner<'_, S> {
         }
     }
 
-    /// Snapshots that peers offer. All are asked at once, and nobody is waited for long once there is an offer.
+    /// Asks all peers for their snapshots concurrently. After the first offer, it waits at most
+    /// `LATE` for the others.
     async fn offers(&self, asked: &BTreeSet<Hotkey>, chunks_time: Duration) -> Peers {
         let request = || Request::Snapshots(proto::SnapshotsRequest {});
         let answers = asked
@@ -246,7 +252,8 @@ impl<S: Surroundings> Joiner<'_, S> {
         }
     }
 
-    /// Everything of one snapshot from the peers that offer it; `None` if it or they do not hold.
+    /// Verifies the cuts up to one snapshot and downloads it from the peers that offer it. `None`
+    /// if the snapshot is invalid or those peers fail.
     async fn take(
         &self,
         header: &Snapshot,
@@ -268,7 +275,7 @@ impl<S: Surroundings> Joiner<'_, S> {
             return Ok(None);
         }
         if peers.of(header).is_empty() {
-            // Chunks of another snapshot would go for nothing.
+            // No peer is left, and starting this download would discard another snapshot's chunks.
             return Ok(None);
         }
         let mut held = Held::resume(&self.files, header)?;
@@ -282,7 +289,8 @@ impl<S: Surroundings> Joiner<'_, S> {
                 let header = header.clone();
                 Ok(Some((Loaded { header, cut, certificate, committee, state }, parts)))
             }
-            // Its chunks are as listed: the header itself is false, and whoever offered it knew no better than to lie.
+            // The chunks match the header, so the header itself is false. Penalize all peers that
+            // offered it.
             Err(error) => {
                 peers.all_lost(self.world, header, &BadOffer::Snapshot(error));
                 self.files.forget_partial()?;
@@ -291,7 +299,8 @@ impl<S: Surroundings> Joiner<'_, S> {
         }
     }
 
-    /// Goes on from cut to cut up to `to`, by what one peer tells in its turn.
+    /// Requests and verifies consecutive cuts from one peer, up to epoch `to` and for at most
+    /// `TURN`.
     async fn follow(
         &self,
         peer: Hotkey,
@@ -325,16 +334,16 @@ impl<S: Surroundings> Joiner<'_, S> {
     }
 }
 
-/// Who offers what, in one round of questions.
+/// The snapshots that each peer offers in one round of requests.
 #[derive(Default)]
 struct Peers {
     offers: BTreeMap<Hotkey, Vec<Snapshot>>,
-    /// Peers from which no more is taken.
+    /// Peers that failed and are not used again in this round.
     lost: BTreeSet<Hotkey>,
     answered: bool,
-    /// How long the chunks of one offer may take.
+    /// Time limit for downloading the chunks of one offer.
     chunks_time: Duration,
-    /// Whether those of one did take longer.
+    /// Whether a download exceeded `chunks_time`.
     chunks_late: bool,
 }
 
@@ -349,8 +358,9 @@ impl Peers {
         self.offers.values().flatten().map(|header| header.epoch).collect()
     }
 
-    /// Every header once: the one of which pieces are here, then by how many offer it, then by epoch. All who are
-    /// honest offer the same, and each that is made up can cost the time of its chunks.
+    /// The distinct offered headers, in the order to try them: the partially downloaded one first,
+    /// then those with the most peers, then the newest. Honest peers all offer the same headers,
+    /// while each forged one can waste a full `chunks_time`.
     fn headers(&self, begun: Option<[u8; 32]>) -> Vec<Snapshot> {
         let mut headers: Vec<Snapshot> = Vec::new();
         for header in self.offers.values().flatten() {
@@ -365,13 +375,13 @@ impl Peers {
         headers
     }
 
-    /// Peers that offer exactly this.
+    /// The peers that offer exactly this header.
     fn of(&self, header: &Snapshot) -> Vec<Hotkey> {
         let offering = self.offers.iter().filter(|(_, headers)| headers.contains(header));
         offering.map(|(peer, _)| *peer).collect()
     }
 
-    /// Takes no more from this peer, and says why.
+    /// Drops a peer for this round and logs the reason. The peer is penalized if it is at fault.
     fn lost(&mut self, world: &impl Surroundings, peer: Hotkey, error: &BadOffer) {
         tracing::warn!(%peer, %error, "not using this peer for the snapshot for now");
         self.offers.remove(&peer);
@@ -388,7 +398,8 @@ impl Peers {
     }
 }
 
-/// Peers that led nowhere, until when they are left alone. As many as were ever connected while joining.
+/// The time at which each failed peer's back-off ends. Disconnected peers are removed in every
+/// round.
 #[derive(Default)]
 struct Resting(BTreeMap<Hotkey, Duration>);
 
@@ -397,7 +408,8 @@ impl Resting {
         self.0.extend(lost.iter().map(|peer| (*peer, now + REST)));
     }
 
-    /// Those to be asked: if all of them rest, all are.
+    /// The connected peers that are not in back-off, or all connected peers if every one of them
+    /// is.
     fn awake(&mut self, connected: BTreeSet<Hotkey>, now: Duration) -> BTreeSet<Hotkey> {
         self.0.retain(|peer, until| *until > now && connected.contains(peer));
         let awake: BTreeSet<Hotkey> =
@@ -406,7 +418,7 @@ impl Resting {
     }
 }
 
-/// What a node that is still joining answers.
+/// The refusal with which a node answers requests while it is still joining.
 #[must_use]
 pub fn not_yet() -> proto::Refused {
     proto::Refused { code: 17, reason: "joining; try later".into() }
@@ -434,7 +446,8 @@ fn report(checkpoint: Checkpoint, loaded: &Loaded) {
         );
     }
 }
-/// The certified cuts of an answer that hold one after the other, from genesis on.
+/// Verifies a response's cuts in order from genesis, and returns the ids of those before the first
+/// invalid one.
 #[must_use]
 pub fn follow_all(genesis: &State, told: proto::Cuts) -> Vec<CutId> {
     let every = (0..=limits::RESPONSE_CUTS as u64).map(Epoch::new).collect();

@@ -6,30 +6,30 @@ use ganglion_types::{Epoch, Snapshot};
 
 use super::Surroundings;
 
-/// The log says how far joining is at most this often.
+/// Minimum interval between progress lines in the log.
 const LOG: Duration = Duration::from_secs(5);
 
-/// How far joining by a snapshot is.
+/// The progress of joining from a snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Joining {
-    /// The last epoch whose certified cut has held.
+    /// The last epoch whose certified cut has been verified.
     pub cut: u64,
     /// The epoch of the snapshot.
     pub epoch: u64,
-    /// Chunks that are here.
+    /// Number of chunks downloaded.
     pub chunks: usize,
-    /// All of them; 0 until the cuts have led to the snapshot's.
+    /// Total number of chunks; 0 until the cuts up to the snapshot's epoch are verified.
     pub chunks_all: usize,
-    /// Bytes that are here.
+    /// Bytes downloaded.
     pub bytes: u64,
-    /// All of them.
+    /// Total size of all chunks in bytes.
     pub bytes_all: u64,
-    /// How many come per second; none before the first.
+    /// Download rate; `None` until the first chunk arrives.
     pub bytes_per_second: Option<u64>,
 }
 
 impl Joining {
-    /// Seconds until all bytes are here at this rate.
+    /// Estimated seconds until the download completes at the current rate.
     #[must_use]
     pub fn eta_s(&self) -> Option<u64> {
         let rate = self.bytes_per_second.filter(|rate| *rate > 0)?;
@@ -37,25 +37,25 @@ impl Joining {
     }
 }
 
-/// Counts what comes, and shows it.
+/// Tracks the progress of joining, and reports it to the status and the log.
 #[derive(Default)]
 pub(super) struct Progress {
     now: Joining,
     since: Duration,
-    /// Bytes that were here when counting began.
+    /// Bytes that were already stored when this download began.
     before: u64,
     logged: Option<Duration>,
 }
 
 impl Progress {
-    /// So many cuts up to `epoch` have held, of those up to `to`.
+    /// Reports that the cuts through `epoch` are verified, on the way to epoch `to`.
     pub(super) fn cuts(&mut self, world: &impl Surroundings, epoch: Epoch, to: Epoch) {
         self.now.cut = epoch.get();
         self.now.epoch = to.get();
         self.show(world);
     }
 
-    /// Fetching of this snapshot begins, with some of it here.
+    /// Reports the start of a snapshot's download, with the chunks and bytes already stored.
     pub(super) fn begin(
         &mut self,
         world: &impl Surroundings,
@@ -79,7 +79,7 @@ impl Progress {
         self.show(world);
     }
 
-    /// So many chunks and bytes are here.
+    /// Reports the total chunks and bytes downloaded so far.
     pub(super) fn chunks(&mut self, world: &impl Surroundings, (chunks, bytes): (usize, u64)) {
         (self.now.chunks, self.now.bytes) = (chunks, bytes);
         let millis = (world.elapsed() - self.since).as_millis().max(1);

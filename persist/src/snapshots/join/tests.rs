@@ -1,4 +1,5 @@
-//! Joining among made-up peers. Time passes only while everybody waits, so that minutes cost nothing.
+//! Tests joining with scripted peers. The virtual clock advances only while all tasks wait, so
+//! timeouts take no real time.
 
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
@@ -22,16 +23,16 @@ use super::*;
 use crate::snapshots::{keep, read_committee, serve};
 use crate::{epoch_commit, restart, stored_answer};
 
-/// Epochs that the subnet has lived, and the one with a snapshot.
+/// The subnet's last epoch, and the epoch that has a snapshot.
 const LIVED: u64 = 40;
 const KEPT: u64 = 32;
 const SOON: Duration = Duration::from_millis(20);
-/// Just in time.
+/// A delay just below the request timeout.
 const SLOW: Duration = Duration::from_secs(9);
-/// No answer.
+/// The delay of a peer that never responds.
 const NEVER: Duration = Duration::MAX;
 
-/// What a peer answers at a moment, and after how long.
+/// A peer's behaviour: maps a request and the current time to a delay and a response.
 type Script<'a> = Box<dyn Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a>;
 
 #[derive(Default)]
@@ -62,7 +63,7 @@ impl<'a> Made<'a> {
         self
     }
 
-    /// Joins, within an hour of this world.
+    /// Runs a join, which must end within an hour of virtual time.
     fn join(&self, checkpoint: Checkpoint) -> Result<Fetched, JoinError> {
         let (manifest, (store, _)) = (manifest(), open(&FaultyDisk::new()));
         let files = store.reader().snapshots().clone();
@@ -155,7 +156,7 @@ fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
     Store::open_on(Arc::new(disk.clone()), home, subnet).unwrap()
 }
 
-/// What a node holds that was there from the beginning.
+/// The store of a node that has every epoch since genesis.
 fn lived() -> Store {
     let manifest = manifest();
     let (mut store, found) = open(&FaultyDisk::new());
@@ -202,7 +203,7 @@ fn cut_at(store: &Store, epoch: u64) -> Cut {
     Cut::from_bytes(&store.reader().cut(epoch).unwrap().unwrap(), limits::AGREEMENT_BYTES).unwrap()
 }
 
-/// The true offers, changed.
+/// The store's genuine snapshot offers, modified by `change`.
 fn offering(store: &Store, change: impl Fn(&mut proto::Snapshot)) -> Response {
     let mut told = serve::snapshots(store.reader());
     if let Response::Snapshots(told) = &mut told {
@@ -232,7 +233,7 @@ fn a_peer_that_tells_true_cuts_one_by_one_keeps_nobody_for_long() {
     assert!(world.desk().blamed.is_empty(), "slow is no lie");
 }
 
-/// Offers a snapshot of the last epoch whose chunks are made up, and gives them slowly.
+/// A peer that offers a forged snapshot of the last epoch and serves its chunks slowly.
 fn making_up(
     store: &Store,
     by: u8,
@@ -264,14 +265,15 @@ fn chunks_that_are_made_up_and_slow_keep_nobody_for_long() {
     assert_eq!(loaded.cut.epoch.get(), KEPT);
     assert!(world.elapsed() < Duration::from_secs(60), "{:?}", world.elapsed());
 
-    // What several offer alike comes before what each liar has made up.
+    // A header that several peers offer is tried before each Byzantine peer's own forgery.
     let liars = (1..=5).fold(Made::default(), |world, by| world.with(by, making_up(&store, by)));
     let world = liars.with(6, honest).with(7, honest);
     world.join(Checkpoint::Genesis).unwrap();
     assert!(world.elapsed() < Duration::from_secs(5), "{:?}", world.elapsed());
 }
 
-/// The honest peer's line takes many turns to tell all cuts, and meanwhile a liar offers what was passed.
+/// The honest peer is slow and needs many turns to send all cuts. Meanwhile a Byzantine peer offers
+/// epochs that were already verified.
 #[test]
 fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
     let store = lived();
@@ -297,7 +299,7 @@ fn offers_of_epochs_that_were_passed_do_not_undo_the_way() {
 #[test]
 fn it_goes_on_as_long_as_peers_offer_something() {
     let store = lived();
-    // For minutes it gives nothing of what it offers.
+    // For minutes, the peer does not serve the cuts for the snapshot that it offers.
     let world = Made::default().with(1, |request, now| match request {
         Request::Cuts(_) if now < Duration::from_secs(200) => {
             (NEVER, Response::Cuts(proto::Cuts::default()))
@@ -305,7 +307,7 @@ fn it_goes_on_as_long_as_peers_offer_something() {
         request => (SOON, answer(&store, request)),
     });
     world.join(Checkpoint::Genesis).unwrap();
-    // With none that is new enough it ends.
+    // Joining fails if no snapshot is as new as the checkpoint.
     let world = Made::default().with(1, |request, _| (SOON, answer(&store, request)));
     let late = Checkpoint::Cut(Epoch::new(LIVED), cut_at(&store, LIVED).id());
     assert!(matches!(world.join(late), Err(JoinError::Nobody { .. })));
@@ -320,7 +322,7 @@ fn a_silent_peer_costs_a_second_and_a_quick_liar_crowds_nobody_out() {
     world.join(Checkpoint::Genesis).unwrap();
     assert!(world.elapsed() < Duration::from_secs(2), "{:?}", world.elapsed());
 
-    // Whoever is honest here takes longer to offer something than others are waited for.
+    // The honest peer's offer arrives after the grace period that follows the first offer.
     let world = Made::default()
         .with(1, |request, _| match request {
             Request::Snapshots(_) => (SOON, offering(&store, |header| header.cut = vec![5; 32])),
@@ -332,7 +334,7 @@ fn a_silent_peer_costs_a_second_and_a_quick_liar_crowds_nobody_out() {
     assert_eq!(world.desk().blamed, BTreeSet::from([Hotkey::new([1; 32])]));
 }
 
-/// The committee that a node tells with the cut of the epoch it began with.
+/// The committee that a node serves with the cut of the snapshot's epoch.
 fn told(store: &Store) -> Option<proto::CommitteeMembers> {
     let asked = proto::CutsRequest { from: KEPT, max: 1 };
     let Response::Cuts(mut told) = serve::cuts(store.reader(), &asked) else { return None };
@@ -355,14 +357,14 @@ fn whoever_joined_hands_on_who_certified_its_first_epoch_if_that_was_checked() {
     let committee = told(&joined).and_then(|committee| read_committee(&committee)).unwrap();
     assert_eq!(committee.digest(), before.next_committee_root);
     drop(joined);
-    // It is known again when the tables are lost.
+    // The committee is still known after the tables are lost and rebuilt.
     disk.remove(Path::new("/node/state.journal")).unwrap();
     let (mut joined, found) = open(&disk);
     assert_eq!(found.applied, None);
     restart::recover(&mut joined, &found, &manifest).unwrap();
     assert_eq!(told(&joined).and_then(|committee| read_committee(&committee)), Some(committee));
 
-    // Nobody has checked who certified the cut that the user trusts.
+    // The checkpoint's own certificate is never verified, so its committee is not stored.
     let (_, joined) = join(Checkpoint::Cut(Epoch::new(KEPT), cut_at(&store, KEPT).id()));
     assert_eq!(told(&joined), None);
 }

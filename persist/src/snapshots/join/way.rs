@@ -11,12 +11,15 @@ use ganglion_types::{Canonical as _, Certificate, Cut, CutId, Epoch, proto};
 use super::BadOffer;
 use crate::snapshots::{Checkpoint, read_committee};
 
-/// A certified cut, with the committee whose certificate was checked: none for the checkpoint's own.
+/// A certified cut, with the committee that its certificate was verified against. The checkpoint's
+/// own cut has none.
 pub(super) type Certified = (Cut, Certificate, Option<Committee>);
 
-/// The way from a checkpoint, as far as it is gone. What was taken has held, whoever told it.
+/// The chain of cuts verified so far from a checkpoint. It stays valid whichever peers supplied the
+/// cuts.
 pub(super) struct Way {
-    /// The checkpoint, while its own cut is not here.
+    /// The checkpoint's epoch and cut id, which the first cut must match; `None` when starting at
+    /// genesis.
     wanted: Option<(Epoch, CutId)>,
     chain: Option<CutChain>,
     committee: Option<Committee>,
@@ -26,7 +29,8 @@ pub(super) struct Way {
 }
 
 impl Way {
-    /// Begins at a checkpoint; `stops` are the epochs of which the cuts are wanted. `None` if the manifest has no genesis.
+    /// Starts at a checkpoint, and will keep the cuts of the epochs in `stops`. `None` if no
+    /// genesis cut can be derived.
     pub(super) fn from(
         checkpoint: Checkpoint,
         genesis: &State,
@@ -42,18 +46,18 @@ impl Way {
         Some(Self { wanted, chain, committee, stops, passed: BTreeMap::new() })
     }
 
-    /// Whether the cut of this epoch is here or still ahead.
+    /// Whether this epoch's cut has been kept or has not been reached yet.
     pub(super) fn leads_to(&self, stop: Epoch) -> bool {
         stop >= self.next() || self.passed.contains_key(&stop)
     }
 
-    /// Wants the cuts of these epochs, and forgets others.
+    /// Sets the epochs whose cuts are kept, and discards the cuts of all others.
     pub(super) fn aim(&mut self, stops: BTreeSet<Epoch>) {
         self.passed.retain(|epoch, _| stops.contains(epoch));
         self.stops = stops;
     }
 
-    /// The certified cut of an epoch that was wanted and passed.
+    /// The certified cut of an epoch in `stops`, once it has been verified.
     pub(super) fn at(&self, epoch: Epoch) -> Option<&Certified> {
         self.passed.get(&epoch)
     }
@@ -67,7 +71,7 @@ impl Way {
         }
     }
 
-    /// Goes on by one cut if it holds.
+    /// Verifies the next cut and extends the chain with it.
     pub(super) fn take(&mut self, certified: proto::CertifiedCut) -> Result<(), BadOffer> {
         let cut = Cut::from_proto(certified.cut.ok_or(BadOffer::Empty)?)?;
         let certificate = Certificate::from_proto(certified.certificate.ok_or(BadOffer::Empty)?)?;
@@ -90,7 +94,7 @@ impl Way {
                 if found != expected {
                     return Err(BadOffer::OtherCheckpoint { expected, found });
                 }
-                // Trusted by the user: its certificate need not be checked.
+                // The user trusts this cut, so its certificate need not be checked.
                 *none = Some(CutChain::new(&cut));
             }
         }
@@ -119,7 +123,7 @@ mod tests {
         SigningKey::from_bytes(&[of; 32])
     }
 
-    /// Of one member.
+    /// A committee with a single member.
     fn committee(of: u8) -> Committee {
         let hotkey = sign::hotkey_of(&key(of));
         Committee::new([Member { hotkey, stake: 10 }]).unwrap()
@@ -141,7 +145,7 @@ mod tests {
         }
     }
 
-    /// Certified by one signer, and told with this committee.
+    /// The cut as a peer would send it: certified by the signer `by`, with `committee` attached.
     fn told(cut: &Cut, by: u8, committee: Option<Committee>) -> proto::CertifiedCut {
         let (epoch, round, id) = (cut.epoch, Round::new(0), cut.id());
         let hash = vote_hash(&SUBNET, VoteType::Precommit, epoch, round, Some(&id));
