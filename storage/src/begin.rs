@@ -11,12 +11,16 @@ use crate::{
 };
 
 impl Store {
-    /// Writes the state after an epoch without those before it, durably: a node that joins by a snapshot, or rebuilds
-    /// its tables from one. `commit.state` holds every ledger row, and replaces genesis. `commit.bundle` begins the certificate
-    /// log as a record without items, unless the log has this epoch; then the caller has compared the two.
+    /// Durably writes the state after an epoch without the preceding epochs. A node calls this when
+    /// it joins from a snapshot or rebuilds its tables from one.
+    ///
+    /// `commit.state` contains every ledger row and replaces the genesis state. `commit.bundle`
+    /// becomes the first record of the certificate log, without items. If the log already has this
+    /// epoch, `commit.bundle` is ignored and the caller must have compared the two.
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] if an epoch was certified here already; [`StoreError::TooLarge`]; what disk and database say.
+    /// [`StoreError::OutOfOrder`] if the store has already applied a certified epoch,
+    /// [`StoreError::TooLarge`] if a value exceeds its limit, or an I/O or database error.
     pub fn commit_snapshot(&mut self, mut commit: EpochCommit) -> Result<(), StoreError> {
         self.write(|store| {
             let epoch = commit.epoch;
@@ -40,11 +44,13 @@ impl Store {
         })
     }
 
-    /// Puts back what the log still says about an epoch before the first whose step will be in the tables: for a store
-    /// whose tables are made again from a snapshot. Intact results of the epoch are kept. Durable with [`Store::commit_snapshot`], which comes last.
+    /// Restores the cut, certificate and committee of an epoch up to the snapshot from which the
+    /// tables are being built. Intact results of the epoch are kept. The changes become durable
+    /// with the final call to [`Store::commit_snapshot`].
     ///
     /// # Errors
-    /// [`StoreError::OutOfOrder`] if an epoch was certified here already; [`StoreError::TooLarge`]; what the database says.
+    /// [`StoreError::OutOfOrder`] if the store has already applied a certified epoch,
+    /// [`StoreError::TooLarge`] if a value exceeds its limit, or an I/O or database error.
     pub fn restore_cut(
         &mut self,
         epoch: u64,
@@ -87,7 +93,8 @@ impl Store {
         self.results.file_start(needed).min(self.reader.results.first_epoch().unwrap_or(u64::MAX))
     }
 
-    /// A node that was started and has certified nothing has genesis in its tables, and may still begin with a snapshot.
+    /// Checks that the store can still start from a snapshot. That includes a store that has only
+    /// genesis, which a node writes at its first start.
     fn may_begin_with(&self, epoch: u64) -> Result<(), StoreError> {
         match self.applied {
             None => Ok(()),

@@ -1,4 +1,4 @@
-//! The database under the tables, which is replaced by a compact copy when it has grown too large.
+//! The database that backs the tables. It is replaced by a compact copy when it grows too large.
 //!
 //! ```text
 //!  rows ─► state/next/ ─ sync ─ read back ─► state/next/db is renamed to state/db ─► state/next/ is removed
@@ -23,16 +23,16 @@ use crate::{
     store::{Paths, Store},
 };
 
-/// The state database, in the data directory.
+/// Name of the sled directory within the data directory.
 pub(crate) const STATE_DIR: &str = "state";
-/// The same for a store on a disk that is not the machine's.
+/// Name of the journal file that replaces sled when the store runs on a simulated disk.
 pub(crate) const STATE_JOURNAL: &str = "state.journal";
 /// A rewrite is due when the database is this many times as large as after the last one.
 const GROWTH: u64 = 4;
 /// Rows copied in one batch.
 const PAGE: usize = 256;
 
-/// The kind of a database.
+/// The backend that implements the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Engine {
     Sled,
@@ -102,12 +102,12 @@ impl Engine {
 /// A backend that can be replaced while readers use it.
 #[derive(Debug)]
 pub(crate) struct Database {
-    /// `None` if a rewrite could not open it again.
+    /// `None` if a rewrite closed the backend and then failed.
     backend: RwLock<Option<Arc<dyn Backend>>>,
     paths: Paths,
     /// `None` for a temporary copy, which is never rewritten.
     engine: Option<Engine>,
-    // Last, so that the database is closed before its files are removed.
+    // Declared last, so that the database is closed before the copy's files are removed.
     _copy: Option<Copy>,
 }
 
@@ -119,7 +119,8 @@ impl Database {
         Ok(Self { backend, paths: paths.clone(), engine: Some(engine), _copy: None })
     }
 
-    /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is kept as long as it.
+    /// Opens a temporary copy of the sled database, because sled writes when it opens. `copy` is
+    /// kept alive until the database is dropped.
     pub(crate) fn open_copy(paths: &Paths, copy: Option<Copy>) -> Result<Self, OpenError> {
         let backend: Arc<dyn Backend> =
             Arc::new(SledBackend::open_copy(&paths.dir.join(STATE_DIR))?);
@@ -147,7 +148,8 @@ impl Database {
         size.map_err(StoreError::io(&path))
     }
 
-    /// Writes a new database beside this one, durably, and reads it back. A failure leaves nothing behind.
+    /// Creates the replacement database, fills it with `fill`, syncs it and verifies it by reading
+    /// it back. On failure the replacement is removed.
     pub(crate) fn prepare(
         &self,
         engine: Engine,
@@ -172,7 +174,7 @@ impl Database {
         write().inspect_err(|_| drop(engine.remove_next(paths)))
     }
 
-    /// Replaces this database by the prepared one. Readers wait meanwhile.
+    /// Replaces this database with the one written by `prepare`. Readers block until it is open.
     pub(crate) fn swap(&self, engine: Engine) -> Result<(), StoreError> {
         let (paths, dir) = (&self.paths, &self.paths.dir);
         let mut backend = self.backend.write().unwrap_or_else(PoisonError::into_inner);
@@ -192,7 +194,7 @@ fn reopening(dir: &Path, error: OpenError) -> StoreError {
     }
 }
 
-/// Calls `each` with pages of the rows from `start` up to `end`.
+/// Calls `each` with successive pages of the rows in `start..end`.
 fn pages(
     from: &dyn Backend,
     (start, end): (&[u8], &[u8]),
@@ -207,10 +209,10 @@ fn pages(
     }
 }
 
-/// Table bytes stay below 0xff.
+/// A key range that covers every row, since all table prefixes are below 0xff.
 const ALL_ROWS: (&[u8], &[u8]) = (&[], &[u8::MAX]);
 
-/// Copies a range of stored rows as they are, with their checks.
+/// Copies a range of raw rows unchanged, including their checksums.
 pub(crate) fn copy_rows(
     from: &dyn Backend,
     to: &dyn Backend,
@@ -251,15 +253,18 @@ impl Backend for Database {
 }
 
 impl Store {
-    /// Replaces the state database by a compact copy. Commits do this by themselves when it has grown too large.
+    /// Replaces the state database with a compact copy. Commits do this automatically when the
+    /// database has grown too large.
     ///
     /// # Errors
-    /// An error of the disk or the database. If the copy cannot be made, the store stays open for writing.
+    /// Returns any I/O or database error. If only creating the copy fails, the store stays open for
+    /// writing.
     pub fn rewrite_database(&mut self) -> Result<(), StoreError> {
         self.write(Self::rewrite)?
     }
 
-    /// The inner error leaves the store as it was.
+    /// Rewrites the database. The inner error means that creating the copy failed and the store is
+    /// unchanged; the outer error closes the store for writing.
     fn rewrite(&mut self) -> Result<Result<(), StoreError>, StoreError> {
         let database = self.database.as_ref();
         let Some(engine) = database.engine else { return Ok(Ok(())) };
@@ -276,7 +281,7 @@ impl Store {
         Ok(Ok(()))
     }
 
-    /// Makes the tables durable, and rewrites the database if it has passed its bound.
+    /// Makes the tables durable, and rewrites the database if it exceeds its size threshold.
     pub(crate) fn flush_tables(&mut self) -> Result<(), StoreError> {
         self.reader.tables.flush()?;
         let Some(engine) = self.database.engine else { return Ok(()) };
