@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::agreement::Watermark;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Epoch, Fork, Hotkey, ItemId, proto};
 
 use crate::effect::{Commit, Effect, Halt, Report, Timer, Verdict};
@@ -149,11 +150,17 @@ impl<H: Host> Runner<H> {
         let mut grouped = 0_usize;
         loop {
             if grouped == 0 && matches!(effects.as_slice().first(), Some(Effect::Commit(_))) {
-                let group = group(effects.as_slice(), was_signing);
-                if group.len() > 1 {
+                let mut group = group(effects.as_slice(), was_signing);
+                grouped = group.len();
+                if injected::has(RuleBug::GroupMissesEpoch) && grouped > 2 {
+                    group.remove(1);
+                }
+                if grouped > 1 {
                     self.host.commit_group(&group).map_err(Stopped::Store)?;
                 }
-                grouped = group.len();
+                if injected::has(RuleBug::GroupSkipsLogReset) && grouped > 1 {
+                    grouped = usize::MAX;
+                }
             }
             let Some(effect) = effects.next() else { return Ok(()) };
             match effect {
@@ -260,7 +267,7 @@ fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
         | Effect::Ask(..)
         | Effect::Work(_) => true,
         Effect::ResetLog(_) => was_signing,
-        _ => false,
+        _ => injected::has(RuleBug::GroupSpansVotes),
     };
     let commits = effects.iter().take_while(is_harmless).filter_map(|effect| match effect {
         Effect::Commit(commit) => Some(&**commit),

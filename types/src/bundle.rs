@@ -12,6 +12,7 @@ use std::ops::Range;
 
 use crate::codec::DecodeError;
 use crate::ids::Digest;
+use crate::injected::{self, RuleBug};
 use crate::limits;
 use crate::sign::tagged_hash;
 use crate::task::Payload;
@@ -67,7 +68,8 @@ impl BundleIndex {
     pub fn verifies(&self, offset: usize, bytes: &[u8]) -> bool {
         let hash = self.parts.get(offset / limits::BUNDLE_PART_BYTES);
         self.part(offset).is_some_and(|part| part.len() == bytes.len())
-            && hash.is_some_and(|hash| hash.as_bytes() == blake3::hash(bytes).as_bytes())
+            && (hash.is_some_and(|hash| hash.as_bytes() == blake3::hash(bytes).as_bytes())
+                || injected::has(RuleBug::BundleUnverified))
     }
 
     /// The digest that names the bundle.

@@ -4,16 +4,18 @@
 //! `planted-bugs` feature the call is constant `false` and the bug is compiled out; no released
 //! binary has the feature (`node/tests/it/layers.rs`). With the feature, it returns `true` for the
 //! one bug that the current thread has selected. See `docs/TESTING.md`.
+//!
+//! [`Bug`] is released and exhaustive, so new bugs go into [`RuleBug`], which has the guard [`has`].
 
 macro_rules! bugs {
-    ($(#[doc = $what:literal] $bug:ident = $name:literal,)+) => {
-        /// A mistake that can be planted.
+    ($(#[$meta:meta])+ enum $kind:ident; $(#[doc = $what:literal] $bug:ident = $name:literal,)+) => {
+        $(#[$meta])+
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum Bug {
+        pub enum $kind {
             $(#[doc = $what] $bug,)+
         }
 
-        impl Bug {
+        impl $kind {
             /// All of them.
             pub const ALL: &[Self] = &[$(Self::$bug,)+];
 
@@ -36,7 +38,13 @@ macro_rules! bugs {
     };
 }
 
+mod rules;
+
+pub use rules::RuleBug;
+
 bugs! {
+    /// A mistake that can be planted.
+    enum Bug;
     /// A quorum is more than half.
     SimpleMajority = "simple-majority",
     /// A quorum is 2/3, not more than that.
@@ -155,17 +163,31 @@ bugs! {
 mod chosen {
     use std::cell::Cell;
 
-    use super::Bug;
+    use super::{Bug, RuleBug};
 
     thread_local! {
         static CHOSEN: Cell<Option<Bug>> = const { Cell::new(None) };
+        static CHOSEN_RULE: Cell<Option<RuleBug>> = const { Cell::new(None) };
         static DRAWN: Cell<u64> = const { Cell::new(0) };
     }
 
     /// From now on this thread makes this mistake, and no other.
     pub fn choose(bug: Option<Bug>) {
         CHOSEN.set(bug);
+        CHOSEN_RULE.set(None);
         DRAWN.set(0);
+    }
+
+    /// As [`choose`], for a [`RuleBug`].
+    pub fn choose_rule(bug: RuleBug) {
+        choose(None);
+        CHOSEN_RULE.set(Some(bug));
+    }
+
+    /// As [`is`], for a [`RuleBug`].
+    #[must_use]
+    pub fn has(bug: RuleBug) -> bool {
+        CHOSEN_RULE.get() == Some(bug)
     }
 
     /// Whether this thread makes a mistake.
@@ -184,13 +206,21 @@ mod chosen {
 }
 
 #[cfg(feature = "planted-bugs")]
-pub use chosen::{choose, draw, is};
+pub use chosen::{choose, choose_rule, draw, has, is};
 
 /// No mistake is ever made.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline]
 #[must_use]
 pub const fn is(_: Bug) -> bool {
+    false
+}
+
+/// As [`is`], for a [`RuleBug`].
+#[cfg(not(feature = "planted-bugs"))]
+#[inline]
+#[must_use]
+pub const fn has(_: RuleBug) -> bool {
     false
 }
 

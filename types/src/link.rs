@@ -2,6 +2,7 @@
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Epoch, Hotkey, Signature, SubnetId};
+use crate::injected::{self, RuleBug};
 use crate::proto;
 use crate::sign::tagged_hash;
 
@@ -73,7 +74,8 @@ impl LinkOp {
             let signature = schnorrkel::Signature::from_bytes(self.signature.as_bytes())?;
             public.verify_simple(SIGNING_CONTEXT, statement.as_bytes(), &signature)
         };
-        self.hotkey != Hotkey::new([0; 32]) && verify().is_ok()
+        self.hotkey != Hotkey::new([0; 32])
+            && (verify().is_ok() || injected::has(RuleBug::LinkUnverified))
     }
 }
 

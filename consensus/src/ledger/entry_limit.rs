@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Coldkey, Hotkey, Rao, Uid};
 
 use super::split::split;
@@ -24,6 +25,11 @@ impl State {
             stakes.truncate(self.hyperparameters().max_validators.saturating_sub(1).into());
         }
         let others = sum(stakes.into_iter()).get();
+        let others = if injected::has(RuleBug::EntryRoomDoubled) {
+            others.saturating_mul(2)
+        } else {
+            others
+        };
         Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(one.stake.get())))
     }
 
@@ -57,7 +63,7 @@ impl State {
     fn refund_above(&mut self, hotkey: Hotkey, queued: &[(Coldkey, u64)], room: u64) -> u64 {
         let amounts: Vec<u64> = queued.iter().map(|(_, amount)| *amount).collect();
         let total = amounts.iter().copied().fold(0, u64::saturating_add);
-        if total > room {
+        if total > room && !injected::has(RuleBug::EntryUnlimited) {
             for ((coldkey, amount), kept) in queued.iter().zip(split(room, &amounts)) {
                 let excess = Rao::new(amount.saturating_sub(kept));
                 take(&mut self.entering, &(hotkey, *coldkey), excess);

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::link::LinkOp;
 use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid};
 
@@ -84,6 +85,7 @@ impl State {
         let changed = current.into_iter().chain(replaced);
         if let Some(again) = changed.map(|link| self.link_changes_from(link)).max()
             && self.next_epoch() < again
+            && !injected::has(RuleBug::LinkTooSoon)
         {
             return Err(ExtensionRefusal::LinkTooSoon { again });
         }

@@ -1,6 +1,7 @@
 //! Chooses the uid that a registration takes in a full subnet (`docs/spec/operations.md`, "Registrations").
 
 use ganglion_types::Uid;
+use ganglion_types::injected::{self, RuleBug};
 
 use super::contest::SubmissionStatus;
 use super::state::State;
@@ -16,7 +17,8 @@ impl State {
     pub fn prunable(&self) -> Option<Uid> {
         let (rules, epoch) = (self.hyperparameters(), self.next_epoch());
         let mut protected = self.reserved_uids();
-        let special = [self.owner_uid(), self.leader_uid(), rules.extensions.burn_uid()];
+        let leader = self.leader_uid().filter(|_| !injected::has(RuleBug::LeaderPruned));
+        let special = [self.owner_uid(), leader, rules.extensions.burn_uid()];
         protected.extend(special.into_iter().flatten());
         let (mut immune, mut others) = (Vec::new(), Vec::new());
         let (mut former, mut queued) = (Vec::new(), Vec::new());

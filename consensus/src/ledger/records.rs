@@ -1,5 +1,6 @@
 //! Records: small named values that participants publish (`docs/spec/competitions.md`, section 4).
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Epoch, Uid};
 
 use super::receipt::ExtensionRefusal;
@@ -31,8 +32,11 @@ impl State {
     ) -> Result<(), ExtensionRefusal> {
         let (key, epoch) = ((uid, name.to_owned()), self.next_epoch());
         let max = self.hyperparameters().extensions.records_per_uid;
+        let max = if injected::has(RuleBug::RecordsUnlimited) { u16::MAX } else { max };
         match self.records.get(&key) {
-            Some(record) if record.epoch == epoch => return Err(ExtensionRefusal::RecordRate),
+            Some(record) if record.epoch == epoch && !injected::has(RuleBug::RecordRewritten) => {
+                return Err(ExtensionRefusal::RecordRate);
+            }
             None if !value.is_empty() && self.records(uid).count() >= usize::from(max) => {
                 return Err(ExtensionRefusal::RecordLimit { max });
             }

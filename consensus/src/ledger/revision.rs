@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{
     Change, Coldkey, Epoch, Parameter, ParameterClass, Parameters, Rao, TaskParams,
 };
@@ -66,8 +67,8 @@ impl State {
     #[must_use]
     pub fn deciding_class(&self, class: ParameterClass) -> ParameterClass {
         match self.hyperparameters().extensions.leader_rule() {
-            Some(_) => ParameterClass::Committee,
-            None => class,
+            Some(_) if !injected::has(RuleBug::OwnerRevisesAlone) => ParameterClass::Committee,
+            _ => class,
         }
     }
 
@@ -114,7 +115,8 @@ impl State {
         let alone = self.is_of_owner(revision);
         if !alone {
             let held = u128::from(self.support(revision).get()).saturating_mul(3);
-            let all = u128::from(self.committee_stake().get()).saturating_mul(2);
+            let thirds = if injected::has(RuleBug::RevisedByThird) { 1 } else { 2 };
+            let all = u128::from(self.committee_stake().get()).saturating_mul(thirds);
             if held <= all {
                 return None;
             }
@@ -125,7 +127,8 @@ impl State {
         } else {
             self.hyperparameters().revision_delay
         };
-        Some(Epoch::new(epoch.get().saturating_add(delay)))
+        let is_early = injected::has(RuleBug::PackageEarly) && revision.task_params.is_some();
+        Some(Epoch::new(epoch.get().saturating_add(if is_early { 0 } else { delay })))
     }
 
     /// The parameters after some changes, `None` if they break a rule of the manifest or have no room

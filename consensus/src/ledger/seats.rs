@@ -5,6 +5,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::receipt::ExtensionRefusal;
@@ -78,7 +79,9 @@ impl State {
     /// Whether a uid has no permit, and gets none until a cut contains its heartbeat.
     #[must_use]
     pub fn is_unseated(&self, uid: Uid) -> bool {
-        self.participant(uid).is_some_and(|one| !one.permit) && self.is_overdue(uid)
+        self.participant(uid).is_some_and(|one| !one.permit)
+            && self.is_overdue(uid)
+            && !injected::has(RuleBug::UnseatedReturns)
     }
 
     /// Takes the permits of members whose heartbeat is overdue, the longest absent first.
@@ -87,7 +90,8 @@ impl State {
     /// than that is unseated at once, which also keeps the committee from becoming empty.
     pub(super) fn unseat_absent(&mut self) {
         let members = self.participants().filter(|(_, one)| one.is_member());
-        let overdue = members.filter(|(uid, _)| self.is_overdue(*uid));
+        let overdue =
+            members.filter(|(uid, _)| self.is_overdue(*uid) && !injected::has(RuleBug::AbsentKept));
         let overdue: BTreeSet<_> =
             overdue.map(|(uid, one)| (self.present_at(uid), uid, one.stake)).collect();
         let (total, mut unseated) = (self.committee_stake().get(), 0_u64);
@@ -161,7 +165,8 @@ impl State {
             seat.approvals.retain(|coldkey| voters.contains(coldkey));
         });
         let [support, total] = [self.admission_support(uid), self.committee_stake()].map(Rao::get);
-        if support.saturating_mul(3) > total.saturating_mul(2) {
+        let thirds = if injected::has(RuleBug::AdmittedByThird) { 1 } else { 2 };
+        if support.saturating_mul(3) > total.saturating_mul(thirds) {
             self.change_seat(uid, |seat| (seat.admitted, seat.approvals) = (true, BTreeSet::new()));
         }
         Ok(())
@@ -177,6 +182,7 @@ impl State {
     #[must_use]
     pub fn restakes(&self, uid: Uid) -> bool {
         self.hyperparameters().extensions.rewards.restaking
+            && !injected::has(RuleBug::RestakeIgnored)
             && self.seats.get(&uid).is_some_and(|seat| seat.restakes)
             && self.participant(uid).is_some_and(|one| one.stake_weight() > 0)
     }

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{
     Body, Coldkey, Digest, ExternalPoint, Hotkey, Item, ItemId, Kind, Operation, Rao, RegistryOp,
     limits,
@@ -217,7 +218,8 @@ impl Pool {
             Some((deadline.is_none(), deadline, Reverse(one.stake), *id))
         });
         let ranked: BTreeSet<_> = ranked.collect();
-        ranked.into_iter().take(LIST_TENANCIES).map(|(.., id)| id).collect()
+        let room = if injected::has(RuleBug::HeartbeatsUnlisted) { 0 } else { LIST_TENANCIES };
+        ranked.into_iter().take(room).map(|(.., id)| id).collect()
     }
 
     fn registrations(&self) -> Vec<ItemId> {

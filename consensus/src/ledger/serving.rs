@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Hotkey, Uid};
 
 use super::state::State;
@@ -17,7 +18,8 @@ pub const GATEWAYS_MAX: usize = 8;
 #[must_use]
 pub fn gateways_in(record: &[u8]) -> Vec<Hotkey> {
     let words = str::from_utf8(record).unwrap_or_default().split_ascii_whitespace();
-    words.filter_map(|word| word.parse().ok()).take(GATEWAYS_MAX).collect()
+    let most = if injected::has(RuleBug::GatewaysUnlimited) { usize::MAX } else { GATEWAYS_MAX };
+    words.filter_map(|word| word.parse().ok()).take(most).collect()
 }
 
 impl State {
@@ -41,11 +43,15 @@ impl State {
         }
         let stakes = self.participants().map(|(_, one)| u128::from(one.stake_weight()));
         let needed = stakes.fold(0, u128::saturating_add).saturating_mul(least.into());
+        let needed = if injected::has(RuleBug::SmallValidatorServed) { 0 } else { needed };
         let has_enough = |stake: u64| u128::from(stake).saturating_mul(MILLION.into()) >= needed;
         let mut validators: Vec<_> = (self.participants())
             .filter(|(_, one)| one.is_member() && has_enough(one.stake_weight()))
             .collect();
         validators.sort_by_key(|(_, one)| one.stake_weight());
+        if injected::has(RuleBug::GatewayOfSmallest) {
+            validators.reverse();
+        }
         let gateways = validators
             .iter()
             .flat_map(|(uid, _)| self.gateways(*uid).into_iter().map(|gateway| (gateway, *uid)));

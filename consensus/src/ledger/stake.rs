@@ -11,6 +11,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid};
 
@@ -351,7 +352,7 @@ impl State {
             self.unbond(one.hotkey, one.coldkey, own, epoch);
         }
         // A link to another chain's hotkey stays, or a slashed key could be replaced at once.
-        if self.external.is_none() {
+        if self.external.is_none() && !injected::has(RuleBug::LinkInherited) {
             self.move_link(&one.hotkey, None);
         }
         self.forget(uid);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ganglion_types::injected::{self, Bug};
+use ganglion_types::injected::{self, Bug, RuleBug};
 use ganglion_types::manifest::Violation;
 use ganglion_types::{
     Coldkey, Cut, CutId, Digest, Epoch, Hotkey, Hyperparameters, Manifest, Parameters, Rao, Role,
@@ -538,7 +538,7 @@ impl State {
         self.forget_marking(uid);
         self.forget_contest(uid);
         self.seats.remove(&uid);
-        self.records.retain(|(of, _), _| *of != uid);
+        self.records.retain(|(of, _), _| *of != uid || injected::has(RuleBug::RecordsInherited));
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
             *value = 0;
         }

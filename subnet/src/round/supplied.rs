@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
@@ -167,11 +168,14 @@ impl Participant {
             self.report(Report::Odd(note.into()));
             return Vec::new();
         }
-        let is_new = self.state.last_statement(uid) < vector.since;
+        let is_new = self.state.last_statement(uid) < vector.since
+            || injected::has(RuleBug::VectorCountedAgain);
         // The ledger takes all plain weights for a new evaluation.
         let counts_always =
             rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled;
-        if closing > vector.valid_until || (counts_always && !is_new) {
+        let is_expired =
+            closing > vector.valid_until && !injected::has(RuleBug::VectorNeverExpires);
+        if is_expired || (counts_always && !is_new) {
             return Vec::new();
         }
         let row = vector.row(&self.state, uid);

@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
     BatchOutputs, Canonical as _, Digest, Hotkey, Item, ItemId, Kind, OutputBatch, OutputCommit,
@@ -288,7 +289,7 @@ impl Round {
         let Some(miner) = self.fetches.remove(&job) else { return };
         self.bundles.remove(&miner);
         let complete = self.made.as_ref().is_some_and(|made| made.count == outputs.len());
-        if complete && self.scoring.is_none() {
+        if complete && self.scoring.is_none() && !injected::has(RuleBug::FetchedBundleDropped) {
             self.answers.insert(miner, outputs);
         } else {
             self.absent.insert(miner, Absence::NotFetched);

@@ -1,5 +1,6 @@
 //! A validator's steps in a round: it creates tasks, collects the answers and scores them.
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::event::{Absence, RoundEvent, VoidReason};
@@ -46,6 +47,9 @@ impl Participant {
         let at = self.now.mono;
         if let Some(item) = self.publish(Channel::Tasks, body) {
             self.round.made = Some(Made { job, batch: item.id(), count, at });
+        }
+        if injected::has(RuleBug::SeedSentEarly) {
+            self.publish_task_seed();
         }
     }
 
@@ -121,8 +125,10 @@ impl Participant {
         let (alpha, equal) = (task.alpha, task.equal_answers_expected);
         let means = mean_scores(&asked, &responses, scores, equal);
         // A miner that announced a bundle was heard, so withholding it cannot void the round.
-        let heard =
-            |miner: &Hotkey| matches!(self.round.absence(miner), None | Some(Absence::NotFetched));
+        let heard = |miner: &Hotkey| match self.round.absence(miner) {
+            Some(Absence::NotFetched) => !injected::has(RuleBug::WithheldBundleVoids),
+            absence => absence.is_none(),
+        };
         let answered: Vec<Hotkey> = asked.iter().map(|(_, miner)| *miner).filter(heard).collect();
         let reason = match &means {
             Some(_) => VoidReason::FewAnswers,

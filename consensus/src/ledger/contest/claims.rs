@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::epoch::Share;
@@ -23,12 +24,14 @@ pub(in crate::ledger) fn redistribute(
         0 if rules.leader => WHOLE_PART,
         part => part,
     };
-    let is_paid = |share: &Share| Some(share.uid) != rules.burn_uid;
+    let is_paid =
+        |share: &Share| Some(share.uid) != rules.burn_uid || injected::has(RuleBug::BurnUidPaid);
     let incentives: Vec<u64> =
         shares.iter().map(|share| if is_paid(share) { share.mining } else { 0 }).collect();
     let rest =
         part.saturating_sub(total(shares.iter().filter(|one| !is_paid(one)).map(|one| one.mining)));
-    let kept = [MILLION.saturating_sub(rules.burn), rules.burn].map(u64::from);
+    let burn = if injected::has(RuleBug::BurnIgnored) { 0 } else { rules.burn };
+    let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);
     let (prizes, proportional) =
         if rules.leader { prizes(state, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
@@ -47,7 +50,9 @@ fn prizes(
     consensus: &[u16],
 ) -> (BTreeMap<Uid, u64>, u64) {
     let mut prizes = BTreeMap::new();
-    let Some(leader) = state.leader_uid() else { return (prizes, 0) };
+    let Some(leader) = state.leader_uid() else {
+        return (prizes, if injected::has(RuleBug::BurnWithoutLeaderPaid) { amount } else { 0 });
+    };
     let mut shares = rules.shares.map(u64::from).to_vec();
     shares.push(u64::from(MILLION).saturating_sub(total(shares.iter().copied())));
     let mut parts = split(amount, &shares);
@@ -56,7 +61,7 @@ fn prizes(
     let is_competition = state.hyperparameters().extensions.competition.is_some();
     let former = state.lead.former.iter().map(|reign| reign.uid).chain(std::iter::repeat(None));
     for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
-        let uid = uid.unwrap_or(leader);
+        let uid = uid.filter(|_| !injected::has(RuleBug::FormerLeaderUnpaid)).unwrap_or(leader);
         let has_weight = consensus.get(uid.index()).is_some_and(|weight| *weight > 0);
         if has_weight || (is_competition && uid != leader) {
             let prize: &mut u64 = prizes.entry(uid).or_default();

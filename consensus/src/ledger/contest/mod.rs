@@ -14,6 +14,7 @@ mod trials;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::MILLION;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
 
 pub(super) use claims::redistribute;
@@ -143,7 +144,8 @@ impl State {
     fn take_lead(&mut self, uid: Uid, lead: i32) {
         self.end_lead();
         self.lead.streaks.clear();
-        let trials = self.submissions.values_mut();
+        let trials =
+            self.submissions.values_mut().filter(|_| !injected::has(RuleBug::TrialsNotRestarted));
         trials.filter(|one| one.status == SubmissionStatus::OnTrial).for_each(Submission::restart);
         self.lead.leader = self.participant(uid).map(|one| Reign {
             uid: Some(uid),
@@ -169,7 +171,7 @@ impl State {
         }
         self.lead.evaluated.extend(evaluations.keys());
         let counts = self.is_majority(self.lead.evaluated.iter().copied());
-        if counts {
+        if counts || injected::has(RuleBug::EvaluationsForgotten) {
             self.lead.evaluated.clear();
         }
         counts
@@ -184,7 +186,8 @@ impl State {
     }
 
     fn may_lead(&self, uid: Uid) -> bool {
-        self.is_miner(uid) && self.hyperparameters().extensions.burn_uid() != Some(uid)
+        let is_burn_uid = self.hyperparameters().extensions.burn_uid() == Some(uid);
+        self.is_miner(uid) && (!is_burn_uid || injected::has(RuleBug::BurnUidLeads))
     }
 }
 

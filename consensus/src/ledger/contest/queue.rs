@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Digest, Epoch, Hotkey, Uid};
 
 use super::super::receipt::ExtensionRefusal;
@@ -121,6 +122,9 @@ impl State {
         let mut queue: Vec<_> =
             pending.map(|(uid, one)| (one.submitted_at, carried.get(uid), *uid)).collect();
         queue.sort_unstable();
+        if injected::has(RuleBug::QueueByUid) {
+            queue.sort_unstable_by_key(|(.., uid)| *uid);
+        }
         queue.into_iter().map(|(.., uid)| uid).collect()
     }
 
@@ -159,7 +163,9 @@ impl State {
         if !self.is_miner(uid) {
             return Err(ExtensionRefusal::NotMiner);
         }
-        if let Some(status) = self.submission_status(uid).filter(|status| status.is_evaluated()) {
+        let status =
+            self.submission_status(uid).filter(|_| !injected::has(RuleBug::FrozenReplaced));
+        if let Some(status) = status.filter(|status| status.is_evaluated()) {
             return Err(ExtensionRefusal::Frozen {
                 is_leading: status == SubmissionStatus::Leading,
             });
@@ -189,7 +195,11 @@ impl State {
         for (place, uid) in self.queue().into_iter().enumerate() {
             let Some(one) = self.submissions.get_mut(&uid) else { continue };
             if place < trials.saturating_mul(2) {
-                one.starts.get_or_insert(fetched);
+                one.starts.get_or_insert(if injected::has(RuleBug::FetchTimeSkipped) {
+                    next
+                } else {
+                    fetched
+                });
             }
             let is_due = one.starts.is_some_and(|starts| starts <= next);
             may_run &= place < trials && is_due;

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
@@ -24,7 +25,8 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
     for uid in trials {
         let Some(trial) = state.submissions.get(&uid) else { continue };
         let epochs = trial.epochs;
-        let is_due = is_first && epochs >= rules.hold;
+        let hold = rules.hold.saturating_sub(injected::has(RuleBug::TrialDecidedEarly).into());
+        let is_due = is_first && epochs >= hold;
         if !is_due && !is_behind(state, trial, cap) {
             is_first = false;
             continue;

@@ -1,5 +1,6 @@
 //! Operations on a membership: serving, hotkey rotation and deregistration.
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Role, Uid};
 
 use super::super::former::Former;
@@ -67,7 +68,9 @@ impl Execution {
         }
         self.state.uids.remove(from);
         self.state.uids.insert(*to, uid);
-        self.state.move_link(from, Some(*to));
+        if !injected::has(RuleBug::LinkLostInRotation) {
+            self.state.move_link(from, Some(*to));
+        }
         let waiting = std::mem::take(&mut self.state.entering);
         let moved = |((hotkey, coldkey), amount)| {
             ((if hotkey == *from { *to } else { hotkey }, coldkey), amount)

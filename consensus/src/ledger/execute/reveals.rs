@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Epoch, Sheet, Uid, WeightReveal, weights};
 
 use super::super::commits::CommitKey;
@@ -46,7 +47,7 @@ impl Execution {
 
     /// Notes whether the weights that a validator revealed last come from a round that it scored.
     fn note_evaluation(&mut self, key: CommitKey, is_new: bool) {
-        if is_new {
+        if is_new || injected::has(RuleBug::StaleWeightsCount) {
             self.evaluations.insert(key.uid, key.epoch);
         } else {
             self.evaluations.remove(&key.uid);
@@ -59,7 +60,7 @@ impl Execution {
         let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();
         self.note_evaluation(key, sheet.own.is_some());
         let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet);
-        if key.epoch.next() == self.epoch {
+        if key.epoch.next() == self.epoch || injected::has(RuleBug::LateSheetCompared) {
             self.sheets.insert(key.uid, Revealed { sheet, element: reveal.task_preimage, marks });
         }
         weights

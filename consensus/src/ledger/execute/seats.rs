@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Coldkey, Hotkey, ItemId, Rao};
 
 use super::super::receipt::{Failure, Outcome};
@@ -32,7 +33,9 @@ impl Execution {
         if on {
             self.validator(uid, hotkey)?;
         }
-        self.state.change_seat(uid, |seat| seat.restakes = on);
+        self.state.change_seat(uid, |seat| {
+            seat.restakes = on || (seat.restakes && injected::has(RuleBug::RestakeSticks))
+        });
         Ok(())
     }
 
@@ -40,7 +43,10 @@ impl Execution {
     pub(super) fn halve_emission(&mut self) {
         let rules = &mut self.state.parameters.hyperparameters;
         let period = rules.extensions.rewards.halving_epochs.into();
-        if self.state.manifest.age_at(self.epoch).checked_rem(period) == Some(0) {
+        let age = self.state.manifest.age_at(self.epoch);
+        let age = age.saturating_sub(injected::has(RuleBug::HalvingLate).into());
+        let repeats = injected::has(RuleBug::HalvingRepeated) && (1..age).contains(&period);
+        if age.checked_rem(period) == Some(0) || repeats {
             rules.emission = Rao::new(rules.emission.get() / 2);
         }
     }

@@ -1,5 +1,6 @@
 //! Staking and delegation operations. The amounts move at the end of an epoch.
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
 
 use super::super::receipt::{ExtensionRefusal, Failure};
@@ -41,7 +42,11 @@ impl Execution {
         amount: Rao,
     ) -> Result<(), Failure> {
         let uid = self.others(by, hotkey)?;
-        self.admitted(uid, hotkey)?;
+        if injected::has(RuleBug::DelegationUnadmitted) {
+            self.validator(uid, hotkey)?;
+        } else {
+            self.admitted(uid, hotkey)?;
+        }
         self.affordable(by, amount)?;
         let waiting = self.state.entering().get(&(*hotkey, *by)).copied().unwrap_or_default();
         let held = self.state.staked_by(uid, by).get().saturating_add(waiting.get());

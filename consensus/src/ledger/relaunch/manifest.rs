@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedMember, CarriedRow, Succession};
 use ganglion_types::{
     Coldkey, Digest, Epoch, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role,
@@ -32,7 +33,9 @@ impl State {
         for hotkey in without {
             let staked = |uid: &Uid| self.participant(*uid).is_some_and(|one| !one.stake.is_zero());
             let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;
-            state.unbond_all(uid);
+            if !injected::has(RuleBug::RelaunchKeepsStake) {
+                state.unbond_all(uid);
+            }
         }
         if state.committee().is_empty() {
             return Err(RelaunchError::NoCommittee);
@@ -115,8 +118,11 @@ impl State {
         let entering = self.entering.iter().map(|((hotkey, coldkey), amount)| {
             CarriedAmount::new(AmountKind::Entering, *hotkey, *coldkey, *amount)
         });
+        let entering = entering.filter(|_| !injected::has(RuleBug::RelaunchDropsEntering));
         let unbonding = self.unbonding.iter().map(|((release, hotkey, coldkey), amount)| {
-            let wait = Epoch::new(release.get().saturating_sub(self.epoch().get()));
+            let past =
+                if injected::has(RuleBug::RelaunchDelaysRelease) { 0 } else { self.epoch().get() };
+            let wait = Epoch::new(release.get().saturating_sub(past));
             CarriedAmount::new(AmountKind::Unbonding(wait), *hotkey, *coldkey, *amount)
         });
         let mut all: Vec<_> = delegated.chain(entering).chain(leaving).chain(unbonding).collect();

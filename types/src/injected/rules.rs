@@ -1,0 +1,121 @@
+//! Injected bugs in the optional rules, bundles and group commits.
+
+bugs! {
+    /// A mistake that can be injected, beyond those of [`Bug`](super::Bug).
+    #[non_exhaustive]
+    enum RuleBug;
+    /// `records.per_uid` does not limit new records.
+    RecordsUnlimited = "records-unlimited",
+    /// A record can be changed again in the epoch in which it was set.
+    RecordRewritten = "record-rewritten",
+    /// Records outlive the membership.
+    RecordsInherited = "records-inherited",
+    /// `payout.burn` burns nothing.
+    BurnIgnored = "burn-ignored",
+    /// Without a leader, the miners' part is split by incentive instead of burned.
+    BurnWithoutLeaderPaid = "burn-without-leader-paid",
+    /// The incentive of the burn uid is paid.
+    BurnUidPaid = "burn-uid-paid",
+    /// The burn uid can take the lead.
+    BurnUidLeads = "burn-uid-leads",
+    /// A streak grows with any lead, whatever the margin.
+    MarginIgnored = "margin-ignored",
+    /// A streak survives an epoch in which the miner is not ahead.
+    StreakKept = "streak-kept",
+    /// A reveal without a score root counts as a new evaluation.
+    StaleWeightsCount = "stale-weights-count",
+    /// The leader gets the shares of former leaders.
+    FormerLeaderUnpaid = "former-leader-unpaid",
+    /// A registration can prune the leader.
+    LeaderPruned = "leader-pruned",
+    /// A trial is decided one counted epoch before `hold`.
+    TrialDecidedEarly = "trial-decided-early",
+    /// The other trials keep their tallies when the leader changes.
+    TrialsNotRestarted = "trials-not-restarted",
+    /// A submission can be replaced while it is on trial.
+    FrozenReplaced = "frozen-replaced",
+    /// The queue is ordered by uid instead of by the epoch of the record.
+    QueueByUid = "queue-by-uid",
+    /// A trial begins without time to fetch the submission.
+    FetchTimeSkipped = "fetch-time-skipped",
+    /// An absent member keeps its seat.
+    AbsentKept = "absent-kept",
+    /// An unseated validator regains its permit without a heartbeat.
+    UnseatedReturns = "unseated-returns",
+    /// Lists leave out heartbeats.
+    HeartbeatsUnlisted = "heartbeats-unlisted",
+    /// Entering amounts above the limit are not refunded.
+    EntryUnlimited = "entry-unlimited",
+    /// The entry limit is the others' whole stake instead of half of it.
+    EntryRoomDoubled = "entry-room-doubled",
+    /// A validator that was not admitted can receive delegations.
+    DelegationUnadmitted = "delegation-unadmitted",
+    /// Over a third of the stake admits a validator.
+    AdmittedByThird = "admitted-by-third",
+    /// Pay becomes balance although restaking is on.
+    RestakeIgnored = "restake-ignored",
+    /// Restaking cannot be switched off.
+    RestakeSticks = "restake-sticks",
+    /// The emission halves one epoch late.
+    HalvingLate = "halving-late",
+    /// The emission halves in every epoch after the first halving.
+    HalvingRepeated = "halving-repeated",
+    /// The wallet's signature of a link is not verified.
+    LinkUnverified = "link-unverified",
+    /// A link can change again at once.
+    LinkTooSoon = "link-too-soon",
+    /// A link stays with the old key after a rotation.
+    LinkLostInRotation = "link-lost-in-rotation",
+    /// A link outlives the membership.
+    LinkInherited = "link-inherited",
+    /// Miners serve members below `serving.least_stake`.
+    SmallValidatorServed = "small-validator-served",
+    /// A gateway that several validators list belongs to the one with the least stake.
+    GatewayOfSmallest = "gateway-of-smallest",
+    /// A validator can authorise more than eight gateways.
+    GatewaysUnlimited = "gateways-unlimited",
+    /// A supplied vector has a score root each time that it is published.
+    VectorCountedAgain = "vector-counted-again",
+    /// A supplied vector is published after its last epoch.
+    VectorNeverExpires = "vector-never-expires",
+    /// With external weights, new vectors of different epochs do not add up.
+    EvaluationsForgotten = "evaluations-forgotten",
+    /// A revision of the task params, which name the package, skips `revision_delay`.
+    PackageEarly = "package-early",
+    /// Over a third of the stake approves a revision.
+    RevisedByThird = "revised-by-third",
+    /// Under the leader rule, the owner revises the task params alone.
+    OwnerRevisesAlone = "owner-revises-alone",
+    /// A successor loses entering amounts.
+    RelaunchDropsEntering = "relaunch-drops-entering",
+    /// A validator that is left out of a successor keeps its stake.
+    RelaunchKeepsStake = "relaunch-keeps-stake",
+    /// A successor releases unbonding amounts in the parent's epochs.
+    RelaunchDelaysRelease = "relaunch-delays-release",
+    /// The body of a bundle is not compared with its index.
+    BundleUnverified = "bundle-unverified",
+    /// A miner that withholds its bundle counts as silent, and so can void the round.
+    WithheldBundleVoids = "withheld-bundle-voids",
+    /// A bundle that arrives intact is not scored.
+    FetchedBundleDropped = "fetched-bundle-dropped",
+    /// After a group commit, the agreement log of the next height is not begun.
+    GroupSkipsLogReset = "group-skips-log-reset",
+    /// A group commit includes epochs whose votes are still to be logged.
+    GroupSpansVotes = "group-spans-votes",
+    /// A group commit leaves out an epoch in its middle.
+    GroupMissesEpoch = "group-misses-epoch",
+    /// A marker selects its sample with the task seed in place of its chain element.
+    SampleMisdrawn = "sample-misdrawn",
+    /// A validator publishes its task seed together with its tasks.
+    SeedSentEarly = "seed-sent-early",
+    /// A marker scores a batch although the author's seed gives other tasks.
+    FalseSeedMarked = "false-seed-marked",
+    /// A sheet that is revealed late is compared with those of a later epoch.
+    LateSheetCompared = "late-sheet-compared",
+    /// The medians of cross-marking count validators, not stake.
+    MedianByCount = "median-by-count",
+    /// Factors that are only observed are applied to the dividends.
+    ObservedFactorApplied = "observed-factor-applied",
+    /// A miner without a score is excused even as far as the validator's weights claim it.
+    ClaimedMinerExcused = "claimed-miner-excused",
+}
