@@ -1,5 +1,6 @@
 //! A validator's factor and its reasons, as a part of its result row.
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::proto;
 
 use super::{WHOLE, fraction};
@@ -121,7 +122,9 @@ impl Assessment {
     /// The factor that multiplies the dividend: 1 unless the status is enforced.
     #[must_use]
     pub fn applied_factor(&self) -> u16 {
-        if self.status == MarkingStatus::Enforced { self.factor } else { WHOLE }
+        let is_applied =
+            self.status == MarkingStatus::Enforced || injected::has(RuleBug::ObservedFactorApplied);
+        if is_applied { self.factor } else { WHOLE }
     }
 
     /// The published message.

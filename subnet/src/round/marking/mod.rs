@@ -11,6 +11,7 @@ mod target;
 
 use std::collections::BTreeMap;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::marking::{Marks, Sample, TOP_SCORE, quantize};
 use ganglion_types::{
     Body, Canonical as _, Digest, Hotkey, ItemId, OutputBatch, Payload, Sheet, TaskBatch, TaskSeed,
@@ -45,12 +46,14 @@ impl Participant {
     pub(super) fn start_marking(&mut self, element: &Digest) {
         let Some((uid, _)) = self.own_entry().filter(|_| self.is_marking()) else { return };
         let head = self.state.head();
-        let selections = self.state.tasks_to_mark(uid, &Sample::new(&head, element));
+        let seed = seed::task_seed(&head, element);
+        let secret = if injected::has(RuleBug::SampleMisdrawn) { &seed } else { element };
+        let selections = self.state.tasks_to_mark(uid, &Sample::new(&head, secret));
         let targets = selections.into_iter().filter_map(|selection| {
             Some(Target::new(self.state.participant(selection.author)?.hotkey, selection))
         });
         self.marking.targets = targets.collect();
-        self.marking.seed = Some(seed::task_seed(&head, element));
+        self.marking.seed = Some(seed);
         self.set_timer(Timer::Batches, self.window.saturating_add(self.schedule.batches));
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::marking::Selection;
 use ganglion_types::{Digest, Hotkey, ItemId, OutputBatch, Payload};
 
@@ -78,7 +79,9 @@ impl Target {
         };
         self.stage = if inputs.is_empty() {
             Stage::NotDrawn
-        } else if inputs.iter().map(Payload::digest).eq(sent.iter().copied()) {
+        } else if inputs.iter().map(Payload::digest).eq(sent.iter().copied())
+            || injected::has(RuleBug::FalseSeedMarked)
+        {
             Stage::Drawn(job)
         } else {
             Stage::Mismatch
