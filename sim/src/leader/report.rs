@@ -97,7 +97,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// The target that it misses. Only the queue has one outside the default setting.
+    /// The target that it misses. Outside the default setting, only the queue has one, and shares must be finite.
     fn missed(&self) -> Option<&'static str> {
         use Scenario::{Best, BestCloned, Equal, Improver, LeaderLeaves, SlightlyBetter};
         let is_slow = |led, runs, epochs: Option<Spread>| {
@@ -105,6 +105,11 @@ impl Outcome {
         };
         let (is_missed, target) = match (&self.figures, self.scenario) {
             (&Figures::Queue { late, .. }, _) => (late > 0, "a trial began after its bound"),
+            (&Figures::Pay { without_rule, with_rule, .. }, _)
+                if !without_rule.is_finite() || !with_rule.is_finite() =>
+            {
+                (true, "a share is not a finite number")
+            }
             _ if self.setting != Setting::Default => return None,
             (&Figures::Pay { with_rule, .. }, Best | BestCloned) => {
                 (with_rule < 1.0 - UNEARNED_MAX, "the best model gets less than 95 %")
@@ -233,6 +238,10 @@ mod tests {
         assert!(!misses(Scenario::Relays, Setting::FloorCartel, pay(0.06, 1)));
         assert!(!misses(Scenario::Improver, Setting::Default, pay(0.9, 100)));
         assert!(misses(Scenario::Improver, Setting::Default, pay(0.9, 101)));
+        for share in [f64::NAN, f64::INFINITY] {
+            assert!(misses(Scenario::Best, Setting::Default, pay(share, 1)));
+            assert!(misses(Scenario::Relays, Setting::FloorCartel, pay(share, 1)));
+        }
         let late = Figures::Queue { tried: 1, longest_wait: 12, bound: 11, late: 1, changes: 0 };
         assert!(misses(Scenario::QueueEqual, Setting::FloorCartel, late));
     }

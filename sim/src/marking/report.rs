@@ -82,10 +82,12 @@ impl Outcome {
             |field: fn(&Tally) -> u64| runs.iter().map(|(_, tally)| field(tally)).sum::<u64>();
         let honest_epochs = sum(|tally| tally.honest_epochs);
         let standard: f64 = runs.iter().map(|(_, tally)| tally.standard).sum();
+        // `f64::max` would drop a NaN.
+        let higher = |most: f64, pay: f64| if pay > most || pay.is_nan() { pay } else { most };
         Self {
             scenario: runs[0].0.scenario,
             scorer: runs[0].0.scorer,
-            cheat_pay: runs.iter().map(|(_, tally)| tally.relative_pay()).fold(0.0, f64::max),
+            cheat_pay: runs.iter().map(|(_, tally)| tally.relative_pay()).fold(0.0, higher),
             honest_epochs,
             penalised: sum(|tally| tally.penalised),
             victim_penalised: sum(|tally| tally.victim_penalised),
@@ -116,6 +118,9 @@ impl Report {
         let mut missed = Vec::new();
         for one in &outcomes {
             let case = format!("{} with the {} scorer", name(&one.scenario), name(&one.scorer));
+            if ![one.cheat_pay, one.standard, one.extra_scoring].into_iter().all(f64::is_finite) {
+                missed.push(format!("{case}: a figure is not a finite number"));
+            }
             // A cartel does all of its work, so it is paid.
             if one.scenario == Scenario::Cartel {
                 missed.extend(
@@ -166,5 +171,39 @@ impl fmt::Display for Report {
         writeln!(f, "\nCheat pay is per stake; honest validators earn 1.")?;
         writeln!(f, "{penalised} of {all} honest validator-epochs were penalised.")?;
         self.missed.iter().try_for_each(|missed| writeln!(f, "MISSED {missed}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+
+    #[test]
+    fn a_figure_that_is_not_finite_misses_in_any_scenario_and_seed() {
+        let sound = Tally {
+            pay: [(10.0, 1.0), (1.0, 1.0)],
+            honest_epochs: 10,
+            own_answers: 4,
+            ..Tally::default()
+        };
+        let missed = |scenario, tallies: [&Tally; 2]| {
+            let case = Case { scenario, scorer: Scorer::Exact, seed: 0 };
+            let runs = tallies.map(|tally| (case, tally.clone()));
+            Report::new(&Options::parse_from(["marking", "--no-enforce"]), &runs).missed.len()
+        };
+        let unpaid = Tally { pay: [(0.0, 1.0); 2], ..sound.clone() };
+        let only_cheats_paid = Tally { pay: [(0.0, 1.0), (1.0, 1.0)], ..sound.clone() };
+        let no_standard = Tally { standard: f64::NAN, ..sound.clone() };
+        let unscored = Tally { own_answers: 0, ..sound.clone() };
+        for scenario in [Scenario::Copier, Scenario::Cartel] {
+            assert_eq!(missed(scenario, [&sound, &sound]), 0);
+            for broken in [&unpaid, &only_cheats_paid, &no_standard] {
+                assert_eq!(missed(scenario, [broken, &sound]), 1, "{broken:?}");
+                assert_eq!(missed(scenario, [&sound, broken]), 1, "{broken:?}");
+            }
+            assert_eq!(missed(scenario, [&unscored, &unscored]), 1);
+        }
     }
 }

@@ -67,7 +67,8 @@ fn copies(text: &str) -> Result<f64, String> {
 /// Runs the subnet until every node has certified the last epoch.
 ///
 /// # Errors
-/// The options give no valid manifest, a node stopped, or the epochs took three times too long.
+/// The options give no valid manifest, a node stopped, the epochs took three times too long, or a
+/// figure is not a finite number.
 pub fn measure(options: &Options) -> Result<Report, String> {
     crate::remember();
     let mut random = Random::new(options.seed);
@@ -93,5 +94,5 @@ pub fn measure(options: &Options) -> Result<Report, String> {
             None => return Err(format!("{unfinished} nodes did not certify every epoch")),
         }
     }
-    Ok(Report::new(options, &network.meter))
+    Report::new(options, &network.meter).finite()
 }

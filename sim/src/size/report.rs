@@ -178,6 +178,16 @@ impl Report {
             targets,
         }
     }
+
+    /// The report, unless one of its figures is NaN or infinite.
+    pub(super) fn finite(self) -> Result<Self, String> {
+        let targets = self.targets.iter().map(|target| (target.name, target.value));
+        let mut figures = targets.chain([("answers scored", self.answers_scored)]);
+        match figures.find(|(_, value)| !value.is_finite()) {
+            Some((name, value)) => Err(format!("the figure \"{name}\" is {value}")),
+            None => Ok(self),
+        }
+    }
 }
 
 impl fmt::Display for Report {
@@ -216,5 +226,18 @@ impl fmt::Display for Report {
             let verdict = if *met { "met" } else { "MISSED" };
             writeln!(f, "{name:<34}{value:>7.2}   target {limit}: {verdict}")
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+
+    #[test]
+    fn a_report_of_nothing_has_no_finite_shares_and_is_an_error() {
+        let report = Report::new(&Options::parse_from(["size"]), &Meter::new(0));
+        assert!(report.finite().is_err_and(|error| error.ends_with("is NaN")));
     }
 }
