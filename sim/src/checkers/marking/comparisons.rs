@@ -1,0 +1,148 @@
+//! Computes the completions and the sums of pairs (`docs/spec/marking.md`, "Comparisons").
+
+use std::collections::BTreeMap;
+
+use super::marks::{Assignments, sample, task_seed};
+use super::sheets::{Line, Lines, Revealed};
+use super::view::{ByUid, Sums};
+use super::{Step, WHOLE};
+
+const NEW_PAIR: Sums = Sums { due: 8 * WHOLE, done: 8 * WHOLE, miss: 0, chance: 0 };
+
+pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
+    if step.now.marking().is_none() {
+        if step.now.commits.values().all(|marks| *marks == 0) {
+            step.now.records.clear();
+        }
+        return;
+    }
+    step.events.count("epochs with marking", 1);
+    let timely = step.revealed.iter().filter(|(_, sheet)| sheet.epoch + 1 == step.epoch);
+    let sheets: BTreeMap<u32, Revealed> = timely.cloned().collect();
+    let own = |uid: &u32| sheets.get(uid)?.own.as_ref();
+    let active = step.now.active(step.epoch);
+    let scoring: u64 = active.iter().filter_map(|(uid, stake)| own(uid).map(|_| stake)).sum();
+    if 2 * scoring <= active.values().sum() {
+        return;
+    }
+    let is_excusing = step.now.extensions().excuse_unanswered;
+    step.events.count("epochs marked", 1);
+    step.events.count("epochs marked with excuses", is_excusing.into());
+    for uid in active.keys() {
+        let share = own(uid).map_or(0, Lines::present) * WHOLE / u64::from(step.task.batch_size);
+        let record = step.now.records.entry(*uid).or_default();
+        let moved = share.abs_diff(record.completion).div_ceil(64);
+        record.completion = if share > record.completion {
+            record.completion + moved
+        } else {
+            record.completion - moved
+        };
+        if record.since == 0 {
+            record.since = step.epoch;
+        }
+    }
+    let previous = *assignments.previous(step.epoch - 1);
+    let (payments, candidates) = (step.before.payments(), step.before.active(step.epoch));
+    for (marker, sheet) in &sheets {
+        let drawn = assignments.drawn(step, *marker, sheet);
+        for (author, tasks) in
+            sample((*marker, sheet), &previous, &candidates, step.task.batch_size)
+        {
+            let Some(own) = own(&author).filter(|own| own.present() >= 2) else { continue };
+            let seed = task_seed(&sheets[&author], &previous);
+            let marks = sheet.marks.get(&author).filter(|(given, _)| *given == seed);
+            if marks.is_some() && drawn.get(&author) != Some(&tasks) {
+                assignments.shifted.insert((author, *marker));
+                step.events.count("samples shifted", 1);
+            }
+            let claims = |uid| claims(&payments, step.now.weights.get(&uid));
+            let claims = is_excusing.then(|| [author, *marker].map(claims));
+            let pair =
+                Pair { own, marks: marks.map(|(_, marks)| marks), payments: &payments, claims };
+            record(step, (author, *marker), &pair.compare(&tasks));
+        }
+    }
+}
+
+/// Adds what the selected tasks give to a pair's sums.
+fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
+    if added.is_empty() {
+        return;
+    }
+    step.events.count("marks due", added.len());
+    step.events.count("marks compared", added.iter().filter(|one| one.done > 0).count());
+    // Honest ones do only if their sample has shifted.
+    let are_honest = step.honest.contains(&author) && step.honest.contains(&marker);
+    let event =
+        if are_honest { "honest marks that disagree" } else { "false marks and lines seen" };
+    step.events.count(event, added.iter().filter(|one| one.miss > 0).count());
+    let pairs = &mut step.now.records.entry(author).or_default().pairs;
+    let old = *pairs.get(&marker).unwrap_or(&NEW_PAIR);
+    let next =
+        |of: fn(&Sums) -> u64| of(&old) - of(&old).div_ceil(16) + added.iter().map(of).sum::<u64>();
+    let due = next(|sums| sums.due);
+    let (miss, chance) = (next(|sums| sums.miss), next(|sums| sums.chance));
+    pairs.insert(marker, Sums { due, done: next(|sums| sums.done).min(due), miss, chance });
+}
+
+/// How far a validator's weights claim each miner's payment.
+fn claims(payments: &ByUid, weights: Option<&ByUid>) -> ByUid {
+    let all: u64 = payments.values().sum();
+    let claim = |miner| Some(all * weights?.get(miner)? / weights?.values().sum::<u64>().max(1));
+    payments.iter().map(|(miner, paid)| (*miner, claim(miner).unwrap_or(0).min(*paid))).collect()
+}
+
+/// An author's lines, and one marker's marks of them.
+struct Pair<'a> {
+    own: &'a Lines,
+    marks: Option<&'a Lines>,
+    payments: &'a ByUid,
+    /// With `excuse_unanswered`, the author's claims and the marker's.
+    claims: Option<[ByUid; 2]>,
+}
+
+impl Pair<'_> {
+    /// One entry for each selected task whose line is not missing.
+    fn compare(&self, tasks: &[usize]) -> Vec<Sums> {
+        let due = tasks.iter().enumerate().filter(|(_, task)| !self.own.lines[**task].is_empty());
+        due.map(|(position, task)| {
+            let mark = self.marks.and_then(|marks| Some((marks, marks.lines.get(position)?)));
+            let sums = mark.map(|(marks, mark)| self.compare_mark(*task, marks, mark));
+            Sums { due: WHOLE, ..sums.unwrap_or_default() }
+        })
+        .collect()
+    }
+
+    fn compare_mark(&self, task: usize, marks: &Lines, mark: &Line) -> Sums {
+        let lines = &self.own.lines;
+        let (line, reach) = (&lines[task], if self.claims.is_some() { lines.len() } else { 1 });
+        let next = |miner: &u32| {
+            let later = (1..lines.len()).map(|ahead| &lines[(task + ahead) % lines.len()]);
+            later.filter(|line| !line.is_empty()).take(reach).find_map(|line| line.get(miner))
+        };
+        let (mut same, mut other, mut covered, mut all) = (Vec::new(), Vec::new(), 0, 0);
+        for (miner, paid) in self.payments {
+            let sides = [line, mark].into_iter().zip(self.claims.iter().flatten());
+            let unscored = sides.filter(|(scores, _)| !scores.contains_key(miner));
+            all += unscored.map(|(_, claims)| claims[miner]).min().unwrap_or(*paid);
+            if let (Some(x), Some(n), Some(y)) = (line.get(miner), next(miner), mark.get(miner))
+                && self.own.tags.get(miner) == marks.tags.get(miner)
+            {
+                same.push(x - y);
+                other.push(n - y);
+                covered += paid;
+            }
+        }
+        let done = (3 * covered * WHOLE).checked_div(2 * all).unwrap_or(0);
+        let done = if self.claims.is_some() { done } else { done.min(WHOLE) };
+        Sums { due: WHOLE, done, miss: 256 * distance(same), chance: 256 * distance(other) }
+    }
+}
+
+pub(super) fn distance(mut differences: Vec<i64>) -> u64 {
+    differences.sort_unstable();
+    let offset = differences.get(differences.len() / 2).map_or(0, |one| (*one).clamp(-25, 25));
+    let mut terms: Vec<u64> = differences.iter().map(|one| one.abs_diff(offset)).collect();
+    terms.sort_unstable();
+    terms.iter().rev().skip(terms.len() / 8).sum()
+}

@@ -1,0 +1,59 @@
+//! Checker: the emission is paid in full, and factors move pay only among validators, in the right amounts.
+
+use ganglion_types::proto::ResultRow;
+
+use super::factors::ENFORCED;
+use super::{Check, Step, WHOLE, require};
+
+/// The allowance for rounding, as a share of the emission.
+const TOLERANCE: f64 = 1e-6;
+
+fn applied(row: &ResultRow) -> u128 {
+    let enforced = row.marking.filter(|one| one.status == ENFORCED);
+    enforced.map_or(WHOLE, |one| one.factor.into()).into()
+}
+
+/// The result with each `validator_emission` multiplied by its factor and scaled back, but for forfeited
+/// ones. `None` if the factors change nothing.
+pub(super) fn with_factors(step: &Step<'_>) -> Option<Vec<ResultRow>> {
+    let earns = |row: &ResultRow| !step.forfeits.contains(&row.uid);
+    let earning = || step.results.values().filter(|row| earns(row));
+    let claim = |row: &ResultRow| u128::from(row.validator_emission) * applied(row);
+    let sum: u128 = earning().map(|row| u128::from(row.validator_emission)).sum();
+    let claims: u128 = earning().map(claim).sum();
+    let scaled = |mut row: ResultRow| {
+        if earns(&row) {
+            row.validator_emission = (sum * claim(&row) / claims) as u64;
+        }
+        row
+    };
+    let changes = claims > 0 && claims < sum * u128::from(WHOLE);
+    changes.then(|| step.results.values().cloned().map(scaled).collect())
+}
+
+pub(super) fn check(step: &mut Step<'_>) -> Check {
+    let header = &step.header;
+    let burned = header.extensions.map_or(0, |extensions| extensions.burned_pay);
+    let paid: u64 = step.results.values().map(|row| row.paid).sum();
+    require(paid + burned + header.owner_part == header.emitted, || {
+        format!("{paid} rao are paid and {burned} burned, of {} emitted", header.emitted)
+    })?;
+    let rows = with_factors(step);
+    step.events.count("epochs with pay withheld", rows.is_some().into());
+    // The checker `pay` knows the miners' claims under `[payout]`.
+    if step.before.has_payout() {
+        return Ok(());
+    }
+    let rows = rows.unwrap_or_else(|| step.results.values().cloned().collect());
+    let claim = |row: &ResultRow| {
+        let forfeits = step.forfeits.contains(&row.uid);
+        row.server_emission + if forfeits { 0 } else { row.validator_emission }
+    };
+    let all = rows.iter().map(claim).sum::<u64>().max(1);
+    rows.iter().try_for_each(|row| {
+        let expected = paid as f64 * claim(row) as f64 / all as f64;
+        require((row.paid as f64 - expected).abs() <= TOLERANCE * paid as f64, || {
+            format!("uid {} gets {} rao, not {expected:.0}", row.uid, row.paid)
+        })
+    })
+}

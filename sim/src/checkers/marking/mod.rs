@@ -1,0 +1,184 @@
+//! Checkers of cross-marking (`docs/spec/marking.md`).
+//!
+//! From the state before an epoch and the items of its cut, they compute the weights, table 15, the
+//! assessments and the pay, and compare them with what was stored.
+//!
+//! | checker | invariant |
+//! |---|---|
+//! | `sheets` | sheets are admissible, and give the stored averages and weights |
+//! | `marks` | an honest validator marks its sample and nothing else, and keeps its seed until the answers are final |
+//! | `comparisons` | completions and the sums of pairs follow from the sheets |
+//! | `factors` | statuses and factors follow from the sums, and less than a third of the stake lowers no honest factor |
+//! | `dividends` | factors move pay among validators only, and in the right amounts |
+
+mod comparisons;
+mod dividends;
+mod factors;
+mod marks;
+mod sheets;
+#[cfg(test)]
+mod tests;
+mod view;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::proto;
+use prost::Message as _;
+
+use self::marks::{Assignments, Seeds};
+use self::sheets::Revealed;
+pub(super) use self::sheets::is_evaluation;
+use self::view::{Record, View, decode};
+use super::Key;
+use super::ledger::Rows;
+use crate::host::Committed;
+use crate::report::Contests;
+
+/// A fraction of 1.
+const WHOLE: u64 = 65_535;
+
+/// What is wrong, if anything.
+type Check = Result<(), String>;
+
+fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
+    if holds { Ok(()) } else { Err(facts()) }
+}
+
+/// One epoch while it is computed again.
+#[derive(Debug)]
+struct Step<'a> {
+    epoch: u64,
+    task: &'a proto::Task,
+    before: &'a View,
+    after: &'a View,
+    /// The state that the steps so far have led to.
+    now: View,
+    items: Vec<proto::Item>,
+    header: proto::ResultHeader,
+    results: BTreeMap<u32, proto::ResultRow>,
+    /// The uids of honest hotkeys.
+    honest: BTreeSet<u32>,
+    /// The sheets that were applied, in order, each with its validator.
+    revealed: Vec<(u32, Revealed)>,
+    /// Uids whose dividend counts as 0.
+    forfeits: BTreeSet<u32>,
+    events: &'a mut Contests,
+}
+
+/// The state after the last epoch, and what has happened so far.
+#[derive(Debug)]
+pub(crate) struct Marking {
+    /// The manifest's table `[task]`, which no row has.
+    pub(crate) task: proto::Task,
+    epoch: u64,
+    view: View,
+    assignments: Assignments,
+    pub(crate) seeds: Seeds,
+    /// The last epoch, if factors changed its dividends, with those in place of Yuma's.
+    with_factors: Option<Committed>,
+    pub(crate) events: Contests,
+}
+
+impl Marking {
+    pub(crate) fn new(genesis: &Rows) -> Self {
+        Self {
+            task: proto::Task::default(),
+            epoch: 0,
+            view: View::of(genesis),
+            assignments: Assignments::default(),
+            seeds: Seeds::default(),
+            with_factors: None,
+            events: Contests::default(),
+        }
+    }
+
+    /// Checks an epoch, after which the state has these rows. Returns the first objection, with its checker.
+    pub(super) fn committed(
+        &mut self,
+        committed: &Committed,
+        rows: &Rows,
+        honest: &BTreeSet<Key>,
+    ) -> Option<(&'static str, String)> {
+        if committed.epoch != self.epoch + 1 {
+            return None;
+        }
+        (self.epoch, self.with_factors) = (committed.epoch, None);
+        let before = std::mem::replace(&mut self.view, View::of(rows));
+        let (was, is) = (before.marking().is_some(), self.view.marking().is_some());
+        if was != is {
+            self.events.count(if is { "marking switched on" } else { "marking switched off" }, 1);
+        } else if is && before.rules.marking != self.view.rules.marking {
+            self.events.count("marking revised", 1);
+        }
+        before.rules.marking?;
+        self.assignments.note(committed, &before);
+        let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
+        let is_honest = |uid: &u32| honest.contains(before.participants[uid].hotkey.as_slice());
+        let mut step = Step {
+            epoch: self.epoch,
+            task: &self.task,
+            before: &before,
+            after: &self.view,
+            now: before.clone(),
+            items: committed.items.iter().map(|bytes| decode(bytes)).collect(),
+            header: decode(&committed.header),
+            results: results.map(|row| (row.uid, row)).collect(),
+            honest: before.participants.keys().copied().filter(is_honest).collect(),
+            revealed: Vec::new(),
+            forfeits: BTreeSet::new(),
+            events: &mut self.events,
+        };
+        if let Err((checker, facts)) = step.check(&mut self.assignments) {
+            return Some((checker, format!("epoch {}: {facts}", self.epoch)));
+        }
+        self.with_factors = dividends::with_factors(&step).map(|rows| {
+            let results = rows.iter().map(|row| row.encode_to_vec()).collect();
+            Committed { results, ..committed.clone() }
+        });
+        None
+    }
+
+    /// An epoch that was just checked, as the checker of `[payout]` must see it: with the dividends
+    /// that the factors give.
+    pub(super) fn with_factors<'a>(&'a self, committed: &'a Committed) -> &'a Committed {
+        self.with_factors.as_ref().filter(|one| one.epoch == committed.epoch).unwrap_or(committed)
+    }
+}
+
+impl Step<'_> {
+    /// In the ledger's order of execution.
+    fn check(&mut self, assignments: &mut Assignments) -> Result<(), (&'static str, String)> {
+        let by = |checker| move |facts| (checker, facts);
+        sheets::execute(self).map_err(by("sheets"))?;
+        assignments.check(self).map_err(by("marks"))?;
+        comparisons::execute(self, assignments);
+        sheets::check_weights(self).map_err(by("sheets"))?;
+        self.check_records()?;
+        factors::check(self).map_err(by("factors"))?;
+        factors::check_honest(self, assignments).map_err(by("factors"))?;
+        dividends::check(self).map_err(by("dividends"))
+    }
+
+    /// Whether one participant holds a uid before and after the epoch.
+    fn stays(&self, uid: u32) -> bool {
+        let since = |view: &View| view.participants.get(&uid).map(|one| one.registered_at);
+        since(self.before).is_some() && since(self.before) == since(self.after)
+    }
+
+    /// Table 15 is the computed one, without the uids that operations have vacated since.
+    fn check_records(&self) -> Result<(), (&'static str, String)> {
+        let mut expected = self.now.clone();
+        for uid in self.now.participants.keys().filter(|uid| !self.stays(**uid)) {
+            expected.forget(*uid);
+        }
+        let (expected, stored) = (&expected.records, &self.after.records);
+        let mut uids = expected.keys().chain(stored.keys());
+        let Some(uid) = uids.find(|uid| expected.get(uid) != stored.get(uid)) else {
+            return Ok(());
+        };
+        let (expected, stored) = (expected.get(uid), stored.get(uid));
+        let averages = |one: Option<&Record>| one.cloned().unwrap_or_default().averages;
+        let checker = if averages(expected) == averages(stored) { "comparisons" } else { "sheets" };
+        Err((checker, format!("uid {uid} has {stored:?}, not {expected:?}")))
+    }
+}

@@ -1,0 +1,237 @@
+//! Checker: the sheets in a cut are admissible, and give the stored averages and weights.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::proto;
+use prost::Message;
+
+use super::view::{ByUid, MINER, decode};
+use super::{Check, Step, WHOLE, require};
+use crate::checkers::{Key, wire};
+
+/// Kinds of items, and of evidence about the first two.
+const WEIGHTS: u32 = 1;
+const COMMIT: u32 = 2;
+const REVEAL: u32 = 3;
+const EVIDENCE: u32 = 5;
+const NO_SCORE: u8 = 255;
+const MILLION: u64 = 1_000_000;
+const BILLION: u64 = 1_000_000_000;
+
+/// The scores of one task, by miner. A missing line has none.
+pub(super) type Line = BTreeMap<u32, i64>;
+
+/// The scores of some tasks of one batch.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Lines {
+    pub(super) lines: Vec<Line>,
+    pub(super) tags: BTreeMap<u32, Vec<u8>>,
+}
+
+impl Lines {
+    fn of(miners: &[u32], lines: &proto::Lines) -> Self {
+        let line = |scores: &[u8]| {
+            let cells = miners.iter().zip(scores).filter(|(_, score)| **score != NO_SCORE);
+            cells.map(|(miner, score)| (*miner, i64::from(*score))).collect()
+        };
+        Self {
+            lines: lines.scores.chunks(miners.len().max(1)).map(line).collect(),
+            tags: miners.iter().copied().zip(lines.tags.chunks(2).map(Vec::from)).collect(),
+        }
+    }
+
+    /// The number of lines that are not missing.
+    pub(super) fn present(&self) -> u64 {
+        self.lines.iter().filter(|line| !line.is_empty()).count() as u64
+    }
+}
+
+/// A sheet, with the rest of its reveal.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Revealed {
+    pub(super) epoch: u64,
+    pub(super) element: Key,
+    /// The parameter `marks` of its epoch.
+    pub(super) count: u32,
+    pub(super) own: Option<Lines>,
+    /// By author: the seed, and the marks.
+    pub(super) marks: BTreeMap<u32, (Key, Lines)>,
+    service: BTreeMap<u32, u8>,
+    reset: bool,
+}
+
+impl Revealed {
+    fn of(reveal: &proto::WeightReveal, count: u32, batch_size: u32) -> Result<Self, String> {
+        let sheet = proto::Sheet::decode(reveal.sheet.as_slice()).map_err(|one| one.to_string())?;
+        let lines = |lines: &proto::Lines| Lines::of(&sheet.miners, lines);
+        let marks = sheet.marks.iter().filter_map(|marks| {
+            Some((marks.author, (wire::key(&marks.seed), lines(marks.lines.as_ref()?))))
+        });
+        let one = Self {
+            epoch: reveal.epoch,
+            element: wire::key(&reveal.task_preimage),
+            count,
+            own: sheet.own.as_ref().map(lines),
+            marks: marks.collect(),
+            service: sheet.miners.iter().copied().zip(sheet.service.iter().copied()).collect(),
+            reset: sheet.reset,
+        };
+        let marked: usize = one.marks.values().map(|(_, marks)| marks.lines.len()).sum();
+        let fits = one.own.as_ref().is_none_or(|own| own.lines.len() == batch_size as usize)
+            && marked <= count as usize;
+        require(fits && has_sheet(reveal) && reveal.uids.is_empty(), || {
+            format!("the sheet of {} is inadmissible", wire::short(&reveal.signer))
+        })?;
+        Ok(one)
+    }
+}
+
+fn has_sheet(reveal: &proto::WeightReveal) -> bool {
+    reveal.score_root == wire::hash("ganglion/sheet", &[&reveal.sheet])
+}
+
+/// Whether a reveal comes from a round that its validator scored.
+pub(in crate::checkers) fn is_evaluation(reveal: &proto::WeightReveal) -> bool {
+    if has_sheet(reveal) {
+        decode::<proto::Sheet>(&reveal.sheet).own.is_some()
+    } else {
+        reveal.score_root != wire::merkle(&[])
+    }
+}
+
+impl Step<'_> {
+    fn bodies<T: Message + Default>(&self, kind: u32) -> Vec<T> {
+        self.items.iter().filter(|item| item.kind == kind).map(|item| decode(&item.body)).collect()
+    }
+}
+
+/// Steps 1 to 3 of the ledger, up to the comparisons. Plain weights do not exist while those are made.
+pub(super) fn execute(step: &mut Step<'_>) -> Check {
+    punish(step);
+    let mut reveals: Vec<proto::WeightReveal> = step.bodies(REVEAL);
+    reveals.sort_by_key(|reveal| reveal.epoch);
+    reveals.iter().try_for_each(|reveal| open(step, reveal))?;
+    let plain = step.bodies::<proto::Weights>(WEIGHTS).into_iter().map(|one| (one.signer, one.seq));
+    let commits = step.bodies::<proto::WeightCommit>(COMMIT).into_iter();
+    let mut seen = BTreeSet::new();
+    for statement in plain.chain(commits.map(|one| (one.signer, one.seq))) {
+        if let Some(uid) = step.now.uid_behind(&statement.0).filter(|_| !seen.insert(statement)) {
+            step.forfeits.insert(uid);
+            if !step.now.rules.commit_reveal_weights_enabled {
+                step.now.weights.remove(&uid);
+            }
+        }
+    }
+    let grace = u64::from(step.now.rules.reveal_grace);
+    let expired = step.now.commits.keys().copied().filter(|(_, of)| of + grace < step.epoch);
+    for (uid, of) in expired.collect::<Vec<_>>() {
+        step.now.commits.remove(&(uid, of));
+        if step.now.participants[&uid].last_update <= of {
+            step.now.weights.remove(&uid);
+        }
+        step.forfeits.insert(uid);
+    }
+    Ok(())
+}
+
+fn punish(step: &mut Step<'_>) {
+    for evidence in step.bodies::<proto::Evidence>(EVIDENCE) {
+        let uid = step.before.uid_behind(&evidence.offender);
+        let Some(uid) = uid.filter(|_| evidence.kind <= COMMIT) else { continue };
+        step.now.commits.remove(&(uid, evidence.epoch));
+        if step.now.participants[&uid].last_update == evidence.epoch {
+            step.now.weights.remove(&uid);
+        }
+        step.forfeits.insert(uid);
+    }
+    // A slashed uid is vacant when Yuma runs.
+    for uid in step.before.participants.keys().filter(|uid| !step.results.contains_key(uid)) {
+        step.now.forget(*uid);
+    }
+}
+
+fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
+    let Some(uid) = step.now.uid_behind(&reveal.signer) else { return Ok(()) };
+    let Some(count) = step.now.commits.remove(&(uid, reveal.epoch)) else { return Ok(()) };
+    if reveal.epoch < step.now.participants[&uid].last_update {
+        return Ok(());
+    }
+    let mut weights = if count > 0 {
+        let sheet = Revealed::of(reveal, count, step.task.batch_size)?;
+        let is_late = reveal.epoch + 1 < step.epoch;
+        step.events.count(if is_late { "sheets revealed late" } else { "sheets revealed" }, 1);
+        let weights = apply(step, uid, &sheet);
+        step.revealed.push((uid, sheet));
+        weights
+    } else {
+        require(reveal.sheet.is_empty(), || format!("uid {uid} reveals a sheet without marking"))?;
+        reveal.uids.iter().copied().zip(reveal.values.iter().copied().map(u64::from)).collect()
+    };
+    let all = &mut step.now.participants;
+    weights.retain(|miner, _| all.get(miner).is_some_and(|one| one.registered_at < reveal.epoch));
+    all.entry(uid).and_modify(|one| one.last_update = reveal.epoch);
+    step.now.weights.insert(uid, weights);
+    Ok(())
+}
+
+/// Updates a validator's averages, and returns its weights.
+fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
+    let (now, task) = (&mut step.now, step.task);
+    if sheet.own.is_none() && !sheet.reset {
+        return now.weights.get(&uid).cloned().unwrap_or_default();
+    }
+    let has_service = now.rules.marking.is_some_and(|table| table.service_factors);
+    let record = now.records.entry(uid).or_default();
+    let old = if sheet.reset { ByUid::new() } else { record.averages.clone() };
+    let average = |miner: &u32| {
+        let lines = sheet.own.iter().flat_map(|own| &own.lines);
+        let sum = lines.filter_map(|line| line.get(miner)).sum::<i64>() as u64;
+        let service = sheet.service.get(miner).filter(|_| has_service).copied().unwrap_or(250);
+        let score = sum * 4_000 / u64::from(task.batch_size) * u64::from(service) / 250;
+        let alpha = u64::from(task.alpha);
+        let kept = old.get(miner).unwrap_or(&0) * (MILLION - alpha) / MILLION;
+        (kept + alpha * score / 1_000).min(BILLION)
+    };
+    record.averages = (now.participants.iter())
+        .filter(|(_, one)| one.role == MINER && one.registered_at < sheet.epoch)
+        .map(|(miner, _)| (*miner, average(miner)))
+        .filter(|(_, average)| *average > 0)
+        .collect();
+    weights(&record.averages, task.score_power, now.rules.max_weights_limit.into())
+}
+
+/// Steps 1 to 3 of `docs/spec/tasks.md`, "Weights".
+pub(super) fn weights(averages: &ByUid, power: u32, limit: u64) -> ByUid {
+    let raised = |average: u64| (1..power).fold(average, |value, _| value * average / BILLION);
+    let mut values: ByUid = averages.iter().map(|(uid, one)| (*uid, raised(*one))).collect();
+    values.retain(|_, value| *value > 0);
+    let largest = |values: &ByUid| values.values().copied().max().unwrap_or(0);
+    let is_within = (0..64).any(|_| {
+        let share = values.values().sum::<u64>() * limit / WHOLE;
+        let is_within = largest(&values) <= share;
+        values.values_mut().for_each(|value| *value = share.clamp(1, *value));
+        is_within
+    });
+    if !is_within {
+        values.values_mut().for_each(|value| *value = 1);
+    }
+    let largest = largest(&values);
+    values.values_mut().for_each(|value| *value = (*value * WHOLE + largest / 2) / largest);
+    values.retain(|_, value| *value > 0);
+    values
+}
+
+/// The vectors of validators with a sheet are the stored ones, as far as no later step changed them.
+pub(super) fn check_weights(step: &Step<'_>) -> Check {
+    // Plain weights and a change of role set `seed_epoch` to this epoch.
+    let is_settled =
+        |uid: &u32| step.stays(*uid) && step.after.participants[uid].seed_epoch < step.epoch;
+    step.revealed.iter().map(|(uid, _)| uid).filter(|uid| is_settled(uid)).try_for_each(|uid| {
+        let [expected, stored] = [&step.now, step.after].map(|view| {
+            let mut weights = view.weights.get(uid).cloned().unwrap_or_default();
+            weights.retain(|miner, _| is_settled(miner));
+            weights
+        });
+        require(expected == stored, || format!("uid {uid} weighs {stored:?}, not {expected:?}"))
+    })
+}

@@ -1,0 +1,185 @@
+//! The rows of a state that cross-marking reads or writes, decoded from stored bytes.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::proto;
+use prost::Message;
+
+use super::WHOLE;
+use crate::checkers::ledger::{Rows, table};
+
+/// Tables, and the key of the `LeadRow`.
+const CHAIN: u8 = 1;
+const PARTICIPANTS: u8 = 3;
+const WEIGHTS: u8 = 4;
+const COMMITS: u8 = 6;
+const FORMER: u8 = 11;
+const PARAMETERS: u8 = 12;
+const MARKING: u8 = 15;
+const LEAD: u8 = 3;
+/// Roles.
+const VALIDATOR: u32 = 1;
+pub(super) const MINER: u32 = 2;
+
+/// Numbers by uid.
+pub(super) type ByUid = BTreeMap<u32, u64>;
+
+pub(super) fn decode<T: Message + Default>(bytes: &[u8]) -> T {
+    T::decode(bytes).unwrap_or_default()
+}
+
+fn number(bytes: &[u8]) -> u64 {
+    bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
+}
+
+fn by_uid(uids: Vec<u32>, values: Vec<u32>) -> ByUid {
+    uids.into_iter().zip(values.into_iter().map(u64::from)).collect()
+}
+
+/// The sums of an author and a marker.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Sums {
+    pub(super) due: u64,
+    pub(super) done: u64,
+    pub(super) miss: u64,
+    pub(super) chance: u64,
+}
+
+/// A row of table 15.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Record {
+    pub(super) since: u64,
+    pub(super) completion: u64,
+    pub(super) averages: ByUid,
+    /// By marker.
+    pub(super) pairs: BTreeMap<u32, Sums>,
+}
+
+impl Default for Record {
+    fn default() -> Self {
+        Self { since: 0, completion: WHOLE, averages: ByUid::new(), pairs: BTreeMap::new() }
+    }
+}
+
+impl Record {
+    fn of(row: proto::MarkingRow) -> Self {
+        let pair = |proto::MarkingPair { marker, due, done, miss, chance }| {
+            (marker, Sums { due, done, miss, chance })
+        };
+        Self {
+            since: row.since,
+            completion: row.completion.into(),
+            averages: by_uid(row.miners, row.averages),
+            pairs: row.pairs.into_iter().map(pair).collect(),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct View {
+    pub(super) rules: proto::Hyperparameters,
+    pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
+    pub(super) weights: BTreeMap<u32, ByUid>,
+    /// The parameter `marks` of each open commit, by uid and epoch.
+    pub(super) commits: BTreeMap<(u32, u64), u32>,
+    pub(super) records: BTreeMap<u32, Record>,
+    /// Successors by former hotkey.
+    former: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// Of the last epoch, with `[payout]`.
+    incentives: ByUid,
+}
+
+impl View {
+    /// Only the rules, if they have no table `[marking]`.
+    pub(super) fn of(rows: &Rows) -> Self {
+        let row = |key| rows.get(&key).map(Vec::as_slice).unwrap_or_default();
+        let parameters: proto::ParametersRow = decode(row((PARAMETERS, Vec::new())));
+        let rules = parameters.hyperparameters.unwrap_or_default();
+        if rules.marking.is_none() {
+            return Self { rules, ..Self::default() };
+        }
+        let of_uids = |of| table(rows, of).map(|(key, row)| (number(&key[..2]) as u32, key, row));
+        let vector = |row: proto::SparseRow| by_uid(row.uids, row.values);
+        let lead: proto::LeadRow = decode(row((CHAIN, vec![LEAD])));
+        Self {
+            rules,
+            participants: of_uids(PARTICIPANTS).map(|(uid, _, row)| (uid, decode(row))).collect(),
+            weights: of_uids(WEIGHTS).map(|(uid, _, row)| (uid, vector(decode(row)))).collect(),
+            commits: of_uids(COMMITS)
+                .map(|(uid, key, row)| {
+                    ((uid, number(&key[4..])), decode::<proto::CommitRow>(row).marks)
+                })
+                .collect(),
+            records: of_uids(MARKING).map(|(uid, _, row)| (uid, Record::of(decode(row)))).collect(),
+            former: table(rows, FORMER)
+                .map(|(key, row)| (key.clone(), decode::<proto::FormerRow>(row).successor))
+                .collect(),
+            incentives: vector(lead.incentives.unwrap_or_default()),
+        }
+    }
+
+    /// The table `[marking]`, unless `marks` is 0.
+    pub(super) fn marking(&self) -> Option<proto::Marking> {
+        self.rules.marking.filter(|table| table.marks > 0)
+    }
+
+    pub(super) fn extensions(&self) -> proto::Extensions {
+        self.rules.extensions.unwrap_or_default()
+    }
+
+    /// Whether `[payout]` changes the miners' pay.
+    pub(super) fn has_payout(&self) -> bool {
+        let payout = self.extensions().payout.unwrap_or_default();
+        payout.leader || payout.burn > 0 || payout.burn_uid.is_some()
+    }
+
+    /// The uid of a hotkey or of its successor.
+    pub(super) fn uid_behind(&self, hotkey: &[u8]) -> Option<u32> {
+        let mut hotkeys =
+            std::iter::successors(Some(hotkey), |one| self.former.get(*one).map(Vec::as_slice));
+        hotkeys.find_map(|hotkey| {
+            self.participants.iter().find(|(_, one)| one.hotkey == hotkey).map(|(uid, _)| *uid)
+        })
+    }
+
+    pub(super) fn members(&self) -> impl Iterator<Item = (u32, &proto::ParticipantRow)> {
+        let all = self.participants.iter().map(|(uid, one)| (*uid, one));
+        all.filter(|(_, one)| one.permit && one.role == VALIDATOR && one.stake > 0)
+    }
+
+    /// The stake of the members that are active in an epoch.
+    pub(super) fn active(&self, epoch: u64) -> ByUid {
+        let cutoff = self.rules.activity_cutoff;
+        let active = self.members().filter(|(_, one)| one.last_update + cutoff >= epoch);
+        active.map(|(uid, one)| (uid, one.stake)).collect()
+    }
+
+    /// Each miner's last payment; 1 if none was paid.
+    pub(super) fn payments(&self) -> ByUid {
+        let miners = self.participants.iter().filter(|(_, one)| one.role == MINER);
+        let payment = |(uid, one): (&u32, &proto::ParticipantRow)| {
+            let incentive = self.incentives.get(uid).copied().unwrap_or(0);
+            (*uid, if self.has_payout() { incentive } else { one.emission })
+        };
+        let mut payments: ByUid = miners.map(payment).collect();
+        if payments.values().all(|payment| *payment == 0) {
+            payments.values_mut().for_each(|payment| *payment = 1);
+        }
+        payments
+    }
+
+    /// Vacates a uid.
+    pub(super) fn forget(&mut self, uid: u32) {
+        self.participants.remove(&uid);
+        self.commits.retain(|(of, _), _| *of != uid);
+        self.weights.remove(&uid);
+        self.records.remove(&uid);
+        for weights in self.weights.values_mut() {
+            weights.remove(&uid);
+        }
+        for record in self.records.values_mut() {
+            record.averages.remove(&uid);
+            record.pairs.remove(&uid);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Cross-marking in runs with faults: the workers' part, the validators that cheat, and the revisions.
+//! [`crate::marking`] measures its incentives instead.
+
+mod forgery;
+#[cfg(test)]
+mod tests;
+mod workers;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_consensus::ledger::State;
+use ganglion_subnet::{Channel, JobId};
+use ganglion_types::{Change, Epoch, Operation, Parameter};
+
+use self::forgery::Forged;
+use crate::checkers::rounds::Step;
+use crate::node::Node;
+use crate::plan::marking::{Cheat, MarkingPlan, draw_table};
+use crate::simulation::Simulation;
+
+/// Epochs of comparisons before a revision switches marking off.
+const STAYS_ON: u64 = 3;
+
+/// The state of cross-marking outside the nodes.
+#[derive(Debug)]
+pub(crate) struct Markers {
+    plan: MarkingPlan,
+    /// Node, process and job that drew another validator's tasks.
+    redrawn: BTreeSet<(usize, u64, JobId)>,
+    /// The sheets that a node has committed to in place of its own.
+    forged: BTreeMap<(usize, Epoch), Forged>,
+}
+
+impl Markers {
+    /// Also gives the cheating validators their behaviours.
+    pub(crate) fn new(plan: MarkingPlan, nodes: &mut [Node]) -> Self {
+        for (at, cheat) in &plan.cheats {
+            if let Cheat::Scores(behaviour) = cheat {
+                nodes[*at].behaviour = *behaviour;
+            }
+        }
+        Self { plan, redrawn: BTreeSet::new(), forged: BTreeMap::new() }
+    }
+}
+
+impl Simulation {
+    /// Now and then proposes or approves a revision of `[marking]`.
+    pub(crate) fn revise_marking(&mut self) {
+        let Some(markers) = &self.markers else { return };
+        if self.random.permille(if markers.plan.is_switched { 500 } else { 120 }) {
+            self.submit(Self::of_marking);
+        }
+    }
+
+    fn of_marking(&mut self, state: &State) -> Vec<(usize, Operation)> {
+        if let Some(approvals) = self.approvals(state) {
+            return approvals;
+        }
+        let Some(markers) = self.markers.as_ref().filter(|_| state.revisions().is_empty()) else {
+            return Vec::new();
+        };
+        let table = draw_table(markers.plan.batch_size, &mut self.random);
+        let has_run = |uid| {
+            let since = state.marking_record(uid).map_or(0, |record| record.since.get());
+            since > 0 && since + STAYS_ON <= state.epoch().get()
+        };
+        let mut changes = vec![
+            // Other revisions may have changed these two while marking was off.
+            ("commit_reveal_weights_enabled", 1),
+            ("weights_rate_limit", 1),
+            ("marking.marks", table.marks.into()),
+            ("marking.tolerance", table.tolerance.into()),
+            ("marking.slack", table.slack.into()),
+            ("marking.least_agreement", table.least_agreement.into()),
+            ("marking.warm_up", table.warm_up.into()),
+            ("marking.enforce", table.enforce.into()),
+            ("marking.service_factors", table.service_factors.into()),
+            ("marking.excuse_unanswered", self.random.below(2)),
+        ];
+        if markers.plan.is_switched && state.hyperparameters().active_marking().is_some() {
+            if !state.participants().any(|(uid, _)| has_run(uid)) {
+                return Vec::new();
+            }
+            changes = vec![("marking.marks", 0)];
+        }
+        let changes = changes.into_iter().map(|(name, value)| Change {
+            parameter: Parameter::named(name).expect("a known name").number,
+            value,
+        });
+        let revise =
+            Operation::Revise { effective: state.next_epoch(), changes: changes.collect() };
+        let owners = self.voters(state);
+        self.random.pick(&owners).map(|at| (*at, revise)).into_iter().collect()
+    }
+
+    /// Tells the checker when a node's window opened.
+    pub(crate) fn note_window(&mut self, at: usize, step: &Step) {
+        if let Step::Opened { at: opened } = step {
+            self.checkers.marking.seeds.opened(at, *opened);
+        }
+    }
+
+    /// An item leaves a process. Returns it, or what a cheat sends in its place.
+    pub(crate) fn publish_marked(
+        &mut self,
+        at: usize,
+        channel: Channel,
+        bytes: Vec<u8>,
+    ) -> Vec<u8> {
+        if self.markers.is_none() || channel == Channel::Agreement {
+            return bytes;
+        }
+        let node = &self.nodes[at];
+        if !node.is_honest() {
+            return self.falsified(at, &bytes).unwrap_or(bytes);
+        }
+        let (sender, now) = ((at, *node.hotkey.as_bytes()), node.now(self.now).mono);
+        if let Err(facts) = self.checkers.marking.seeds.sent(sender, now, &bytes) {
+            self.checkers.report("marks", format!("node {at} {facts}"));
+        }
+        bytes
+    }
+}

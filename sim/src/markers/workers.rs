@@ -1,0 +1,100 @@
+//! The jobs of cross-marking, and miners that leave tasks unanswered.
+
+use ganglion_subnet::{Input, Job, JobId, Response};
+use ganglion_types::bundle::BundleIndexer;
+use ganglion_types::{Digest, Hotkey, Payload};
+
+use crate::bundles::Purpose;
+use crate::simulation::Simulation;
+
+impl Simulation {
+    /// Does a job that is different with marking, and returns any other.
+    pub(crate) fn work_marked(&mut self, at: usize, job: Job) -> Option<Job> {
+        let Some(markers) = &mut self.markers else { return Some(job) };
+        let life = self.nodes[at].life;
+        match job {
+            Job::Redraw { job, seed, count, as_bundle, .. } => {
+                markers.redrawn.insert((at, life, job));
+                self.redraw(at, job, (&seed, count), as_bundle);
+            }
+            // The checker of rounds knows only a validator's own tasks.
+            Job::Fetch { job, made, miner, digest, deadline_ms, .. }
+                if markers.redrawn.contains(&(at, life, made)) =>
+            {
+                self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
+            }
+            Job::Mark { job, made, tasks, responses, deadline_ms } => {
+                self.mark(at, (job, made), (&tasks, &responses), deadline_ms);
+            }
+            Job::Forward { job: id, ref caller, ref inputs, .. } => {
+                let Some(outputs) = self.neglect(at, &caller.hotkey, inputs) else {
+                    return Some(job);
+                };
+                self.finish_job(at, 100, Input::Forwarded { job: id, outputs });
+            }
+            // That checker also knows no service factors.
+            Job::Score { job: id, ref responses, .. } if self.plan.bundles.is_none() => {
+                let factor =
+                    |one: &Response| (one.hotkey, self.random.between(500_000, 1_000_000) as i64);
+                let factors = responses.iter().map(factor).collect();
+                self.finish_job(at, 10, Input::ServiceFactors { job: id, factors });
+                return Some(job);
+            }
+            job => return Some(job),
+        }
+        None
+    }
+
+    fn redraw(&mut self, at: usize, job: JobId, (seed, count): (&Digest, u32), as_bundle: bool) {
+        let digits = seed.as_bytes().iter().map(|byte| byte % 10);
+        let tasks: Vec<u8> = digits.cycle().take(count as usize).collect();
+        let inputs = if as_bundle {
+            let mut indexer = BundleIndexer::new(tasks.len());
+            for (position, task) in tasks.iter().enumerate().rev() {
+                assert!(indexer.append(position, &[*task]));
+            }
+            vec![indexer.finish().payload()]
+        } else {
+            tasks.iter().map(|task| Payload::Inline(vec![*task])).collect()
+        };
+        self.nodes[at].made.insert(job, tasks);
+        self.finish_job(at, 30, Input::Redrawn { job, inputs });
+    }
+
+    /// Scores the selected tasks. One job in twenty is slow, and may end after its deadline.
+    fn mark(
+        &mut self,
+        at: usize,
+        (job, made): (JobId, JobId),
+        (selected, responses): (&[usize], &[Response]),
+        deadline_ms: u64,
+    ) {
+        let tasks = self.nodes[at].made.remove(&made).unwrap_or_default();
+        let scores = responses.iter().map(|response| {
+            let each = response.outputs.iter().zip(&tasks).enumerate();
+            let each = each.map(|(position, (output, task))| {
+                let is_right = output.digest() == Payload::Inline(vec![*task]).digest();
+                selected.contains(&position).then_some(if is_right { 1_000_000 } else { 0 })
+            });
+            (response.hotkey, each.collect())
+        });
+        let after = if self.random.permille(50) { self.random.below(2 * deadline_ms) } else { 50 };
+        self.finish_job(at, after, Input::Scored { job, scores: scores.collect() });
+    }
+
+    /// The answers of a miner that ignores this validator or skips some of its tasks.
+    fn neglect(&mut self, at: usize, caller: &Hotkey, inputs: &[Payload]) -> Option<Vec<Payload>> {
+        let plan = &self.markers.as_ref()?.plan;
+        let is_last = at + 1 == self.plan.validators.len() + self.plan.miners;
+        if is_last && plan.ignored.is_some_and(|victim| self.hotkey(victim) == *caller) {
+            return Some(Vec::new());
+        }
+        if Payload::bundle_of(inputs).is_some() || !self.random.permille(plan.gaps) {
+            return None;
+        }
+        let answer = |task: &Payload| {
+            if self.random.permille(500) { task.clone() } else { Payload::EMPTY }
+        };
+        Some(inputs.iter().map(answer).collect())
+    }
+}

@@ -1,0 +1,167 @@
+//! The table `[marking]` of a plan, and how its Byzantine validators cheat. They are drawn from a
+//! generator of their own, so a seed without marking has the plan that it would have if that did not exist.
+
+use std::collections::BTreeMap;
+
+use ganglion_subnet::Behaviour;
+use ganglion_types::{Manifest, Marking, Uid};
+
+use super::contest::Feature;
+use super::{Mode, Plan};
+use crate::random::Random;
+
+/// Separates this generator from the others. With this value, no seed that is known to find a
+/// `Bug` has marking.
+const SALT: u64 = 0x11bd_0000_0000;
+/// Of a thousand seeds below the fault bound, those with marking, unless they have a competition.
+const SHARE: u64 = 240;
+/// Epochs of a run that switches marking, so that it can go on and off.
+const SWITCHED_EPOCHS: u64 = 28;
+
+/// How a Byzantine validator cheats in its sheets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cheat {
+    /// With a behaviour of the production code, which leaves a sheet well-formed.
+    Scores(Behaviour),
+    /// It changes any field of its sheets, and reveals some late.
+    Forges,
+}
+
+/// Cross-marking in a run.
+#[derive(Clone, Debug)]
+pub(crate) struct MarkingPlan {
+    /// The table at genesis; `None` if a revision adds it.
+    pub(crate) table: Option<Marking>,
+    pub(crate) excuse_unanswered: bool,
+    /// Whether revisions switch marking on and off. In other runs they only change its parameters.
+    pub(crate) is_switched: bool,
+    pub(crate) batch_size: u32,
+    miners: usize,
+    score_power: u32,
+    max_weights_limit: u16,
+    activity_cutoff: u64,
+    /// By position of the validator.
+    pub(crate) cheats: BTreeMap<usize, Cheat>,
+    /// Of a thousand task seeds of Byzantine validators, the false ones.
+    pub(crate) false_seeds: u64,
+    /// Of a thousand batches, those that a miner answers only in part.
+    pub(crate) gaps: u64,
+    /// The validator that the last miner ignores.
+    pub(crate) ignored: Option<usize>,
+}
+
+/// Parameters with which factors count within a short run.
+pub(crate) fn draw_table(batch_size: u32, random: &mut Random) -> Marking {
+    Marking {
+        marks: random.between(1, Marking::marks_max(batch_size).into()) as u16,
+        tolerance: [10_000, 150_000, 500_000][random.index(3)],
+        slack: random.between(50_000, 500_000) as u32,
+        least_agreement: random.below(900_000) as u32,
+        warm_up: random.between(1, 5) as u16,
+        enforce: random.permille(700),
+        service_factors: random.permille(400),
+    }
+}
+
+fn draw_cheat(victim: Uid, random: &mut Random) -> Cheat {
+    let behaviours = [
+        Behaviour::Copier,
+        Behaviour::MarkGuesser,
+        Behaviour::HalfScorer,
+        Behaviour::MajorityVoter,
+        Behaviour::Ring,
+        Behaviour::Framer { victim },
+    ];
+    behaviours.get(random.index(11)).copied().map_or(Cheat::Forges, Cheat::Scores)
+}
+
+impl MarkingPlan {
+    fn draw(plan: &Plan, random: &mut Random) -> Self {
+        let batch_size = 4 * random.between(2, 4) as u32;
+        let is_switched = random.permille(300);
+        let table = Some(draw_table(batch_size, random));
+        let table = table.filter(|_| !is_switched || random.permille(400));
+        let victim = plan.validators.iter().position(|one| one.is_honest()).unwrap_or(0);
+        Self {
+            table,
+            excuse_unanswered: random.permille(500) && table.is_some(),
+            is_switched,
+            batch_size,
+            // Distances are trimmed from eight miners on.
+            miners: if random.permille(100) { 9 } else { 3 },
+            score_power: random.between(1, 3) as u32,
+            // The leader rule allows no limit.
+            max_weights_limit: if random.permille(250) && plan.contest().is_none() {
+                30_000
+            } else {
+                u16::MAX
+            },
+            activity_cutoff: random.between(3, 14),
+            false_seeds: if random.permille(500) { random.between(100, 800) } else { 0 },
+            gaps: if random.permille(600) { random.between(50, 700) } else { 0 },
+            ignored: random.permille(400).then_some(victim),
+            cheats: (plan.validators.iter().enumerate())
+                .filter(|(_, one)| !one.is_honest())
+                .map(|(at, _)| (at, draw_cheat(Uid::new(victim as u16), random)))
+                .collect(),
+        }
+    }
+
+    /// Adds the table to a manifest, with batches that are large enough to mark.
+    pub(crate) fn apply(&self, manifest: &mut Manifest) {
+        let (task, rules) = (&mut manifest.task, &mut manifest.hyperparameters);
+        (task.batch_size, task.score_power) = (self.batch_size, self.score_power);
+        rules.marking = self.table;
+        rules.extensions.excuse_unanswered = self.excuse_unanswered;
+        rules.max_weights_limit = self.max_weights_limit;
+        rules.activity_cutoff = self.activity_cutoff;
+    }
+}
+
+impl Plan {
+    /// The cross-marking that follows from the seed.
+    pub(crate) fn marking(&self) -> Option<MarkingPlan> {
+        let mut random = Random::new(self.seed ^ SALT);
+        let is_excluded = self.contest().is_some_and(|one| one.feature == Feature::Competition);
+        let is_drawn = random.permille(SHARE) && self.mode == Mode::Bounded && !is_excluded;
+        is_drawn.then(|| MarkingPlan::draw(self, &mut random))
+    }
+
+    /// Whether the subnet has cross-marking, from genesis on or by a revision.
+    #[must_use]
+    pub fn has_marking(&self) -> bool {
+        self.marking().is_some()
+    }
+
+    /// Adds the working miners, the commit-reveal and the epochs that marking needs.
+    pub(super) fn fitted_to_marking(mut self) -> Self {
+        let Some(marking) = self.marking() else { return self };
+        self.miners = self.miners.max(marking.miners);
+        (self.working, self.hidden) = (true, true);
+        if marking.is_switched {
+            self.epochs = self.epochs.max(SWITCHED_EPOCHS);
+        }
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::EPOCHS;
+
+    #[test]
+    fn a_fifth_of_the_seeds_have_marking_with_a_valid_manifest_and_with_the_other_rules() {
+        let plans = (0..1_000).map(|seed| Plan::draw(seed, Mode::Bounded, EPOCHS));
+        let plans: Vec<Plan> = plans.filter(Plan::has_marking).collect();
+        assert!((160..240).contains(&plans.len()), "{}", plans.len());
+        assert!(
+            plans.iter().any(Plan::has_seat_rules) && plans.iter().any(Plan::has_optional_rules)
+        );
+        assert!(plans.iter().any(|plan| plan.bundles.is_some()));
+        for plan in plans.iter().take(60) {
+            let manifest = crate::simulation::Simulation::new(plan.clone(), false).manifest;
+            assert!(manifest.violations().is_empty(), "{:?}: {plan}", manifest.violations());
+        }
+    }
+}
