@@ -3,24 +3,28 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
-use ganglion_sim::injected::{Bug, Hunt, Seeds, choose, hunt, json, named, origin, show};
+use ganglion_sim::injected::{AnyBug, Hunt, Seeds, hunt, json, known_seeds, show};
 
 use crate::Arguments;
 
 pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
-    let bugs: Vec<Bug> = match name {
+    let bugs: Result<Vec<AnyBug>, &str> = match name {
         "list" => return list(),
-        "all" => Bug::ALL.to_vec(),
-        name => match named(name) {
-            Some(bug) => vec![bug],
-            None => {
-                eprintln!("no bug is called {name}; --planted list names them");
-                return ExitCode::from(2);
-            }
-        },
+        "all" => Ok(AnyBug::all().collect()),
+        names => names
+            .split(',')
+            .map(|name| AnyBug::all().find(|bug| bug.name() == name).ok_or(name))
+            .collect(),
+    };
+    let bugs = match bugs {
+        Ok(bugs) => bugs,
+        Err(name) => {
+            eprintln!("no bug is called {name}; --planted list names them");
+            return ExitCode::from(2);
+        }
     };
     if let ([bug], true, Some(seed)) = (bugs.as_slice(), arguments.trace, arguments.seed) {
-        choose(Some(*bug));
+        bug.choose();
         return crate::trace(arguments, seed);
     }
     // A panic is a finding like any other, and is told as one.
@@ -32,6 +36,13 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
         let hunt = hunt(bug, &seeds, arguments.jobs());
         progress(&hunt, began);
         hunts.push(hunt);
+        // After each bug, so that an interrupted search keeps its results.
+        if let Some(path) = &arguments.save
+            && let Err(error) = std::fs::write(path, known_seeds(&hunts))
+        {
+            eprintln!("cannot write {}: {error}", path.display());
+            return ExitCode::from(2);
+        }
     }
     println!("{}", if arguments.json { json(&hunts) } else { show(&hunts) });
     if hunts.iter().all(|hunt| hunt.found.is_some()) {
@@ -41,7 +52,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
     }
 }
 
-fn progress(hunt: &Hunt, began: Instant) {
+fn progress(hunt: &Hunt<AnyBug>, began: Instant) {
     let (name, seconds) = (hunt.bug.name(), began.elapsed().as_secs());
     match &hunt.found {
         Some((seed, violation)) => {
@@ -52,9 +63,9 @@ fn progress(hunt: &Hunt, began: Instant) {
 }
 
 fn list() -> ExitCode {
-    for bug in Bug::ALL {
-        println!("{:<22} {}", bug.name(), bug.what());
-        println!("{:<22} {}; {}", "", origin(*bug).place, origin(*bug).source);
+    for bug in AnyBug::all() {
+        println!("{:<24} {}", bug.name(), bug.what());
+        println!("{:<24} {}; {}", "", bug.origin().place, bug.origin().source);
     }
     ExitCode::SUCCESS
 }

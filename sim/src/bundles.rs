@@ -13,7 +13,7 @@ use crate::simulation::{Event, Simulation};
 const RETRY_MS: u64 = 250;
 
 /// A bundle as it is sent. Each payload is one byte.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Bundle {
     index: Vec<u8>,
     body: Vec<u8>,
@@ -96,7 +96,14 @@ impl Simulation {
                 return self.push(RETRY_MS, Event::Transfer(Box::new(transfer)));
             }
             None => (left, None),
-            Some((after, bundle)) => (after, bundle.open(&transfer.digest)),
+            Some((after, bundle)) => {
+                let payloads = bundle.open(&transfer.digest);
+                let made = self.nodes[transfer.from].bundles.get(&transfer.digest);
+                if payloads.is_some() && made != Some(&bundle) {
+                    self.checkers.report("rounds", format!("node {to} accepts a corrupt bundle"));
+                }
+                (after, payloads)
+            }
         };
         let ending = match (&payloads, transfer.serving) {
             (None, Serving::Withholds) => "withheld",

@@ -94,6 +94,8 @@ impl Simulation {
         }
         self.use_optional_rules();
         self.use_seat_rules();
+        self.use_extras();
+        self.revise_marking();
     }
 
     /// Above the bound: the halves hear nothing of each other, so that each may be told something else.
@@ -254,6 +256,13 @@ impl Simulation {
     /// A write or sync failed: the process ends by itself.
     pub(crate) fn store_failed(&mut self, at: usize, error: &StoreError) {
         self.line(at, || format!("store failed: {error}"));
+        // No fault of a disk explains these.
+        let is_misused =
+            matches!(error, StoreError::OutOfOrder { .. } | StoreError::TooLarge { .. });
+        if is_misused && self.nodes[at].is_honest() && self.checkers.safety {
+            self.checkers
+                .report("store", format!("the store of node {at} refuses a write: {error}"));
+        }
         let crash = self.failed(at);
         self.kill(at, crash);
     }

@@ -10,6 +10,7 @@ use ganglion_types::{
 };
 
 use crate::byzantine::ALL;
+use crate::extras::link_valid_until;
 use crate::genesis::{coldkey, hotkey, owner, tail};
 use crate::node::Node;
 use crate::plan::Trick;
@@ -90,6 +91,12 @@ impl Simulation {
         (signer, earlier): (usize, u64),
         operation: Operation,
     ) -> Vec<u8> {
+        if operation.as_link().is_some() {
+            let (key, valid_until) = (hotkey(signer), link_valid_until(state));
+            let signer = key.verifying_key().to_bytes();
+            let op = RegistryOp { signer, nonce: 0, valid_until, operation };
+            return Item::sign(self.subnet, Body::RegistryOp(op), &key).to_bytes();
+        }
         let registers = matches!(operation, Operation::Register { .. });
         let of_hotkey = operation.is_of_hotkey() || registers;
         let key = if of_hotkey { hotkey(signer) } else { coldkey(signer) };

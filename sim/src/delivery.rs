@@ -77,6 +77,7 @@ impl Simulation {
     }
 
     fn publish(&mut self, at: usize, channel: Channel, bytes: Vec<u8>) {
+        let bytes = self.publish_marked(at, channel, bytes);
         let Some(node) = self.nodes.get_mut(at) else { return };
         if node.twin_of.is_some() && channel == Channel::Agreement {
             node.liar.iter_mut().for_each(|liar| liar.acts(Trick::Twin));

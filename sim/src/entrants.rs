@@ -66,6 +66,11 @@ impl Simulation {
         leader.or_else(|| self.random.pick(&seated)).copied()
     }
 
+    /// The position of an entrant's hotkey.
+    pub(crate) fn entrant_key(&mut self, state: &State) -> Option<usize> {
+        self.entrant(state).map(|one| one.hot)
+    }
+
     /// The position of an unused hotkey, which belongs to this coldkey from now on.
     fn fresh_key(&mut self, cold: usize) -> Option<usize> {
         let hot = FRESH_KEYS.clone().nth(self.client.fresh_owners.len())?;

@@ -1,6 +1,7 @@
 //! Builds the initial manifest and machines of a plan.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use ed25519_dalek::SigningKey;
 use ganglion_types::{
@@ -14,14 +15,24 @@ use crate::plan::{Begin, EPOCH_MS, Mode, Plan, Trick, Validator};
 use crate::random::Random;
 use crate::simulation::GENESIS;
 
+/// The position of the coldkey of a subnet's owner, which has no participant.
+pub(crate) const OWNER: usize = 39;
+
+/// The key whose secret repeats a byte. Deriving its public half is slow, so each is derived once.
+fn key(byte: usize) -> SigningKey {
+    static KEYS: [OnceLock<SigningKey>; 256] = [const { OnceLock::new() }; 256];
+    let byte = u8::try_from(byte).unwrap_or(u8::MAX);
+    KEYS[usize::from(byte)].get_or_init(|| SigningKey::from_bytes(&[byte; 32])).clone()
+}
+
 /// Hotkeys are the same in every world, by position: what is slow to make is made once.
 pub(crate) fn hotkey(at: usize) -> SigningKey {
-    SigningKey::from_bytes(&[u8::try_from(at + 1).unwrap_or(u8::MAX); 32])
+    key(at + 1)
 }
 
 /// The owner of a hotkey.
 pub(crate) fn coldkey(at: usize) -> SigningKey {
-    SigningKey::from_bytes(&[u8::try_from(at + 101).unwrap_or(u8::MAX); 32])
+    key(at + 101)
 }
 
 pub(crate) fn owner(at: usize) -> Coldkey {
@@ -121,6 +132,7 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
     }
     // Averages must follow a change of skill within a few epochs.
     manifest.task.alpha = 500_000;
+    plan.extras().add_to(&mut manifest);
     manifest
 }
 

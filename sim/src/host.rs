@@ -1,5 +1,6 @@
 //! The host of one process: production storage on a faulty disk, and an outbox for its messages.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use ganglion_subnet::{
     AnswerToken, AskId, Certified, Channel, Commit, GossipToken, Job, Now, Rejection, Report,
     Ticket, Verdict,
 };
-use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, proto};
+use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, Uid, proto};
 
 use crate::checkers::medium::Medium;
 use crate::checkers::rounds::Step;
@@ -43,6 +44,8 @@ pub(crate) enum Note {
     Committed(Box<Committed>),
     /// An epoch was to be stored, and the call failed: the next process tells whether it was.
     Attempted(Box<Committed>),
+    /// So many epochs are stored together.
+    Grouped(usize),
     /// The proof of two certified cuts was stored.
     Forked(u64),
     /// The sender of this message was blamed for it.
@@ -78,6 +81,8 @@ pub(crate) struct Committed {
     pub(crate) header: Vec<u8>,
     /// The rows of the result.
     pub(crate) results: Vec<Vec<u8>>,
+    /// Under `[serving]`, the hotkeys that miners then serve, each with the uid of its validator.
+    pub(crate) callers: Option<BTreeMap<[u8; 32], u32>>,
 }
 
 /// The storage and outbox of one simulated process.
@@ -179,7 +184,9 @@ pub(crate) fn home() -> PathBuf {
 }
 
 fn committed(commit: &Commit) -> Box<Committed> {
+    let caller = |(hotkey, uid): (Hotkey, Uid)| (*hotkey.as_bytes(), u32::from(uid.get()));
     Box::new(Committed {
+        callers: commit.state.callers().map(|all| all.into_iter().map(caller).collect()),
         epoch: commit.bundle.cut.epoch.get(),
         cut: commit.bundle.cut.to_bytes(),
         certificate: commit.bundle.certificate.to_bytes(),
@@ -224,6 +231,7 @@ impl Host for SimHost {
     }
 
     fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        self.notes.push(Note::Grouped(commits.len()));
         self.keeper.commit_group(commits).inspect_err(|_| {
             self.notes.extend(commits.iter().map(|commit| Note::Attempted(committed(commit))));
         })

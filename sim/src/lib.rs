@@ -17,9 +17,11 @@ mod chaos;
 pub mod checkers;
 mod client;
 mod clock;
+mod coverage;
 mod deaf;
 mod delivery;
 mod entrants;
+mod extras;
 mod genesis;
 mod harness;
 mod host;
@@ -27,6 +29,7 @@ mod host;
 pub mod injected;
 mod joining;
 pub mod leader;
+mod markers;
 pub mod marking;
 mod net;
 mod node;
@@ -143,9 +146,15 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     }
     let fork = world.checkers.forked().map(|epoch| account(&mut world, epoch));
     contests.add(&world.checkers.contest.events);
+    contests.add(&world.checkers.supplied.events);
+    contests.add(&world.users.events);
     if world.seat_rules.is_some() {
         contests.add(&world.checkers.seats.events);
         contests.count("runs with seat rules", 1);
+    }
+    if world.markers.is_some() {
+        contests.add(&world.checkers.marking.events);
+        contests.count("runs with marking", 1);
     }
     if let Some(contest) = world.contest {
         contests.count(contest.feature.runs(), 1);
@@ -258,9 +267,15 @@ pub fn run_plan_twice(plan: Plan) -> (Plan, Outcome, bool) {
 /// As [`run_plan_twice`], and adds what the first run did with the optional rules to `contests`.
 #[must_use]
 pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Outcome, bool) {
-    ganglion_types::memo::forget();
-    let first = run_counting(plan.clone(), false, contests);
+    let first = run_once_counting(plan.clone(), contests);
     let second = run(plan.clone(), false);
     let same = first.hash == second.hash;
     (plan, first, same)
+}
+
+/// As [`run_plan_twice_counting`], without the second run.
+#[must_use]
+pub fn run_once_counting(plan: Plan, contests: &mut Contests) -> Outcome {
+    ganglion_types::memo::forget();
+    run_counting(plan, false, contests)
 }

@@ -4,6 +4,7 @@
 use std::fmt::Display;
 use std::num::NonZero;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -55,19 +56,28 @@ struct Arguments {
     /// Skip the seeds that have no heartbeats, limit on entering stake and restaking
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     seat_rules: bool,
+    /// Skip the seeds that have no cross-marking, and fail if no mark is compared
+    #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
+    marking: bool,
+    /// Run only every N-th seed a second time to compare the traces
+    #[arg(long, value_name = "N", default_value = "1", conflicts_with = "planted")]
+    repeat_every: NonZero<u64>,
     /// Continue after a violation
     #[arg(long)]
     keep_going: bool,
     /// Print one JSON value instead of text
     #[arg(long)]
     json: bool,
-    /// Inject a known bug and run until a checker detects it: `list` names the bugs, `all` tries each in
-    /// turn (docs/TESTING.md). Requires the planted-bugs feature
+    /// Inject a known bug and run until a checker detects it: `list` names the bugs, `all` or `A,B` tries
+    /// each in turn (docs/TESTING.md). Requires the planted-bugs feature
     #[arg(long, value_name = "NAME")]
     planted: Option<String>,
     /// Start with the seed that detected the bug before
     #[arg(long, requires = "planted")]
     known: bool,
+    /// Write the seeds that detected the bugs to FILE, which should be sim/src/injected/known.rs
+    #[arg(long, value_name = "FILE", requires = "planted")]
+    save: Option<PathBuf>,
 }
 
 #[derive(Clone, Debug, clap::Subcommand)]
@@ -235,6 +245,8 @@ mod tests {
             "sim --seeds 0..9 --epochs 19",
             "sim --seeds 0..9 --jobs 0",
             "sim --seeds 0..9 --known",
+            "sim --seeds 0..9 --repeat-every 0",
+            "sim --seeds 0..9 --save known.rs",
             "sim --seeds 0..9 --format 3",
             "sim size --validators 0",
             "sim leader --epochs 99",

@@ -10,13 +10,16 @@ use std::time::{Duration, Instant};
 use clap::ValueEnum as _;
 use ganglion_sim::plan::Mode;
 use ganglion_sim::report::{Contests, Summary};
-use ganglion_sim::{remember, run_plan_twice_counting};
+use ganglion_sim::{remember, run_once_counting, run_plan_twice_counting};
 use serde::Serialize;
 
 use crate::Arguments;
 
 /// Pause between two lines of progress.
 const TOLD_EVERY: Duration = Duration::from_secs(10);
+
+/// From this many seeds on, a run fails unless it has exercised every rule.
+const CAMPAIGN_SEEDS: u64 = 1_000;
 
 /// A seed that did not hold.
 #[derive(Debug, Serialize)]
@@ -44,6 +47,8 @@ struct Outcome {
     summary: Summary,
     contests: Contests,
     findings: Vec<Finding>,
+    /// Seeds that ran twice.
+    repeated: u64,
     threads: usize,
     seconds: f64,
 }
@@ -61,6 +66,7 @@ struct SoFar {
     summary: Summary,
     contests: Contests,
     findings: Vec<Finding>,
+    repeated: u64,
     told: Instant,
 }
 
@@ -68,7 +74,7 @@ struct SoFar {
 pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     let (seeds, threads, began) = (arguments.seeds(), arguments.jobs(), Instant::now());
     let (summary, contests) = Default::default();
-    let so_far = SoFar { summary, contests, findings: Vec::new(), told: began };
+    let so_far = SoFar { summary, contests, findings: Vec::new(), repeated: 0, told: began };
     let next = AtomicU64::new(seeds.start);
     let run = Run { arguments, seeds, began, next, so_far: Mutex::new(so_far) };
     std::thread::scope(|scope| {
@@ -76,11 +82,17 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
             scope.spawn(|| run.work());
         }
     });
-    let SoFar { summary, contests, mut findings, .. } =
+    let SoFar { summary, contests, mut findings, repeated, .. } =
         run.so_far.into_inner().unwrap_or_else(PoisonError::into_inner);
     findings.sort_by_key(|finding| finding.seed);
-    let outcome =
-        Outcome { summary, contests, findings, threads, seconds: began.elapsed().as_secs_f64() };
+    let outcome = Outcome {
+        summary,
+        contests,
+        findings,
+        repeated,
+        threads,
+        seconds: began.elapsed().as_secs_f64(),
+    };
     if arguments.json {
         println!("{}", serde_json::to_string_pretty(&outcome).expect("numbers and text"));
     } else {
@@ -90,7 +102,29 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     if !forked {
         eprintln!("no seed forked: the attack has become too weak to show anything");
     }
-    if forked && outcome.findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if arguments.marking && outcome.contests.get("marks compared") == 0 {
+        eprintln!("no mark was compared, so these seeds show nothing about cross-marking");
+        return ExitCode::FAILURE;
+    }
+    let missing = outcome.contests.missing();
+    let is_vacuous = is_campaign(arguments, outcome.summary.seeds) && !missing.is_empty();
+    if is_vacuous {
+        eprintln!("these events never occurred, so their rules were not tested: {missing:?}");
+    }
+    if forked && !is_vacuous && outcome.findings.is_empty() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    }
+}
+
+/// Whether the seeds were enough, and drawn freely enough, for every rule to have occurred.
+fn is_campaign(arguments: &Arguments, seeds: u64) -> bool {
+    let is_filtered = arguments.optional_rules
+        || arguments.seat_rules
+        || arguments.marking
+        || arguments.format.is_some();
+    arguments.mode == Mode::Bounded && !is_filtered && seeds >= CAMPAIGN_SEEDS
 }
 
 impl Run<'_> {
@@ -104,11 +138,17 @@ impl Run<'_> {
             let plan = self.arguments.plan(seed);
             if (self.arguments.optional_rules && !plan.has_optional_rules())
                 || (self.arguments.seat_rules && !plan.has_seat_rules())
+                || (self.arguments.marking && !plan.has_marking())
             {
                 continue;
             }
             let mut contests = Contests::default();
-            let (plan, outcome, same) = run_plan_twice_counting(plan, &mut contests);
+            let is_repeated = seed.is_multiple_of(self.arguments.repeat_every.get());
+            let (plan, outcome, same) = if is_repeated {
+                run_plan_twice_counting(plan, &mut contests)
+            } else {
+                (plan.clone(), run_once_counting(plan, &mut contests), true)
+            };
             let mut violations: Vec<String> =
                 outcome.violations.iter().map(ToString::to_string).collect();
             if !same {
@@ -117,6 +157,7 @@ impl Run<'_> {
             let mut so_far = self.so_far();
             so_far.summary.add(&plan, &outcome);
             so_far.contests.add(&contests);
+            so_far.repeated += u64::from(is_repeated);
             if !violations.is_empty() {
                 let (plan, replay) = (plan.to_string(), self.replay(seed));
                 self.found(&mut so_far, Finding { seed, violations, plan, replay });
@@ -163,14 +204,14 @@ impl Run<'_> {
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { summary, contests, findings, threads, seconds } = self;
+        let Self { summary, contests, findings, repeated, threads, seconds } = self;
         let each = seconds.max(0.001);
         writeln!(f, "{summary}{contests}")?;
         writeln!(
             f,
-            "{:.1} seeds/s, {:.0} epochs/s (each seed run twice), {threads} threads, {seconds:.1} s",
+            "{:.1} seeds/s, {:.0} epochs/s ({repeated} seeds run twice), {threads} threads, {seconds:.1} s",
             summary.seeds as f64 / each,
-            summary.epochs as f64 * 2.0 / each,
+            summary.epochs as f64 / each,
         )?;
         write!(f, "{} seeds, {} with violations", summary.seeds, findings.len())
     }

@@ -7,6 +7,8 @@ use crate::random::Random;
 
 mod bundles;
 pub(crate) mod contest;
+pub(crate) mod extras;
+pub(crate) mod marking;
 pub(crate) mod seats;
 
 pub use bundles::{Bundles, Format, Serving};
@@ -441,7 +443,8 @@ impl fmt::Display for Plan {
             self.unrest,
         )?;
         self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))?;
-        self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}"))?;
+        self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}; {:?}", self.extras()))?;
+        self.marking().map_or(Ok(()), |marking| write!(f, "; {marking:?}"))?;
         self.seat_rules().map_or(Ok(()), |rules| write!(f, "; {rules:?}"))
     }
 }

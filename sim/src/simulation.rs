@@ -17,7 +17,7 @@ use ganglion_storage::StoreError;
 use ganglion_storage::faulty::Crash;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Input};
-use ganglion_types::{Epoch, Hotkey, Manifest, SubnetId, proto};
+use ganglion_types::{Canonical as _, Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::agenda::Agenda;
 use crate::bundles::Transfer;
@@ -28,8 +28,10 @@ use crate::checkers::{Checkers, Violation};
 use crate::client::Client;
 use crate::deaf;
 use crate::delivery::EXPIRES_MS;
+use crate::extras::Users;
 use crate::genesis;
 use crate::host::Note;
+use crate::markers::Markers;
 use crate::net::Net;
 use crate::node::Node;
 use crate::plan::contest::Contest;
@@ -113,6 +115,7 @@ pub struct Simulation {
     pub(crate) plan: Plan,
     pub(crate) contest: Option<Contest>,
     pub(crate) seat_rules: Option<SeatRules>,
+    pub(crate) markers: Option<Markers>,
     /// By machine, the epoch until which it stays switched off.
     pub(crate) away: BTreeMap<usize, u64>,
     pub(crate) manifest: Arc<Manifest>,
@@ -123,6 +126,7 @@ pub struct Simulation {
     pub(crate) net: Net,
     pub(crate) brain: Brain,
     pub(crate) client: Client,
+    pub(crate) users: Users,
     pub(crate) checkers: Checkers,
     pub(crate) trace: Trace,
     pub(crate) counts: Counts,
@@ -166,9 +170,11 @@ impl Simulation {
             let extensions = &mut manifest.hyperparameters.extensions;
             (extensions.committee, extensions.rewards) = (rules.committee, rules.rewards);
         }
+        let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
-        let nodes = genesis::nodes(&plan, &subnet, &mut random);
+        let mut nodes = genesis::nodes(&plan, &subnet, &mut random);
+        let markers = marking.map(|marking| Markers::new(marking, &mut nodes));
         let honest = nodes.iter().filter(|node| node.is_honest());
         let honest = honest.map(|node| *node.hotkey.as_bytes()).collect();
         let rows = State::genesis(Arc::clone(&manifest)).map(|state| state.rows());
@@ -179,6 +185,7 @@ impl Simulation {
             net: Net::new(plan.weather),
             brain: Brain::default(),
             client: Client::new(plan.validators.len()),
+            users: Users::new(&plan),
             trace: Trace::new(now, with_lines),
             counts: Counts::default(),
             troubled: true,
@@ -192,6 +199,7 @@ impl Simulation {
             by_hotkey: BTreeMap::new(),
             contest: plan.contest(),
             seat_rules,
+            markers,
             away: BTreeMap::new(),
             plan,
             manifest,
@@ -201,6 +209,7 @@ impl Simulation {
             nodes: Vec::new(),
             checkers,
         };
+        world.checkers.marking.task = world.manifest.to_proto().task.unwrap_or_default();
         world.brain.half = genesis::half(&world.plan, &nodes);
         for node in nodes {
             world.add(node);
@@ -422,6 +431,10 @@ impl Simulation {
                 self.flee(at);
                 self.scheme(at);
             }
+            Note::Grouped(epochs) => {
+                self.users.events.count("group commits", 1);
+                self.users.events.count("epochs in group commits", *epochs);
+            }
             Note::Forked(epoch) => {
                 self.counts.forks += 1;
                 self.proved.insert(*epoch);
@@ -445,7 +458,10 @@ impl Simulation {
                 }
                 self.line(at, || format!("signing: {active}, {reason}"));
             }
-            Note::Round(step) => self.check_round(at, || step.clone()),
+            Note::Round(step) => {
+                self.note_window(at, step);
+                self.check_round(at, || step.clone());
+            }
             Note::Line(text) => self.line(at, || text.clone()),
             Note::Accepted(heard) => {
                 if honest && heard.is_a_lie {

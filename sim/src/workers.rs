@@ -12,6 +12,7 @@ const WRONG: u8 = 99;
 
 impl Simulation {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
+        let Some(job) = self.work_marked(at, job) else { return };
         match job {
             // Nobody would answer.
             Job::MakeTasks { .. } if !self.plan.working && !self.is_competition() => {}
@@ -42,7 +43,7 @@ impl Simulation {
                 self.fetch(at, (job, Purpose::Answers), (miner, digest), deadline_ms);
             }
             Job::Score { job, made, responses, .. } => self.score(at, job, made, &responses),
-            // These subnets have no cross-marking; `crate::marking` simulates it.
+            // `work_marked` takes the jobs of cross-marking.
             Job::Feedback(_) | Job::Redraw { .. } | Job::Mark { .. } => {}
         }
     }

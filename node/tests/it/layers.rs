@@ -467,6 +467,8 @@ const LAYERS: &[Layer] = &[
             "futures",
             "mimalloc",
             "prost",
+            "rand_core",
+            "schnorrkel",
             "serde",
             "serde_json",
         ],

@@ -146,6 +146,7 @@ fn committed_of(one: &Epoch) -> Committed {
         rows: one.rows.clone(),
         header: one.header.encode_to_vec(),
         results: Vec::new(),
+        callers: None,
         cut,
     }
 }

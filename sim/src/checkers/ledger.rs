@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::proto::{self, registry_op::Op};
+use ganglion_types::proto::{self, extension_op, registry_op::Op};
 use prost::Message as _;
 
-use super::seats::is_heartbeat;
 use super::{Stakes, wire};
 use crate::host::{Committed, RowChange};
 
-pub(super) type Rows = BTreeMap<(u8, Vec<u8>), Vec<u8>>;
+pub(crate) type Rows = BTreeMap<(u8, Vec<u8>), Vec<u8>>;
 
 /// Numbers of tables, as `docs/spec/ledger.md` lists them.
 const CHAIN: u8 = 1;
@@ -199,8 +198,7 @@ impl Ledger {
         items
             .filter(|item| item.kind == OPERATION)
             .filter_map(|item| proto::RegistryOp::decode(item.body.as_slice()).ok())
-            // These have no nonce.
-            .filter(|op| !matches!(op.op, Some(Op::Register(_))) && !is_heartbeat(op))
+            .filter(uses_nonce)
             .filter(|op| self.nonce(&op.signer) == Some(op.nonce))
             .map(|op| (op.signer, op.nonce))
             .collect()
@@ -288,13 +286,24 @@ impl Ledger {
     }
 }
 
+/// Registrations, heartbeats and links have no nonce.
+pub(super) fn uses_nonce(op: &proto::RegistryOp) -> bool {
+    use extension_op::Op::{Heartbeat, Link};
+    match &op.op {
+        Some(Op::Register(_)) => false,
+        Some(Op::Extension(extension)) => !matches!(extension.op, Some(Heartbeat(_) | Link(_))),
+        _ => true,
+    }
+}
+
 pub(super) fn table(rows: &Rows, number: u8) -> impl Iterator<Item = (&Vec<u8>, &Vec<u8>)> {
     rows.range((number, Vec::new())..(number + 1, Vec::new())).map(|((_, key), row)| (key, row))
 }
 
 /// State root of `docs/spec/ledger.md`.
 fn root(rows: &Rows) -> [u8; 32] {
-    let stages = (1..=TABLES).map(|number| {
+    let last = rows.keys().next_back().map_or(TABLES, |(number, _)| TABLES.max(*number));
+    let stages = (1..=last).map(|number| {
         let leaves: Vec<Vec<u8>> = table(rows, number)
             .map(|(key, value)| {
                 let length = u16::try_from(key.len()).unwrap_or(u16::MAX).to_be_bytes();

@@ -18,7 +18,10 @@
 //! | `window` | no honest node lists long before its time, unless more than 1/3 of stake did |
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
-//! | `pay`, `leader`, `trials`, `queue`, `records` | the optional rules hold; see `contest` |
+//! | `pay`, `leader`, `trials`, `queue`, `records`, `links`, `serving`, `admission`, `restaking`, `revisions` | the optional rules hold; see `contest` |
+//! | `supplied` | external weights are published as supplied, while valid, and count once |
+//! | `relaunch` | a successor carries the state of its parent |
+//! | `sheets`, `marks`, `comparisons`, `factors`, `dividends` | the rules of cross-marking hold; see `marking` |
 //! | `seats` | only absent validators are unseated, never a connected honest one; no newcomer grows to a third; the emission halves on time |
 //!
 //! Liveness is checked by [`crate::simulation`].
@@ -31,13 +34,16 @@ pub mod evidence;
 pub mod inclusion;
 pub mod justice;
 pub mod ledger;
+mod marking;
 pub(crate) mod medium;
 pub mod opening;
 mod params;
+pub(crate) mod relaunch;
 pub mod reveals;
 pub(crate) mod rounds;
 pub(crate) mod seats;
 pub mod signatures;
+pub(crate) mod supplied;
 mod window;
 pub(crate) mod wire;
 
@@ -103,6 +109,8 @@ pub struct Checkers {
     pub(crate) params: params::Params,
     pub(crate) contest: contest::Contest,
     pub(crate) seats: seats::Seats,
+    pub(crate) supplied: supplied::Supplied,
+    pub(crate) marking: marking::Marking,
     /// True time of what is told.
     pub(crate) now: u64,
     /// By node, the epoch that its last process failed to store, or stored and did not live to say so.
@@ -130,8 +138,10 @@ impl Checkers {
         safety: bool,
     ) -> Self {
         let params = params::Params::new(&genesis);
-        let contest = contest::Contest::new(&genesis);
+        let contest = contest::Contest::new(subnet, &genesis);
+        let supplied = supplied::Supplied::new(&genesis);
         let seats = seats::Seats::new(&genesis);
+        let marking = marking::Marking::new(&genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -146,6 +156,8 @@ impl Checkers {
             params,
             contest,
             seats,
+            supplied,
+            marking,
             now: 0,
             attempted: BTreeMap::new(),
             verdicts: HashMap::default(),
@@ -363,11 +375,16 @@ impl Checkers {
             if let Some(facts) = self.params.committed(committed) {
                 self.report("params", facts);
             }
-            for (checker, facts) in self.contest.committed(committed, self.ledger.rows()) {
+            let rows = self.ledger.rows();
+            let marking = self.marking.committed(committed, rows, &self.honest);
+            let contest = self.contest.committed(self.marking.with_factors(committed), rows);
+            for (checker, facts) in marking.into_iter().chain(contest) {
                 self.report(checker, facts);
             }
             let facts = self.seats.committed(committed, self.ledger.rows(), &self.honest);
             self.extend("seats", facts);
+            let facts = self.supplied.committed(committed, self.ledger.rows(), &self.honest);
+            self.extend("supplied", facts);
         }
         if let Some(stakes) = self.ledger.committee(epoch)
             && self.safety

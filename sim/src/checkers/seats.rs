@@ -26,7 +26,7 @@ pub(crate) fn heartbeat_of(item: &proto::Item) -> Option<Key> {
     (item.kind == OPERATION && is_heartbeat(&op)).then(|| wire::key(&op.signer))
 }
 
-pub(super) fn is_heartbeat(op: &proto::RegistryOp) -> bool {
+fn is_heartbeat(op: &proto::RegistryOp) -> bool {
     let Some(Op::Extension(extension)) = &op.op else { return false };
     matches!(extension.op, Some(extension_op::Op::Heartbeat(_)))
 }

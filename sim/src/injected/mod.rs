@@ -1,7 +1,12 @@
 //! Shows that the simulator finds bugs: known bugs are injected into the production code one at a
 //! time, and simulations run until a checker reports a violation. See `docs/TESTING.md`.
 
+mod any;
+#[allow(clippy::match_same_arms, reason = "one line for each bug")]
 mod catalogue;
+#[allow(clippy::match_same_arms, reason = "one line for each bug")]
+mod known;
+mod rules;
 mod table;
 
 use std::ops::Range;
@@ -10,9 +15,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use ganglion_types::injected;
 
+pub use any::AnyBug;
 pub use catalogue::{Origin, origin};
-pub use ganglion_types::injected::{Bug, choose};
-pub use table::{json, show};
+pub use ganglion_types::injected::{Bug, RuleBug, choose};
+pub use table::{json, known_seeds, show};
 
 use crate::checkers::Violation;
 use crate::plan::{EPOCHS, Mode, Plan};
@@ -20,9 +26,9 @@ use crate::{remember, run};
 
 /// What came of one bug.
 #[derive(Clone, Debug)]
-pub struct Hunt {
+pub struct Hunt<B = Bug> {
     /// The bug.
-    pub bug: Bug,
+    pub bug: B,
     /// Seeds simulated in order, the one that found it included.
     pub seeds: u64,
     /// The seed that found it, and what the checker said.
@@ -47,10 +53,12 @@ pub fn named(name: &str) -> Option<Bug> {
 /// Simulates worlds with a bug until one shows it, in as many threads as `jobs`. The first seed counts, whichever
 /// thread is done first.
 #[must_use]
-pub fn hunt(bug: Bug, seeds: &Seeds, jobs: usize) -> Hunt {
+pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<B> {
+    let any: AnyBug = bug.into();
+    let suits = |seed: &u64| any.suits(&Plan::draw(*seed, Mode::Bounded, EPOCHS));
     if seeds.known_first {
-        let seed = origin(bug).seed;
-        if let Some(violation) = on_a_thread(bug, seed) {
+        let seed = any.origin().seed;
+        if let Some(violation) = on_a_thread(any, seed) {
             return Hunt { bug, seeds: 1, found: Some((seed, violation)) };
         }
     }
@@ -65,7 +73,9 @@ pub fn hunt(bug: Bug, seeds: &Seeds, jobs: usize) -> Hunt {
                     if seed >= seeds.range.end || seed > first.load(Ordering::Relaxed) {
                         return;
                     }
-                    if let Some(violation) = simulate(bug, seed) {
+                    if suits(&seed)
+                        && let Some(violation) = simulate(any, seed)
+                    {
                         first.fetch_min(seed, Ordering::Relaxed);
                         if let Ok(mut found) = found.lock() {
                             found.push((seed, violation));
@@ -79,20 +89,21 @@ pub fn hunt(bug: Bug, seeds: &Seeds, jobs: usize) -> Hunt {
     found.sort_by_key(|(seed, _)| *seed);
     let found = found.into_iter().next();
     let end = found.as_ref().map_or(seeds.range.end, |(seed, _)| seed + 1);
-    let tried = end - seeds.range.start + u64::from(seeds.known_first);
+    let tried =
+        (seeds.range.start..end).filter(suits).count() as u64 + u64::from(seeds.known_first);
     Hunt { bug, seeds: tried, found }
 }
 
-fn on_a_thread(bug: Bug, seed: u64) -> Option<Violation> {
+fn on_a_thread(bug: AnyBug, seed: u64) -> Option<Violation> {
     let thread = std::thread::spawn(move || simulate(bug, seed));
     thread.join().ok().flatten()
 }
 
 /// One world with a bug.
-fn simulate(bug: Bug, seed: u64) -> Option<Violation> {
+fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
     remember();
     ganglion_types::memo::forget();
-    injected::choose(Some(bug));
+    bug.choose();
     let outcome = run(Plan::draw(seed, Mode::Bounded, EPOCHS), false);
     injected::choose(None);
     outcome.violations.into_iter().next()

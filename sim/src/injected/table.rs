@@ -1,19 +1,20 @@
-//! Results of injected-bug searches, as a table and as JSON.
+//! Results of injected-bug searches, as a table, as JSON and as the source of the known seeds.
 
 use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::{Hunt, origin};
+use super::{AnyBug, Hunt};
 
 /// A Markdown table with a line for each bug, and the figures below it.
 #[must_use]
-pub fn show(hunts: &[Hunt]) -> String {
+pub fn show<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     let mut text = String::from(
         "| bug | what is done wrong, and where | found by | seeds | from |\n|---|---|---|---|---|\n",
     );
     for hunt in hunts {
-        let (bug, from) = (hunt.bug, origin(hunt.bug));
+        let bug: AnyBug = hunt.bug.into();
+        let from = bug.origin();
         let (by, seeds) = match &hunt.found {
             Some((_, violation)) => (violation.checker, hunt.seeds.to_string()),
             None => ("NOT FOUND", format!("{} in vain", hunt.seeds)),
@@ -41,12 +42,13 @@ pub fn show(hunts: &[Hunt]) -> String {
 
 /// The same for programs: an array with an object for each bug.
 #[must_use]
-pub fn json(hunts: &[Hunt]) -> String {
+pub fn json<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
     let rows = hunts.iter().map(|hunt| {
-        let from = origin(hunt.bug);
+        let bug: AnyBug = hunt.bug.into();
+        let from = bug.origin();
         let found = hunt.found.as_ref();
         json!({
-            "bug": hunt.bug.name(),
+            "bug": bug.name(),
             "seeds": hunt.seeds,
             "seed": found.map(|(seed, _)| seed),
             "by": found.map(|(_, violation)| violation.checker),
@@ -56,4 +58,35 @@ pub fn json(hunts: &[Hunt]) -> String {
         })
     });
     format!("{:#}", rows.collect::<Value>())
+}
+
+/// The text of `known.rs` with the seeds that these searches found. Other bugs keep theirs.
+#[must_use]
+pub fn known_seeds(hunts: &[Hunt<AnyBug>]) -> String {
+    let (mut core, mut rules) = (String::new(), String::new());
+    for bug in AnyBug::all() {
+        let found = hunts.iter().find(|hunt| hunt.bug == bug).and_then(|hunt| hunt.found.as_ref());
+        let seed = found.map_or(bug.origin().seed, |(seed, _)| *seed);
+        let _ = match bug {
+            AnyBug::Core(bug) => writeln!(core, "        Bug::{bug:?} => {seed},"),
+            AnyBug::Rule(bug) => writeln!(rules, "        RuleBug::{bug:?} => {seed},"),
+        };
+    }
+    format!(
+        "//! A seed that finds each bug. `ganglion-sim --planted all --known --save FILE` writes this file.
+
+use super::{{Bug, RuleBug}};
+
+pub(super) const fn of_bug(bug: Bug) -> u64 {{
+    match bug {{
+{core}    }}
+}}
+
+pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {{
+    match bug {{
+{rules}        _ => 0,
+    }}
+}}
+"
+    )
 }

@@ -6,8 +6,7 @@ use std::fmt;
 use super::{Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the plan's. With this value, every seed that is known to find an
-/// injected bug is in format 1.
+/// Separates this generator from the plan's.
 const SALT: u64 = 0x17e_0000_0000;
 /// Of a thousand seeds below the fault bound, those in format 2.
 const SHARE: u64 = 200;
@@ -75,7 +74,7 @@ impl Plan {
         let mut random = Random::new(seed ^ SALT);
         let drawn = random.permille(SHARE) && mode == Mode::Bounded;
         if !format.map_or(drawn, |format| format == Format::Two) {
-            return plan.fitted_to_contest();
+            return plan.fitted_to_marking().fitted_to_contest();
         }
         let mut serving = vec![Serving::Honest];
         for _ in 0..random.between(1, 3) {
@@ -84,7 +83,7 @@ impl Plan {
         let misbehaves = if random.permille(300) { 1_000 } else { random.between(200, 800) };
         let miners = serving.len();
         let bundles = Some(Bundles { serving, misbehaves });
-        Self { miners, working: true, bundles, ..plan }.fitted_to_contest()
+        Self { miners, working: true, bundles, ..plan }.fitted_to_marking().fitted_to_contest()
     }
 }
 

@@ -9,8 +9,7 @@ use ganglion_types::{Competition, Extensions, PayoutRules};
 use super::{Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the others. With this value, no seed that is known to find an
-/// injected bug has optional rules.
+/// Separates this generator from the others.
 const SALT: u64 = 0x3_5b5d_0000_0000;
 /// Of a thousand seeds below the fault bound, those with optional rules.
 const SHARE: u64 = 400;
@@ -134,8 +133,9 @@ impl Plan {
         let Some(contest) = self.contest() else { return self };
         let is_competition = contest.feature == Feature::Competition;
         self.miners = self.miners.max(if is_competition { 5 } else { 3 });
-        self.working |= contest.has_live_leaders();
-        self.hidden |= is_competition;
+        let is_external = self.extras().is_external;
+        self.working |= contest.has_live_leaders() && !is_external;
+        self.hidden |= is_competition || (contest.has_live_leaders() && is_external);
         if is_competition || contest.has_live_leaders() {
             self.epochs = self.epochs.max(EPOCHS);
         }

@@ -6,8 +6,7 @@ use ganglion_types::extensions::{CommitteeRules, RewardRules};
 use super::{Fault, Mode, Plan};
 use crate::random::Random;
 
-/// Separates this generator from the others. With this value, no seed that is known to find an
-/// injected bug has these rules.
+/// Separates this generator from the others.
 const SALT: u64 = 0x17c_0000_0000;
 /// Of a thousand seeds below the fault bound, those with these rules.
 const SHARE: u64 = 250;

@@ -75,7 +75,12 @@ impl Simulation {
             }
             (3..=5, Some(hotkey)) if state.hyperparameters().extensions.committee.approval => {
                 let admit = |at| (at, extension(ExtensionOp::Admit { hotkey }));
-                self.voters(state).into_iter().map(admit).collect()
+                // Not all at once, so that approvals add up over several cuts.
+                self.voters(state)
+                    .into_iter()
+                    .filter(|_| self.random.permille(650))
+                    .map(admit)
+                    .collect()
             }
             (_, Some(hotkey)) => {
                 let amount = state.account(&owner(at)).balance.max(Rao::new(1));

@@ -4,31 +4,34 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use ganglion_sim::injected::{Bug, Seeds, choose, hunt, json, named, origin, show};
+use ganglion_sim::injected::{
+    AnyBug, Bug, RuleBug, Seeds, choose, hunt, json, known_seeds, named, show,
+};
 use ganglion_sim::plan::{EPOCHS, Mode, Plan};
 use ganglion_sim::{remember, run_twice};
 
 #[test]
 fn every_bug_has_a_name_of_its_own_a_file_and_a_source() {
-    let names: BTreeSet<&str> = Bug::ALL.iter().map(|bug| bug.name()).collect();
-    assert_eq!(names.len(), Bug::ALL.len());
-    assert!(names.len() >= 30, "{} bugs", names.len());
+    let names: BTreeSet<&str> = AnyBug::all().map(AnyBug::name).collect();
+    assert_eq!(names.len(), Bug::ALL.len() + RuleBug::ALL.len());
+    assert_eq!(named("lock-ignored"), Some(Bug::LockIgnored));
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    for bug in Bug::ALL {
-        assert_eq!(named(bug.name()), Some(*bug));
-        let from = origin(*bug);
-        assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{}", bug.name());
+    for bug in AnyBug::all() {
+        let (from, name) = (bug.origin(), bug.name());
+        assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{name}");
         let plan = Plan::draw(from.seed, Mode::Bounded, EPOCHS);
-        assert!(plan.bundles.is_none(), "the seed of {} was found in round format 1", bug.name());
-        assert!(
-            !plan.has_optional_rules() && !plan.has_seat_rules(),
-            "the seed of {} has optional rules",
-            bug.name()
-        );
+        assert!(bug.suits(&plan), "the seed of {name} lacks what the bug needs");
+        let variant = format!("{bug:?}");
+        let variant = variant.split(['(', ')']).nth(1).unwrap();
         let place = from.place.split(',').next().unwrap_or_default();
         let text = std::fs::read_to_string(root.join(place)).unwrap_or_default();
-        assert!(text.contains(&format!("Bug::{bug:?}")), "{} is not in {place}", bug.name());
+        assert!(text.contains(&format!("Bug::{variant}")), "{name} is not in {place}");
     }
+}
+
+#[test]
+fn saving_without_a_search_reproduces_the_known_seeds() {
+    assert_eq!(known_seeds(&[]), include_str!("../../src/injected/known.rs"));
 }
 
 #[test]

@@ -19,5 +19,24 @@ fn a_run_with_faults_unseats_a_validator_and_limits_a_newcomer() {
     }
 }
 
+#[test]
+fn runs_with_faults_exercise_links_serving_external_weights_and_admission() {
+    use ganglion_sim::plan::{EPOCHS, Mode, Plan};
+    let mut contests = seeds::contests_of(Plan::draw(66, Mode::Bounded, EPOCHS));
+    contests.add(&seeds::contests_of(Plan::draw(12, Mode::Bounded, EPOCHS)));
+    for event in [
+        "links made",
+        "gateways served",
+        "vectors counted",
+        "epochs that burn a uid's pay",
+        "successors derived",
+        "validators admitted",
+        "stake refused as not admitted",
+        "group commits",
+    ] {
+        assert!(contests.get(event) > 0, "no {event}: {contests}");
+    }
+}
+
 /// Whether this is the binary that takes minutes.
 const SLOW: bool = true;

@@ -1,13 +1,17 @@
 //! Counts what the checkers of the optional rules have seen, so that a report shows what a run covered.
 
-use ganglion_types::proto::extension_op::Op;
+use ganglion_types::proto::{self, extension_op::Op, registry_op};
 
 use super::step::{LEADING, LOST, ON_TRIAL, Step};
+use super::{revisions, staking};
 use crate::report::Contests;
 
 pub(super) fn count(step: &Step, events: &mut Contests) {
     count_leads(step, events);
     count_submissions(step, events);
+    count_links(step, events);
+    count_stake(step, events);
+    count_callers(step, events);
     let (before, after) = (&step.before, &step.after);
     let set = after.records.values().filter(|record| record.epoch == step.epoch);
     events.count("records set", set.count());
@@ -16,6 +20,17 @@ pub(super) fn count(step: &Step, events: &mut Contests) {
     }
     let pruned = before.participants.keys().filter(|uid| step.is_pruned(**uid));
     events.count("uids pruned", pruned.count());
+    events.count("revisions approved", revisions::approved(step).count());
+    for _ in revisions::approved(step).filter(|one| revisions::is_of_owner(step, one)) {
+        events.count(
+            if before.payout().leader {
+                "packages that were voted on"
+            } else {
+                "packages of the owner alone"
+            },
+            1,
+        );
+    }
 }
 
 fn count_leads(step: &Step, events: &mut Contests) {
@@ -31,9 +46,15 @@ fn count_leads(step: &Step, events: &mut Contests) {
     let pays_former = step.former().first().copied().flatten().is_some_and(|uid| {
         before.payout().share_2 > 0 && step.paid_leader().is_some() && step.results[&uid].paid > 0
     });
+    let burn_uid = before.payout().burn_uid;
+    let burns =
+        burn_uid.and_then(|uid| step.results.get(&uid)).is_some_and(|row| row.incentive > 0);
     let counted = step.standings().map(|standings| standings.counted);
     for (event, occurred) in [
         ("epochs with burned pay", step.burned_pay() > 0),
+        ("epochs that burn a uid's pay", burns),
+        ("leaders made the burn uid", burn_uid.is_some() && burn_uid == before.leader()),
+        ("evaluations carried over", !after.lead.evaluated.is_empty()),
         ("epochs counted", counted == Some(true)),
         ("epochs not counted", counted == Some(false)),
         ("epochs with evidence", step.evaluations.is_none()),
@@ -70,4 +91,52 @@ fn count_submissions(step: &Step, events: &mut Contests) {
     }
     let ended = step.before.queue().into_iter().filter(|(uid, _)| !step.stays_miner(*uid));
     events.count("submissions withdrawn", ended.count());
+}
+
+fn count_links(step: &Step, events: &mut Contests) {
+    for (hotkey, after) in &step.after.links {
+        let before =
+            step.before.links.get(hotkey).map(|row| &row.key).filter(|key| !key.is_empty());
+        let event = match (after.epoch == step.epoch, before, after.key.is_empty()) {
+            (true, None, _) => "links made",
+            (true, Some(_), false) => "links replaced",
+            (true, Some(_), true) => "links revoked",
+            (false, Some(_), true) => "links ended",
+            (false, Some(key), false) if *key != after.key => "links rotated",
+            _ => continue,
+        };
+        events.count(event, 1);
+    }
+}
+
+fn count_stake(step: &Step, events: &mut Contests) {
+    for (uid, one) in &step.after.participants {
+        let (before, after) = (step.before.seat(*uid), step.after.seat(*uid));
+        let stakes = |op: &proto::RegistryOp| match &op.op {
+            Some(registry_op::Op::Stake(op)) => op.hotkey == one.hotkey,
+            Some(registry_op::Op::Delegate(op)) => op.hotkey == one.hotkey,
+            _ => false,
+        };
+        for (event, occurred) in [
+            ("validators admitted", after.admitted && !before.admitted),
+            (
+                "stake refused as not admitted",
+                staking::awaits_admission(step, *uid) && step.signed.iter().any(stakes),
+            ),
+            ("payments restaked", staking::restaked(step, *uid).is_some_and(|pay| pay > 0)),
+            ("restaking switched off", step.stays(*uid) && before.restakes && !after.restakes),
+        ] {
+            events.count(event, occurred.into());
+        }
+    }
+}
+
+fn count_callers(step: &Step, events: &mut Contests) {
+    let Some(callers) = &step.callers else { return };
+    let participants = &step.after.participants;
+    let is_gateway = |(key, uid): &(&[u8; 32], &u32)| participants[*uid].hotkey != **key;
+    let gateways = callers.iter().filter(is_gateway).count();
+    let members = participants.keys().filter(|uid| step.after.stake(**uid) > 0).count();
+    events.count("gateways served", gateways);
+    events.count("members not served", members.saturating_sub(callers.len() - gateways));
 }

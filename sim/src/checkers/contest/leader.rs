@@ -1,9 +1,9 @@
 //! Checker: an epoch counts only with new evaluations of most of the stake; a live miner takes the
 //! lead exactly when it has been ahead by the margin for `hold` counted epochs in a row; and a lead
-//! ends in no other way than with the membership, the role or the rule.
+//! ends in no other way than with the membership, the role or the rule, or by becoming the burn uid.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
@@ -12,11 +12,7 @@ pub(super) fn check(step: &Step) -> Check {
     let is_on = step.before.payout().leader;
     require(step.standings().is_some() == is_on, || "the standings contradict the rules".into())?;
     if let Some(standings) = step.standings() {
-        let evaluations = step.evaluations.as_ref();
-        let counts = evaluations.map(|all| step.before.is_majority(all.keys().copied()));
-        require(counts.is_none_or(|counts| counts == standings.counted), || {
-            format!("counted is {}, which the evaluations do not give", standings.counted)
-        })?;
+        counting(step, standings.counted)?;
         require(step.paid_leader().is_some() || step.incumbent().is_none(), || {
             "the leader is gone without a successor".into()
         })?;
@@ -25,6 +21,22 @@ pub(super) fn check(step: &Step) -> Check {
         }
     }
     history(step)
+}
+
+/// With external weights, evaluations add up over epochs until one counts.
+fn counting(step: &Step, counted: bool) -> Check {
+    let Some(evaluations) = &step.evaluations else { return Ok(()) };
+    let earlier = step.before.lead.evaluated.iter();
+    let mut evaluated: BTreeSet<u32> = earlier.chain(evaluations.keys()).copied().collect();
+    require(counted == step.before.is_majority(evaluated.iter().copied()), || {
+        format!("counted is {counted}, which the evaluations do not give")
+    })?;
+    evaluated
+        .retain(|uid| step.before.extensions().external_weights && !counted && step.stays(*uid));
+    let stored = &step.after.lead.evaluated;
+    require(stored.iter().eq(&evaluated), || {
+        format!("{stored:?} have evaluated, not {evaluated:?}")
+    })
 }
 
 fn streaks_of(view: &View) -> BTreeMap<u32, u32> {
@@ -37,7 +49,9 @@ fn streaks(step: &Step, counted: bool) -> Check {
     let mut winner = None;
     if counted {
         let bar = step.incumbent().map_or(0, weight) * (MILLION + step.margin());
-        let is_ahead = |uid: &&u32| step.before.is_miner(**uid) && weight(**uid) * MILLION > bar;
+        let may_lead =
+            |uid| step.before.is_miner(uid) && Some(uid) != step.before.payout().burn_uid;
+        let is_ahead = |uid: &&u32| may_lead(**uid) && weight(**uid) * MILLION > bar;
         let longer = |uid: &u32| (*uid, streaks.get(uid).unwrap_or(&0) + 1);
         streaks = step.results.keys().filter(is_ahead).map(longer).collect();
         let complete = streaks.iter().filter(|(_, epochs)| **epochs >= step.before.payout().hold);

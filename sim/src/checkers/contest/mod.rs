@@ -1,19 +1,24 @@
-//! Checkers of the optional rules (`docs/spec/competitions.md`).
+//! Checkers of the optional rules (`docs/spec/{competitions,links,seats,serving}.md`).
 //!
 //! Each one compares the state before an epoch, its cut, its result and the state after it. Streaks
 //! and tallies are recomputed from the previous state in every epoch, so they hold for the whole run.
 
 mod events;
 mod leader;
+mod links;
 mod pay;
 mod queue;
 mod records;
+mod revisions;
+mod serving;
+mod staking;
 mod step;
 #[cfg(test)]
 mod tests;
 mod trials;
 
 use self::step::{Step, View};
+use super::Key;
 use super::ledger::Rows;
 use crate::host::Committed;
 use crate::report::Contests;
@@ -22,12 +27,17 @@ use crate::report::Contests;
 type Check = Result<(), String>;
 type Checker = fn(&Step) -> Check;
 
-const CHECKERS: [(&str, Checker); 5] = [
+const CHECKERS: [(&str, Checker); 10] = [
     ("pay", pay::check),
     ("leader", leader::check),
     ("trials", trials::check),
     ("queue", queue::check),
     ("records", records::check),
+    ("links", links::check),
+    ("serving", serving::check),
+    ("admission", staking::admission),
+    ("restaking", staking::restaking),
+    ("revisions", revisions::check),
 ];
 
 fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
@@ -37,14 +47,15 @@ fn require(holds: bool, facts: impl FnOnce() -> String) -> Check {
 /// The state after the last epoch, and what has happened so far.
 #[derive(Debug)]
 pub(crate) struct Contest {
+    subnet: Key,
     epoch: u64,
     view: View,
     pub(crate) events: Contests,
 }
 
 impl Contest {
-    pub(crate) fn new(genesis: &Rows) -> Self {
-        Self { epoch: 0, view: View::of(genesis), events: Contests::default() }
+    pub(crate) fn new(subnet: Key, genesis: &Rows) -> Self {
+        Self { subnet, epoch: 0, view: View::of(genesis), events: Contests::default() }
     }
 
     /// Checks an epoch, after which the state has these rows. Returns each objection with its checker.
@@ -63,7 +74,8 @@ impl Contest {
         }
         let step = Step::new(before, committed, self.view.clone());
         events::count(&step, &mut self.events);
-        objections(&step)
+        let forged = links::check_statements(&step, &self.subnet).err();
+        forged.map(|facts| ("links", facts)).into_iter().chain(objections(&step)).collect()
     }
 }
 

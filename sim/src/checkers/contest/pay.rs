@@ -19,6 +19,11 @@ pub(super) fn check(step: &Step) -> Check {
     require(counted == Some(header.burned) && burned <= header.burned, || {
         format!("{burned} rao of pay are burned, but the total grows by {counted:?}")
     })?;
+    if let Some(uid) = step.before.payout().burn_uid {
+        let is_taken = step.after.participants.contains_key(&uid) && !step.stays(uid);
+        let is_pruned = step.before.participants.contains_key(&uid) && step.is_pruned(uid);
+        require(!is_taken && !is_pruned, || "a registration takes the burn uid".into())?;
+    }
     amounts(step)
 }
 
@@ -26,7 +31,13 @@ pub(super) fn check(step: &Step) -> Check {
 fn shares(step: &Step) -> BTreeMap<u32, f64> {
     let fraction = |millionths: u32| f64::from(millionths) / MILLION as f64;
     let rules = step.before.payout();
-    let (kept, mut shares) = (1.0 - fraction(rules.burn), BTreeMap::new());
+    let is_paid = |uid: u32| Some(uid) != rules.burn_uid;
+    let earning = step.results.values().filter(|row| row.server_emission > 0);
+    let all: u64 = earning.clone().map(|row| row.server_emission).sum();
+    let earning = earning.filter(|row| is_paid(row.uid));
+    let incentives: u64 = earning.clone().map(|row| row.server_emission).sum();
+    let rest = if all == 0 { 1.0 } else { incentives as f64 / all as f64 };
+    let (kept, mut shares) = (rest * (1.0 - fraction(rules.burn)), BTreeMap::new());
     let mut proportional = kept;
     if rules.leader {
         let Some(leader) = step.paid_leader() else { return shares };
@@ -35,14 +46,13 @@ fn shares(step: &Step) -> BTreeMap<u32, f64> {
         for (rank, prize) in prizes.map(|share| kept * fraction(share)).into_iter().enumerate() {
             let uid = rank.checked_sub(1).and_then(|at| *former.get(at)?).unwrap_or(leader);
             let has_weight = step.results.get(&uid).is_some_and(|row| row.consensus > 0);
-            if has_weight || (step.before.is_competition() && uid != leader) {
+            if is_paid(uid) && (has_weight || (step.before.is_competition() && uid != leader)) {
                 *shares.entry(uid).or_default() += prize;
             }
             proportional -= prize;
         }
     }
-    let incentives: u64 = step.results.values().map(|row| row.server_emission).sum();
-    for row in step.results.values().filter(|row| row.server_emission > 0) {
+    for row in earning {
         let share = proportional * row.server_emission as f64 / incentives as f64;
         *shares.entry(row.uid).or_default() += share;
     }

@@ -1,9 +1,12 @@
 //! Checker: records are bounded, change only by their owner's operations, and end with the membership.
 
-use ganglion_types::proto::extension_op::Op;
+use std::collections::BTreeMap;
 
-use super::step::{Step, View};
+use ganglion_types::proto::{self, extension_op::Op};
+
+use super::step::{Step, View, extension};
 use super::{Check, require};
+use crate::checkers::ledger::uses_nonce;
 
 const VALUE_BYTES: usize = 512;
 
@@ -34,5 +37,42 @@ pub(super) fn check(step: &Step) -> Check {
         require(!step.stays(key.0) || is_signed(key, &[]), || {
             format!("a record of uid {} vanishes", key.0)
         })
+    })?;
+    step.before
+        .participants
+        .keys()
+        .filter(|uid| step.stays(**uid))
+        .try_for_each(|uid| replay(step, *uid))
+}
+
+/// Executes a uid's operations in order of nonce, and of item id within one nonce. After a rotation it is
+/// not known which of them ran.
+fn replay(step: &Step, uid: u32) -> Check {
+    let (was, now) = (&step.before.participants[&uid], &step.after.participants[&uid]);
+    if was.hotkey != now.hotkey {
+        return Ok(());
+    }
+    let of = |view: &View| -> BTreeMap<Vec<u8>, proto::RecordRow> {
+        let own = view.records.iter().filter(|((of, _), _)| *of == uid);
+        own.map(|((_, name), record)| (name.clone(), record.clone())).collect()
+    };
+    let (mut records, limit) =
+        (of(&step.before), step.before.extensions().records_per_uid as usize);
+    let signed = step.signed.iter().filter(|op| op.signer == was.hotkey && uses_nonce(op));
+    for nonce in was.nonce..now.nonce {
+        let op = signed.clone().find(|op| op.nonce == nonce);
+        let Some(Op::SetRecord(op)) = op.and_then(extension) else { continue };
+        match records.get(op.name.as_bytes()) {
+            Some(record) if record.epoch == step.epoch => {}
+            _ if op.value.is_empty() => drop(records.remove(op.name.as_bytes())),
+            None if records.len() >= limit => {}
+            _ => {
+                let record = records.entry(op.name.clone().into_bytes()).or_default();
+                (record.value, record.epoch) = (op.value.clone(), step.epoch);
+            }
+        }
+    }
+    require(records == of(&step.after), || {
+        format!("the operations of uid {uid} give other records")
     })
 }

@@ -6,7 +6,8 @@ use ganglion_types::proto::{self, extension_op, registry_op::Op};
 use prost::Message;
 
 use crate::checkers::ledger::{Rows, table};
-use crate::checkers::wire;
+use crate::checkers::marking::is_evaluation;
+use crate::checkers::{Key, wire};
 use crate::host::Committed;
 
 pub(super) const MILLION: i64 = 1_000_000;
@@ -18,9 +19,13 @@ pub(super) const REPLACED: u32 = 4;
 pub(super) const LOST: u32 = 5;
 /// Tables.
 const CHAIN: u8 = 1;
+const ACCOUNTS: u8 = 2;
 const PARTICIPANTS: u8 = 3;
 const COMMITS: u8 = 6;
+/// Delegations, and entering and leaving amounts.
+const AMOUNTS: [u8; 3] = [7, 8, 9];
 const PARAMETERS: u8 = 12;
+const REVISIONS: u8 = 13;
 /// Kinds of items.
 const WEIGHTS: u32 = 1;
 const COMMIT: u32 = 2;
@@ -28,7 +33,7 @@ const REVEAL: u32 = 3;
 const OPERATION: u32 = 4;
 const EVIDENCE: u32 = 5;
 /// Roles.
-const VALIDATOR: u32 = 1;
+pub(super) const VALIDATOR: u32 = 1;
 const MINER: u32 = 2;
 
 fn decode<T: Message + Default>(bytes: &[u8]) -> T {
@@ -48,6 +53,14 @@ pub(super) struct View {
     pub(super) lead: proto::LeadRow,
     pub(super) submissions: BTreeMap<u32, proto::SubmissionRow>,
     pub(super) records: BTreeMap<(u32, Vec<u8>), proto::RecordRow>,
+    /// By hotkey.
+    pub(super) links: BTreeMap<Vec<u8>, proto::LinkRow>,
+    pub(super) seats: BTreeMap<u32, proto::SeatRow>,
+    pub(super) revisions: Vec<proto::RevisionRow>,
+    /// By table and key.
+    pub(super) amounts: BTreeMap<(u8, Vec<u8>), u64>,
+    /// By coldkey.
+    pub(super) nonces: BTreeMap<Vec<u8>, u64>,
     /// Open commits: uid and epoch.
     commits: BTreeSet<(u32, u64)>,
 }
@@ -64,9 +77,19 @@ impl View {
                 [5, key @ ..] => {
                     drop(view.records.insert((uid(key), key[2..].into()), decode(row)))
                 }
+                [6, hotkey @ ..] => drop(view.links.insert(hotkey.into(), decode(row))),
+                [7, key @ ..] => drop(view.seats.insert(uid(key), decode(row))),
                 _ => {}
             }
         }
+        view.revisions = table(rows, REVISIONS).map(|(_, row)| decode(row)).collect();
+        for number in AMOUNTS {
+            let amount = |row: &[u8]| decode::<proto::AmountRow>(row).amount;
+            view.amounts
+                .extend(table(rows, number).map(|(key, row)| ((number, key.clone()), amount(row))));
+        }
+        let nonce = |row: &[u8]| decode::<proto::AccountRow>(row).nonce;
+        view.nonces = table(rows, ACCOUNTS).map(|(key, row)| (key.clone(), nonce(row))).collect();
         view.participants =
             table(rows, PARTICIPANTS).map(|(key, row)| (uid(key), decode(row))).collect();
         view.commits = table(rows, COMMITS).map(|(key, _)| (uid(key), number(&key[4..]))).collect();
@@ -143,6 +166,10 @@ pub(super) struct Step {
     pub(super) after: View,
     pub(super) header: proto::ResultHeader,
     pub(super) results: BTreeMap<u32, proto::ResultRow>,
+    /// Whom miners serve after the epoch, according to the node.
+    pub(super) callers: Option<BTreeMap<Key, u32>>,
+    /// All operations, in order of item id.
+    pub(super) signed: Vec<proto::RegistryOp>,
     /// Operations of hotkeys, with the signer's uid.
     pub(super) operations: Vec<(u32, Op)>,
     /// By validator. `None` if the cut has evidence, which changes stakes and voids weights before
@@ -152,7 +179,9 @@ pub(super) struct Step {
 
 impl Step {
     pub(super) fn new(mut before: View, committed: &Committed, after: View) -> Self {
-        let items: Vec<proto::Item> = committed.items.iter().map(|bytes| decode(bytes)).collect();
+        let mut items: Vec<proto::Item> =
+            committed.items.iter().map(|bytes| decode(bytes)).collect();
+        items.sort_by_cached_key(wire::item_id);
         let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
         // Absent validators lose their permits before Yuma runs, which then sees no stake of theirs.
         for row in results.clone().filter(|row| row.stake_weight == 0 && !row.validator_permit) {
@@ -165,6 +194,8 @@ impl Step {
             epoch: committed.epoch,
             header: decode(&committed.header),
             results: results.map(|row| (row.uid, row)).collect(),
+            callers: committed.callers.clone(),
+            signed: bodies(&items, OPERATION).collect(),
             operations: operations.collect(),
             evaluations: (!has_evidence).then(|| evaluations(&before, &items, committed.epoch)),
             before,
@@ -180,9 +211,10 @@ impl Step {
         self.header.extensions?.standings
     }
 
-    /// The leader before the epoch, unless evidence removed it before Yuma ran.
+    /// The leader before the epoch, unless evidence removed it before Yuma ran or it is now the burn uid.
     pub(super) fn incumbent(&self) -> Option<u32> {
-        self.before.leader().filter(|uid| self.results.contains_key(uid))
+        let leader = self.before.leader().filter(|uid| self.results.contains_key(uid));
+        leader.filter(|uid| Some(*uid) != self.before.payout().burn_uid)
     }
 
     /// The leader that the result names.
@@ -242,6 +274,14 @@ impl Step {
     }
 }
 
+/// The content of an operation of the optional rules.
+pub(super) fn extension(op: &proto::RegistryOp) -> Option<&extension_op::Op> {
+    match op.op.as_ref()? {
+        Op::Extension(extension) => extension.op.as_ref(),
+        _ => None,
+    }
+}
+
 fn bodies<T: Message + Default>(items: &[proto::Item], kind: u32) -> impl Iterator<Item = T> {
     items.iter().filter(move |item| item.kind == kind).map(|item| decode(&item.body))
 }
@@ -258,7 +298,7 @@ fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32
             continue;
         }
         found.remove(&uid);
-        if reveal.score_root != wire::merkle(&[]) {
+        if is_evaluation(&reveal) {
             let weights = reveal.uids.into_iter().zip(reveal.values).collect();
             found.insert(uid, Evaluation { made_in: reveal.epoch, weights });
         }

@@ -1,0 +1,104 @@
+//! Checker: a link is signed by its wallet, changes only after the waiting period, follows a rotation and
+//! ends with the membership (`docs/spec/links.md`, without a registry).
+
+use std::collections::BTreeMap;
+
+use ganglion_types::proto::{self, extension_op::Op};
+
+use super::step::{Step, extension};
+use super::{Check, require};
+use crate::checkers::{Key, wire};
+
+type Links = BTreeMap<Vec<u8>, proto::LinkRow>;
+
+/// Epochs for which a statement may be valid.
+const VALID_EPOCHS: u64 = 4;
+
+/// The links and revocations of the cut, in order of execution.
+fn statements(step: &Step) -> impl Iterator<Item = (&proto::RegistryOp, &proto::Link)> {
+    step.signed.iter().filter_map(|op| match extension(op)? {
+        Op::Link(link) => Some((op, link)),
+        _ => None,
+    })
+}
+
+/// Every statement in the cut is valid and signed by its wallet.
+pub(super) fn check_statements(step: &Step, subnet: &Key) -> Check {
+    statements(step).try_for_each(|(op, link)| {
+        let (revoke, until) = ([u8::from(link.revoke)], op.valid_until.to_be_bytes());
+        let statement =
+            wire::hash("ganglion/link", &[subnet, &link.hotkey, &op.signer, &revoke, &until]);
+        let verify = || {
+            let signature = schnorrkel::Signature::from_bytes(&link.signature)?;
+            schnorrkel::PublicKey::from_bytes(&link.hotkey)?.verify_simple(
+                b"substrate",
+                &statement,
+                &signature,
+            )
+        };
+        let is_valid =
+            op.nonce == 0 && (step.epoch..=step.epoch + VALID_EPOCHS).contains(&op.valid_until);
+        require(is_valid && verify().is_ok(), || {
+            format!("the cut has an invalid or forged link of {}", wire::short(&link.hotkey))
+        })
+    })
+}
+
+/// Memberships end before the links are executed or, by pruning, after. Rows do not show which, so either passes.
+pub(super) fn check(step: &Step) -> Check {
+    let ended: Vec<u32> =
+        step.before.participants.keys().copied().filter(|uid| !step.stays(*uid)).collect();
+    let is_right = (0..1_u32 << ended.len()).any(|choice| {
+        let late = ended.iter().enumerate().filter(|(at, _)| choice >> at & 1 == 1);
+        expected(step, &late.map(|(_, uid)| *uid).collect::<Vec<_>>()) == step.after.links
+    });
+    require(is_right, || {
+        format!("the links are {:?}, not {:?}", show(&step.after.links), show(&expected(step, &[])))
+    })
+}
+
+fn show(links: &Links) -> Vec<(String, String, u64)> {
+    links
+        .iter()
+        .map(|(hotkey, row)| (wire::short(hotkey), wire::short(&row.key), row.epoch))
+        .collect()
+}
+
+/// The links after the epoch, if the uids in `pruned` keep their holders until the links are executed.
+fn expected(step: &Step, pruned: &[u32]) -> Links {
+    // Each participant's key before the epoch, and when the links are executed.
+    let keys = step.before.participants.iter().filter_map(|(uid, one)| match step.stays(*uid) {
+        true => Some((&one.hotkey, &step.after.participants[uid].hotkey)),
+        false => pruned.contains(uid).then_some((&one.hotkey, &one.hotkey)),
+    });
+    let keys: BTreeMap<&Vec<u8>, &Vec<u8>> = keys.collect();
+    let mut links = step.before.links.clone();
+    for row in links.values_mut() {
+        row.key = keys.get(&row.key).map(|key| (*key).clone()).unwrap_or_default();
+    }
+    let wait = step.before.rules.unbonding_epochs.max(VALID_EPOCHS);
+    let is_recent = |row: &proto::LinkRow| step.epoch <= row.epoch + wait;
+    for (op, link) in statements(step) {
+        let current = links.get(&link.hotkey);
+        let is_allowed = !current.is_some_and(is_recent)
+            && if link.revoke {
+                current.is_some_and(|row| !row.key.is_empty())
+            } else {
+                step.before.extensions().links
+                    && keys.values().any(|key| **key == op.signer)
+                    && current.is_none_or(|row| row.key != op.signer)
+                    && !links.values().any(|row| row.key == op.signer && is_recent(row))
+            };
+        if is_allowed {
+            let key = if link.revoke { Vec::new() } else { op.signer.clone() };
+            links.values_mut().filter(|row| row.key == key).for_each(|row| row.key.clear());
+            let row = links.entry(link.hotkey.clone()).or_default();
+            (row.key, row.epoch) = (key, step.epoch);
+        }
+    }
+    for gone in pruned.iter().map(|uid| &step.before.participants[uid].hotkey) {
+        links.values_mut().filter(|row| row.key == *gone).for_each(|row| row.key.clear());
+    }
+    links.retain(|_, row| !row.key.is_empty() || step.epoch < row.epoch + wait);
+    links
+}

@@ -1,0 +1,33 @@
+//! Checker: a revision needs over 2/3 of the committee's stake. Only without the leader rule does the owner
+//! decide the task params, and so the package, alone (`docs/spec/competitions.md`, section 1).
+
+use ganglion_types::proto;
+
+use super::step::Step;
+use super::{Check, require};
+
+/// The revisions that were approved in this epoch.
+pub(super) fn approved(step: &Step) -> impl Iterator<Item = &proto::RevisionRow> {
+    step.after.revisions.iter().filter(|one| one.approved_at == step.epoch)
+}
+
+/// The simulated owner is the only proposer without a participant.
+pub(super) fn is_of_owner(step: &Step, revision: &proto::RevisionRow) -> bool {
+    step.before.participants.values().all(|one| one.coldkey != revision.proposer)
+}
+
+pub(super) fn check(step: &Step) -> Check {
+    let view = &step.after;
+    let total: u64 = view.participants.keys().map(|uid| view.stake(*uid)).sum();
+    let has_leader_rule = step.before.payout().leader && view.payout().leader;
+    approved(step).try_for_each(|revision| {
+        let approving =
+            view.participants.iter().filter(|(_, one)| revision.approvals.contains(&one.coldkey));
+        let support: u64 = approving.map(|(uid, _)| view.stake(*uid)).sum();
+        let is_alone =
+            is_of_owner(step, revision) && revision.task_params.is_some() && !has_leader_rule;
+        require(is_alone || support * 3 > total * 2, || {
+            format!("a revision is approved by {support} of {total} rao of stake")
+        })
+    })
+}

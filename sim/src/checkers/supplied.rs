@@ -1,0 +1,141 @@
+//! Checker: with external weights, an honest validator publishes only a vector that its program supplied,
+//! only while that is valid, and as a new evaluation at most once (`docs/spec/weights.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use ganglion_types::proto;
+use prost::Message as _;
+
+use super::ledger::{Rows, table};
+use super::{Key, wire};
+use crate::host::Committed;
+use crate::report::Contests;
+
+const PARTICIPANTS: u8 = 3;
+/// Kinds of items.
+const WEIGHTS: u32 = 1;
+const REVEAL: u32 = 3;
+
+/// A uid and the epoch of its registration.
+type Membership = (u32, u64);
+
+/// A vector that a program gave to its node.
+#[derive(Clone, Debug)]
+pub(crate) struct Vector {
+    pub(crate) values: BTreeMap<Membership, u64>,
+    /// The epochs in which it may be published.
+    pub(crate) epochs: RangeInclusive<u64>,
+}
+
+impl Vector {
+    /// Whether these weights are its values for the participants that remain, scaled to 65535.
+    fn gives(&self, weights: &BTreeMap<u32, u32>, remaining: &BTreeSet<Membership>) -> bool {
+        let values = self.values.iter().filter(|(whose, _)| remaining.contains(whose));
+        let largest = values.clone().map(|(_, value)| *value).max().unwrap_or(1);
+        let is_scaled = |((uid, _), value): (&Membership, &u64)| {
+            let weight = weights.get(uid).copied().unwrap_or(0);
+            u64::from(weight).abs_diff(value * 65_535 / largest) <= 1
+        };
+        let named = weights.values().filter(|weight| **weight > 0).count();
+        values.clone().count() == named && values.clone().all(is_scaled)
+    }
+}
+
+/// Weights in a cut.
+struct Statement {
+    author: Key,
+    epoch: u64,
+    weights: BTreeMap<u32, u32>,
+    has_score_root: bool,
+}
+
+fn statement(bytes: &[u8]) -> Option<Statement> {
+    let item = proto::Item::decode(bytes).ok()?;
+    let (author, epoch, uids, values, has_score_root) = match item.kind {
+        WEIGHTS => {
+            let one = proto::Weights::decode(item.body.as_slice()).ok()?;
+            (one.signer, one.epoch, one.uids, one.values, false)
+        }
+        REVEAL => {
+            let one = proto::WeightReveal::decode(item.body.as_slice()).ok()?;
+            let author = if one.committer.is_empty() { one.signer } else { one.committer };
+            (author, one.epoch, one.uids, one.values, one.score_root != wire::merkle(&[]))
+        }
+        _ => return None,
+    };
+    let weights = uids.into_iter().zip(values).collect();
+    Some(Statement { author: wire::key(&author), epoch, weights, has_score_root })
+}
+
+/// The vectors of a run. Without external weights it checks nothing.
+#[derive(Debug, Default)]
+pub(crate) struct Supplied {
+    /// By validator, each vector and whether it has counted as a new evaluation.
+    vectors: BTreeMap<Key, Vec<(Vector, bool)>>,
+    /// The participants after each epoch, from genesis on.
+    participants: Vec<BTreeSet<Membership>>,
+    pub(crate) events: Contests,
+}
+
+impl Supplied {
+    pub(super) fn new(genesis: &Rows) -> Self {
+        let row = genesis.get(&(12, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
+        let is_on =
+            rules.and_then(|rules| rules.extensions).is_some_and(|all| all.external_weights);
+        let participants = is_on.then(|| memberships(genesis)).into_iter().collect();
+        Self { participants, ..Self::default() }
+    }
+
+    pub(crate) fn given(&mut self, validator: Key, vector: Vector) {
+        self.vectors.entry(validator).or_default().push((vector, false));
+        self.events.count("vectors supplied", 1);
+    }
+
+    /// Checks an epoch, after which the state has these rows.
+    pub(super) fn committed(
+        &mut self,
+        committed: &Committed,
+        rows: &Rows,
+        honest: &BTreeSet<Key>,
+    ) -> Vec<String> {
+        if committed.epoch != self.participants.len() as u64 {
+            return Vec::new();
+        }
+        self.participants.push(memberships(rows));
+        let mut all: Vec<_> = committed.items.iter().filter_map(|item| statement(item)).collect();
+        all.sort_by_key(|one| one.epoch);
+        let checked = all.iter().filter(|one| honest.contains(&one.author)).filter_map(|one| {
+            let (who, facts) = (wire::short(&one.author), self.check(one).err()?);
+            Some(format!("the weights of {who} for epoch {} {facts}", one.epoch))
+        });
+        checked.collect()
+    }
+
+    fn check(&mut self, one: &Statement) -> Result<(), &'static str> {
+        let remaining = &self.participants[one.epoch as usize - 1];
+        let vectors = self.vectors.entry(one.author).or_default().iter_mut();
+        let mut matching = vectors
+            .filter(|(vector, _)| {
+                vector.epochs.contains(&one.epoch) && vector.gives(&one.weights, remaining)
+            })
+            .peekable();
+        matching.peek().ok_or("are those of no valid vector")?;
+        self.events.count("vectors published", 1);
+        if one.has_score_root {
+            let new = matching.find(|(_, has_counted)| !*has_counted);
+            new.ok_or("count one vector a second time")?.1 = true;
+            self.events.count("vectors counted", 1);
+        }
+        Ok(())
+    }
+}
+
+fn memberships(rows: &Rows) -> BTreeSet<Membership> {
+    let membership = |(key, row): (&Vec<u8>, &Vec<u8>)| {
+        let uid = u16::from_be_bytes(*key.first_chunk()?);
+        Some((uid.into(), proto::ParticipantRow::decode(row.as_slice()).ok()?.registered_at))
+    };
+    table(rows, PARTICIPANTS).filter_map(membership).collect()
+}

@@ -1,0 +1,70 @@
+//! The events that a long campaign must contain, so that it cannot pass without testing every rule.
+
+use crate::report::Contests;
+
+const REQUIRED: &[&str] = &[
+    "epochs counted",
+    "epochs marked with excuses",
+    "epochs that burn a uid's pay",
+    "epochs with burned pay",
+    "evaluations carried over",
+    "former leaders paid",
+    "gateways served",
+    "group commits",
+    "halvings",
+    "heartbeats",
+    "leaders made the burn uid",
+    "leads won by a streak",
+    "leads won by a trial",
+    "links ended",
+    "links forged",
+    "links made",
+    "links replaced",
+    "links revoked",
+    "links rotated",
+    "marking revised",
+    "marking switched off",
+    "marking switched on",
+    "marks compared",
+    "members not served",
+    "newcomers at the limit",
+    "packages of the owner alone",
+    "packages that were voted on",
+    "payments restaked",
+    "penalties of cheats",
+    "records deleted",
+    "records ended",
+    "records set",
+    "restaking switched off",
+    "sheets forged",
+    "stake refused as not admitted",
+    "submissions refused as frozen",
+    "successors derived",
+    "trials lost",
+    "uids pruned",
+    "validators admitted",
+    "validators left out",
+    "validators seated",
+    "validators unseated",
+    "vectors counted",
+];
+
+impl Contests {
+    /// The required events that have not occurred.
+    #[must_use]
+    pub fn missing(&self) -> Vec<&'static str> {
+        REQUIRED.iter().copied().filter(|event| self.get(event) == 0).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_is_missing_until_it_occurs() {
+        let mut events = Contests::default();
+        REQUIRED.iter().for_each(|event| events.count(event, usize::from(*event != "halvings")));
+        assert_eq!(events.missing(), ["halvings"]);
+    }
+}

@@ -1,0 +1,144 @@
+//! The location of each [`RuleBug`], and the runs that can show it. All are our own inventions.
+
+use ganglion_types::Extensions;
+
+use super::RuleBug;
+use crate::plan::Plan;
+
+/// Whether a run has what a bug needs to show.
+pub(super) type Needs = fn(&Plan) -> bool;
+
+#[rustfmt::skip]
+const ENTRIES: &[(RuleBug, &str, Needs)] = &[
+    (RuleBug::RecordsUnlimited, "consensus/src/ledger/records.rs", records),
+    (RuleBug::RecordRewritten, "consensus/src/ledger/records.rs", records),
+    (RuleBug::RecordsInherited, "consensus/src/ledger/state.rs", records),
+    (RuleBug::BurnIgnored, "consensus/src/ledger/contest/claims.rs", burn),
+    (RuleBug::BurnWithoutLeaderPaid, "consensus/src/ledger/contest/claims.rs", leaders),
+    (RuleBug::BurnUidPaid, "consensus/src/ledger/contest/claims.rs", burn_uid),
+    (RuleBug::BurnUidLeads, "consensus/src/ledger/contest/mod.rs", burn_uid),
+    (RuleBug::MarginIgnored, "consensus/src/ledger/contest/streaks.rs", live_leaders),
+    (RuleBug::StreakKept, "consensus/src/ledger/contest/streaks.rs", streaks),
+    (RuleBug::StaleWeightsCount, "consensus/src/ledger/execute/reveals.rs", leaders),
+    (RuleBug::FormerLeaderUnpaid, "consensus/src/ledger/contest/claims.rs", former_leaders),
+    (RuleBug::LeaderPruned, "consensus/src/ledger/pruning.rs", leaders),
+    (RuleBug::TrialDecidedEarly, "consensus/src/ledger/contest/trials.rs", competition),
+    (RuleBug::TrialsNotRestarted, "consensus/src/ledger/contest/mod.rs", competition),
+    (RuleBug::FrozenReplaced, "consensus/src/ledger/contest/queue.rs", competition),
+    (RuleBug::QueueByUid, "consensus/src/ledger/contest/queue.rs", competition),
+    (RuleBug::FetchTimeSkipped, "consensus/src/ledger/contest/queue.rs", competition),
+    (RuleBug::AbsentKept, "consensus/src/ledger/seats.rs", Plan::has_seat_rules),
+    (RuleBug::UnseatedReturns, "consensus/src/ledger/seats.rs", Plan::has_seat_rules),
+    (RuleBug::HeartbeatsUnlisted, "consensus/src/ledger/select.rs", Plan::has_seat_rules),
+    (RuleBug::EntryUnlimited, "consensus/src/ledger/entry_limit.rs", Plan::has_seat_rules),
+    (RuleBug::EntryRoomDoubled, "consensus/src/ledger/entry_limit.rs", Plan::has_seat_rules),
+    (RuleBug::DelegationUnadmitted, "consensus/src/ledger/execute/stake.rs", approval),
+    (RuleBug::AdmittedByThird, "consensus/src/ledger/seats.rs", approval),
+    (RuleBug::RestakeIgnored, "consensus/src/ledger/seats.rs", Plan::has_seat_rules),
+    (RuleBug::RestakeSticks, "consensus/src/ledger/execute/seats.rs", Plan::has_seat_rules),
+    (RuleBug::HalvingLate, "consensus/src/ledger/execute/seats.rs", halving),
+    (RuleBug::HalvingRepeated, "consensus/src/ledger/execute/seats.rs", halving),
+    (RuleBug::LinkUnverified, "types/src/link.rs", links),
+    (RuleBug::LinkTooSoon, "consensus/src/ledger/links.rs", links),
+    (RuleBug::LinkLostInRotation, "consensus/src/ledger/execute/membership.rs", links),
+    (RuleBug::LinkInherited, "consensus/src/ledger/stake.rs", links),
+    (RuleBug::SmallValidatorServed, "consensus/src/ledger/serving.rs", serving),
+    (RuleBug::GatewayOfSmallest, "consensus/src/ledger/serving.rs", serving),
+    (RuleBug::GatewaysUnlimited, "consensus/src/ledger/serving.rs", serving),
+    (RuleBug::VectorCountedAgain, "subnet/src/round/supplied.rs", external),
+    (RuleBug::VectorNeverExpires, "subnet/src/round/supplied.rs", external),
+    (RuleBug::EvaluationsForgotten, "consensus/src/ledger/contest/mod.rs", external),
+    (RuleBug::PackageEarly, "consensus/src/ledger/revision.rs", owner),
+    (RuleBug::RevisedByThird, "consensus/src/ledger/revision.rs", Plan::has_optional_rules),
+    (RuleBug::OwnerRevisesAlone, "consensus/src/ledger/revision.rs", owner),
+    (RuleBug::RelaunchDropsEntering, "consensus/src/ledger/relaunch/manifest.rs", Plan::has_seat_rules),
+    (RuleBug::RelaunchKeepsStake, "consensus/src/ledger/relaunch/manifest.rs", any),
+    (RuleBug::RelaunchDelaysRelease, "consensus/src/ledger/relaunch/manifest.rs", any),
+    (RuleBug::BundleUnverified, "types/src/bundle.rs", bundles),
+    (RuleBug::WithheldBundleVoids, "subnet/src/round/validator.rs", bundles),
+    (RuleBug::FetchedBundleDropped, "subnet/src/round/tasks.rs", bundles),
+    (RuleBug::GroupSkipsLogReset, "subnet/src/runner.rs", any),
+    (RuleBug::GroupSpansVotes, "subnet/src/runner.rs", any),
+    (RuleBug::GroupMissesEpoch, "subnet/src/runner.rs", any),
+    (RuleBug::SampleMisdrawn, "subnet/src/round/marking/mod.rs", Plan::has_marking),
+    (RuleBug::SeedSentEarly, "subnet/src/round/validator.rs", Plan::has_marking),
+    (RuleBug::FalseSeedMarked, "subnet/src/round/marking/target.rs", Plan::has_marking),
+    (RuleBug::LateSheetCompared, "consensus/src/ledger/execute/reveals.rs", Plan::has_marking),
+    (RuleBug::MedianByCount, "consensus/src/ledger/marking/assess.rs", Plan::has_marking),
+    (RuleBug::ObservedFactorApplied, "consensus/src/ledger/marking/assessment.rs", Plan::has_marking),
+    (RuleBug::ClaimedMinerExcused, "consensus/src/ledger/marking/importance.rs", Plan::has_marking),
+];
+
+/// The file and the needs of a bug. A test fails if one has no entry.
+pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {
+    let entry = ENTRIES.iter().find(|entry| entry.0 == bug);
+    entry.map_or(("", any), |(_, place, needs)| (*place, *needs))
+}
+
+const fn any(_: &Plan) -> bool {
+    true
+}
+
+fn tables(plan: &Plan) -> Extensions {
+    plan.contest().map(|contest| contest.extensions).unwrap_or_default()
+}
+
+fn records(plan: &Plan) -> bool {
+    tables(plan).records_per_uid > 0
+}
+
+fn burn(plan: &Plan) -> bool {
+    tables(plan).payout.is_some_and(|rules| rules.burn > 0)
+}
+
+fn burn_uid(plan: &Plan) -> bool {
+    plan.extras().burn_uid.is_some()
+}
+
+fn leaders(plan: &Plan) -> bool {
+    tables(plan).leader_rule().is_some()
+}
+
+fn live_leaders(plan: &Plan) -> bool {
+    leaders(plan) && !competition(plan)
+}
+
+fn streaks(plan: &Plan) -> bool {
+    live_leaders(plan) && tables(plan).payout.is_some_and(|rules| rules.hold > 1)
+}
+
+fn former_leaders(plan: &Plan) -> bool {
+    tables(plan).leader_rule().is_some_and(|rules| rules.shares[1] > 0)
+}
+
+fn competition(plan: &Plan) -> bool {
+    tables(plan).competition.is_some()
+}
+
+fn approval(plan: &Plan) -> bool {
+    plan.seat_rules().is_some_and(|rules| rules.committee.approval)
+}
+
+fn halving(plan: &Plan) -> bool {
+    plan.seat_rules().is_some_and(|rules| rules.rewards.halving_epochs > 0)
+}
+
+fn links(plan: &Plan) -> bool {
+    plan.extras().has_links
+}
+
+fn serving(plan: &Plan) -> bool {
+    plan.extras().least_stake > 0
+}
+
+fn external(plan: &Plan) -> bool {
+    plan.extras().is_external
+}
+
+fn owner(plan: &Plan) -> bool {
+    plan.extras().has_owner
+}
+
+const fn bundles(plan: &Plan) -> bool {
+    plan.bundles.is_some()
+}

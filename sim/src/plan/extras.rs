@@ -1,0 +1,65 @@
+//! Links, serving, external weights, the burn uid and an owner, for some of the plans that have optional
+//! rules. They are drawn from a generator of their own, so other seeds keep their runs.
+
+use ganglion_types::{Manifest, Uid};
+
+use super::Plan;
+use super::contest::Feature;
+use crate::genesis::{OWNER, owner};
+use crate::random::Random;
+
+/// Separates this generator from the others.
+const SALT: u64 = 0x41e_0000_0000;
+
+/// The further rules of a run. The default has none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Extras {
+    pub(crate) has_links: bool,
+    /// `serving.least_stake`.
+    pub(crate) least_stake: u32,
+    /// Whether validators' own programs supply the weights.
+    pub(crate) is_external: bool,
+    pub(crate) burn_uid: Option<Uid>,
+    /// Whether the subnet has an owner, which proposes new packages.
+    pub(crate) has_owner: bool,
+}
+
+impl Extras {
+    /// Adds these rules to a manifest that has the plan's other optional rules.
+    pub(crate) fn add_to(self, manifest: &mut Manifest) {
+        let tables = &mut manifest.hyperparameters.extensions;
+        (tables.links, tables.external_weights) = (self.has_links, self.is_external);
+        tables.least_stake = self.least_stake;
+        if self.least_stake > 0 {
+            tables.records_per_uid = tables.records_per_uid.max(2);
+        }
+        tables.payout.iter_mut().for_each(|rules| rules.burn_uid = self.burn_uid);
+        manifest.owner = self.has_owner.then(|| owner(OWNER));
+    }
+}
+
+impl Plan {
+    /// The further rules that follow from the seed.
+    pub(crate) fn extras(&self) -> Extras {
+        let Some(contest) = self.contest() else { return Extras::default() };
+        let mut random = Random::new(self.seed ^ SALT);
+        let is_live = contest.feature != Feature::Competition;
+        let may_burn = is_live && contest.extensions.payout.is_some();
+        let first_miner = Uid::new(self.validators.len() as u16);
+        Extras {
+            has_links: random.permille(400),
+            least_stake: if random.permille(300) {
+                random.between(20_000, 250_000) as u32
+            } else {
+                0
+            },
+            is_external: random.permille(550)
+                && is_live
+                && self.bundles.is_none()
+                && !self.has_marking(),
+            burn_uid: (random.permille(400) && may_burn).then_some(first_miner),
+            // Only round format 2 has task params.
+            has_owner: self.bundles.is_some(),
+        }
+    }
+}
