@@ -58,7 +58,7 @@ pub(super) const fn of_bug(bug: Bug) -> u64 {
         Bug::BodiesNotFetched => 1,
         Bug::FetchedOnce => 2,
         Bug::SaidOnce => 2,
-        Bug::CommitteeKept => 1,
+        Bug::CommitteeKept => 99999,
         Bug::WaitsForAll => 7,
     }
 }
