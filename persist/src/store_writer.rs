@@ -13,6 +13,7 @@ use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
 use ganglion_subnet::Commit;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Body, Canonical as _, CutId, Epoch, Fork, Item, Round, limits};
 
 use crate::retention::{self, Compaction};
@@ -260,7 +261,9 @@ pub fn epoch_commit(commit: &Commit) -> EpochCommit {
 fn changes(commits: &[&Commit]) -> Vec<StateChange> {
     let mut last = BTreeMap::new();
     for (table, key, value) in commits.iter().flat_map(|commit| &commit.rows) {
-        last.insert((*table, key), value);
+        if !(injected::has(RuleBug::GroupKeepsFirstValue) && last.contains_key(&(*table, key))) {
+            last.insert((*table, key), value);
+        }
     }
     let change = |((table, key), value): ((u8, &Vec<u8>), &Option<Vec<u8>>)| StateChange {
         table,

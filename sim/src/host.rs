@@ -167,7 +167,6 @@ impl SimHost {
     }
 
     fn certified(&mut self, certified: &Certified) {
-        self.keeper.keep_committee(&certified.state);
         let Certified { cut, certificate, state, .. } = certified;
         if cut.epoch.get().is_multiple_of(self.snapshot_every) {
             snapshots::keep(self.keeper.reader().snapshots(), state, cut, certificate);

@@ -61,8 +61,6 @@ pub(crate) struct Node {
     pub(crate) scores: Option<Vec<u8>>,
     /// Whether it keeps the items of every epoch.
     pub(crate) archive: bool,
-    /// Whether its tables were made anew: of old epochs they may hold nothing then.
-    pub(crate) lost_tables: bool,
     /// The node whose key it has too, and which it waits for to begin to lie.
     pub(crate) twin_of: Option<usize>,
     /// Percent of tasks that a miner answers rightly.
@@ -107,7 +105,6 @@ impl Node {
             seeds,
             scores: None,
             archive: false,
-            lost_tables: false,
             twin_of: None,
             skill: 0,
             with_lines: false,
@@ -219,7 +216,6 @@ impl Node {
         let participant = begin(&mut store, found)?;
         let mut keeper = StoreWriter::new(store, self.archive).retaining(keeping.retained);
         keeper.keep_history(Some(keeping.retained));
-        keeper.keep_committee(participant.state());
         let every = keeping.snapshot_every;
         let host =
             SimHost::new(keeper, self.disk.clone(), Some(self.hotkey), every, self.with_lines);
@@ -228,26 +224,14 @@ impl Node {
         Ok(())
     }
 
-    /// Opens the store; damaged tables are put aside and made anew, as the binary does.
+    /// Opens the store. The binary would rebuild damaged tables, but no simulated fault may damage them.
     fn open(&self, subnet: &SubnetId, segment: u64) -> Result<(Store, Recovered), OpenError> {
-        let disk = Arc::new(self.disk.clone());
-        let open = || {
-            let disk = Arc::clone(&disk) as _;
-            let hotkey = Some(self.hotkey.as_bytes());
-            Store::open_with_segments(disk, &home(), *subnet.as_bytes(), hotkey, segment)
-        };
-        match open() {
-            Err(error) if error.is_rebuildable() => {
-                disk.remove(&home().join(TABLES)).map_err(|_| error)?;
-                open()
-            }
-            other => other,
-        }
+        let (disk, hotkey) = (Arc::new(self.disk.clone()), Some(self.hotkey.as_bytes()));
+        Store::open_with_segments(disk, &home(), *subnet.as_bytes(), hotkey, segment)
     }
 
     /// Takes the tables from a machine whose process does not run.
-    pub(crate) fn lose_tables(&mut self) {
-        self.lost_tables = true;
+    pub(crate) fn lose_tables(&self) {
         // One that has never run has none.
         let _ = self.disk.remove(&home().join(TABLES));
         let _ = self.disk.sync_dir(&home());

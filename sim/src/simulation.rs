@@ -567,7 +567,15 @@ impl Simulation {
         let reader = runner.host().reader();
         let retained = (last + 1).saturating_sub(self.plan.keeping.retained);
         let whole = if node.archive { 0 } else { retained }.max(node.since);
-        let from = if node.lost_tables { retained } else { 0 }.max(node.since);
+        let from = node.since;
+        // Also after a rebuild. The epoch of the snapshot that a node joined with has no results.
+        let has_results = |epoch: &u64| {
+            reader.results(*epoch).ok().flatten().is_some_and(|rows| !rows.is_empty())
+        };
+        if let Some(epoch) = (whole.max(from + 1)..=last).find(|epoch| !has_results(epoch)) {
+            self.checkers
+                .report("store", format!("node {at} has lost the results of epoch {epoch}"));
+        }
         let held = (1..=last).map(|epoch| {
             let whole = epoch >= whole && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
             (epoch, reader.cut(epoch).ok().flatten(), whole)

@@ -35,7 +35,7 @@ pub use compact::{Compacted, Compactor};
 pub(crate) use salvage::{behind_damage, latest, rewrite, salvage};
 pub(crate) use scan::Opening;
 
-use ganglion_types::injected::{self, Bug};
+use ganglion_types::injected::{self, Bug, RuleBug};
 
 use self::scan::{Found, last_of, scan, settle_tail};
 use self::segment::{
@@ -369,7 +369,9 @@ impl CertificateLog {
     /// Returns any I/O error. The node must then stop signing.
     pub fn sync(&mut self) -> Result<(), StoreError> {
         let path = path_of(&self.shared.dir, self.active.header.ordinal);
-        if !injected::is(Bug::CertificateNotSynced) {
+        let is_skipped = injected::is(Bug::CertificateNotSynced)
+            || (injected::has(RuleBug::GroupNotSynced) && self.pending.len() > 1);
+        if !is_skipped {
             self.active.file.sync_data().map_err(StoreError::io(&path))?;
         }
         let pending = std::mem::take(&mut self.pending);

@@ -2,6 +2,8 @@
 
 use std::{io, sync::Arc};
 
+use ganglion_types::injected::{self, RuleBug};
+
 use super::{Record, ResultFiles, Slot, index::Index, lock};
 use crate::{
     disk::{DiskFile, parent, remove_if_there},
@@ -78,7 +80,7 @@ impl ResultWriter {
     pub(crate) fn sync(&mut self) -> Result<(), StoreError> {
         let Some(active) = &mut self.active else { return Ok(()) };
         let (disk, dir) = (&self.files.0.disk, &self.files.0.dir);
-        if !active.is_synced {
+        if !active.is_synced && !injected::has(RuleBug::ResultsNotSynced) {
             active.file.sync_data().map_err(StoreError::io(&self.files.path(active.first)))?;
         }
         active.is_synced = true;

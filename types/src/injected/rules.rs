@@ -104,6 +104,12 @@ bugs! {
     GroupSpansVotes = "group-spans-votes",
     /// A group commit leaves out an epoch in its middle.
     GroupMissesEpoch = "group-misses-epoch",
+    /// A group commit does not sync the certificate log.
+    GroupNotSynced = "group-not-synced",
+    /// A group commit stores the first change of each row instead of the last.
+    GroupKeepsFirstValue = "group-keeps-first-value",
+    /// The tables apply an epoch whose results are not synced.
+    ResultsNotSynced = "results-not-synced",
     /// A marker selects its sample with the task seed in place of its chain element.
     SampleMisdrawn = "sample-misdrawn",
     /// A validator publishes its task seed together with its tasks.
