@@ -69,16 +69,21 @@ pub trait Canonical: Sized {
     /// # Errors
     /// Size first, then protobuf, then fields, then canonical form.
     fn from_bytes(bytes: &[u8], limit: usize) -> Result<Self, DecodeError> {
-        if bytes.len() > limit {
-            return Err(DecodeError::TooLarge { size: bytes.len(), limit });
-        }
-        let proto = Self::Proto::decode(bytes).map_err(|_| DecodeError::Protobuf)?;
-        let value = Self::from_proto(proto)?;
-        if value.to_bytes() != bytes {
-            return Err(DecodeError::NonCanonical);
-        }
-        Ok(value)
+        from_bytes(bytes, limit)
     }
+}
+
+/// The default of [`Canonical::from_bytes`].
+pub(crate) fn from_bytes<T: Canonical>(bytes: &[u8], limit: usize) -> Result<T, DecodeError> {
+    if bytes.len() > limit {
+        return Err(DecodeError::TooLarge { size: bytes.len(), limit });
+    }
+    let proto = T::Proto::decode(bytes).map_err(|_| DecodeError::Protobuf)?;
+    let value = T::from_proto(proto)?;
+    if value.to_bytes() != bytes {
+        return Err(DecodeError::NonCanonical);
+    }
+    Ok(value)
 }
 
 /// Takes a 32-byte field.

@@ -50,6 +50,7 @@ pub mod registry;
 pub mod seed;
 pub mod sign;
 pub mod snapshot;
+pub mod sparse;
 pub mod splitmix;
 pub mod ss58;
 pub mod submission;

@@ -103,9 +103,28 @@ pub fn leaf(bytes: &[u8]) -> Digest {
 
 /// Root over leaves in order.
 pub fn root<T: AsRef<[u8]>>(leaves: impl IntoIterator<Item = T>) -> Digest {
-    let level: Vec<Digest> = leaves.into_iter().map(|bytes| leaf(bytes.as_ref())).collect();
+    root_above(leaves.into_iter().map(|bytes| leaf(bytes.as_ref())).collect())
+}
+
+/// [`root`] over the bytes that `write` appends for each leaf, without an allocation per leaf.
+pub fn root_with<T>(
+    leaves: impl IntoIterator<Item = T>,
+    mut write: impl FnMut(T, &mut Vec<u8>),
+) -> Digest {
+    let mut preimage = Vec::new();
+    let digest = |leaf| {
+        preimage.clear();
+        preimage.reserve(256);
+        preimage.push(0);
+        write(leaf, &mut preimage);
+        // Given all of a long leaf at once, blake3 hashes its chunks in parallel.
+        Digest::new(blake3::hash(&preimage).into())
+    };
+    root_above(leaves.into_iter().map(digest).collect())
+}
+
+fn root_above(mut level: Vec<Digest>) -> Digest {
     let count = level.len();
-    let mut level = level;
     while level.len() > 1 {
         level = above(&level);
     }
@@ -130,7 +149,10 @@ fn close(count: usize, top: Digest) -> Digest {
 }
 
 fn node(left: &Digest, right: &Digest) -> Digest {
-    hash(1, &[left.as_bytes(), right.as_bytes()])
+    let mut preimage = [1; 65];
+    preimage[1..33].copy_from_slice(left.as_bytes());
+    preimage[33..].copy_from_slice(right.as_bytes());
+    Digest::new(blake3::hash(&preimage).into())
 }
 
 fn hash(tag: u8, parts: &[&[u8]]) -> Digest {
@@ -169,6 +191,15 @@ mod tests {
 
     fn leaves(count: usize) -> Vec<Vec<u8>> {
         (0..count).map(|n| n.to_be_bytes().to_vec()).collect()
+    }
+
+    #[test]
+    fn written_leaves_give_the_root_of_their_bytes() {
+        let leaves = [5_000, 0, 1, 1_023, 1_024].map(|length| vec![7; length]);
+        for count in 0..=leaves.len() {
+            let written = root_with(&leaves[..count], |leaf, bytes| bytes.extend(leaf));
+            assert_eq!(written, root(&leaves[..count]));
+        }
     }
 
     #[test]

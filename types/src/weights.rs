@@ -8,11 +8,12 @@
 //! ```
 
 use ed25519_dalek::SigningKey;
+use prost::encoding;
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Epoch, Hotkey, ItemId, SubnetId, Uid};
 use crate::sign::tagged_hash;
-use crate::{limits, merkle, proto};
+use crate::{limits, merkle, proto, sparse};
 
 /// One signed row of weights, plain (`commit_reveal = false`).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,6 +56,17 @@ impl Canonical for Weights {
             entries: sparse_row(&proto.uids, &proto.values)?,
             task_preimage: codec::hash32("task_preimage", &proto.task_preimage, Digest::new)?,
         })
+    }
+
+    fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = statement(&self.signer, self.mechid, self.epoch, self.seq, &self.entries);
+        sparse::encode(&self.entries, 5, &mut bytes);
+        push_bytes(7, self.task_preimage.as_bytes(), &mut bytes);
+        bytes
+    }
+
+    fn from_bytes(bytes: &[u8], limit: usize) -> Result<Self, DecodeError> {
+        decode_with_row(bytes, limit, 5, |rest, entries| Self { entries, ..rest })
     }
 }
 
@@ -164,6 +176,59 @@ impl Canonical for WeightReveal {
             sheet: proto.sheet,
         })
     }
+
+    fn to_bytes(&self) -> Vec<u8> {
+        let mut bytes = statement(&self.signer, self.mechid, self.epoch, self.seq, &self.entries);
+        push_bytes(5, self.committer.as_bytes(), &mut bytes);
+        sparse::encode(&self.entries, 6, &mut bytes);
+        push_bytes(8, self.score_root.as_bytes(), &mut bytes);
+        push_bytes(9, self.salt.as_bytes(), &mut bytes);
+        push_bytes(10, self.task_preimage.as_bytes(), &mut bytes);
+        push_bytes(11, &self.sheet, &mut bytes);
+        bytes
+    }
+
+    fn from_bytes(bytes: &[u8], limit: usize) -> Result<Self, DecodeError> {
+        decode_with_row(bytes, limit, 6, |rest, entries| Self { entries, ..rest })
+    }
+}
+
+/// Encodes the first four fields of weights or a reveal, with capacity for `row` and the hashes.
+fn statement(signer: &Hotkey, mechid: u16, epoch: Epoch, seq: u64, row: &[(u16, u16)]) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(row.len().saturating_mul(6).saturating_add(256));
+    push_bytes(1, signer.as_bytes(), &mut bytes);
+    for (tag, number) in [(2, mechid.into()), (3, epoch.get()), (4, seq)] {
+        if number != 0 {
+            encoding::uint64::encode(tag, &number, &mut bytes);
+        }
+    }
+    bytes
+}
+
+fn push_bytes(tag: u32, value: &[u8], bytes: &mut Vec<u8>) {
+    if !value.is_empty() {
+        encoding::encode_key(tag, encoding::WireType::LengthDelimited, bytes);
+        encoding::encode_varint(u64::try_from(value.len()).unwrap_or(u64::MAX), bytes);
+        bytes.extend_from_slice(value);
+    }
+}
+
+/// Decodes a message whose row begins at field `tag`. The generic decoder takes over for an empty
+/// row and for invalid bytes, so it reports every error.
+fn decode_with_row<T: Canonical>(
+    bytes: &[u8],
+    limit: usize,
+    tag: u32,
+    with_row: impl FnOnce(T, Vec<(u16, u16)>) -> T,
+) -> Result<T, DecodeError> {
+    if bytes.len() <= limit
+        && let Some((rest, row)) = sparse::decode(bytes, tag)
+        && let Ok(value) = T::from_proto(rest).map(|rest| with_row(rest, row))
+        && value.to_bytes() == bytes
+    {
+        return Ok(value);
+    }
+    codec::from_bytes(bytes, limit)
 }
 
 /// What a commit is for, besides the subnet and the hotkey.
@@ -186,14 +251,14 @@ pub fn commitment(
     score_root: &Digest,
     salt: &Digest,
 ) -> Digest {
-    let entry = |(uid, value): &(u16, u16)| [uid.to_be_bytes(), value.to_be_bytes()].concat();
-    let row: Vec<u8> = row.iter().flat_map(entry).collect();
+    let entry = |(uid, value): &(u16, u16)| [uid.to_be_bytes(), value.to_be_bytes()];
+    let row: Vec<[[u8; 2]; 2]> = row.iter().map(entry).collect();
     let parts: [&[u8]; 7] = [
         subnet.as_bytes(),
         &scope.epoch.get().to_be_bytes(),
         &u32::from(scope.mechid).to_be_bytes(),
         committer.as_bytes(),
-        &row,
+        row.as_flattened().as_flattened(),
         score_root.as_bytes(),
         salt.as_bytes(),
     ];
@@ -334,6 +399,43 @@ mod tests {
             commitment: reveal.commitment(&SUBNET),
         };
         assert_eq!(WeightCommit::from_bytes(&commit.to_bytes(), 1 << 10), Ok(commit));
+    }
+
+    /// Checks `value`, and its bytes after any one cut or flipped bit, against the generic codec.
+    fn agrees_with_the_generic_codec<T: Canonical + PartialEq + std::fmt::Debug>(value: &T) {
+        let bytes = value.to_bytes();
+        assert_eq!(bytes, prost::Message::encode_to_vec(&value.to_proto()));
+        let agree = |bytes: &[u8], limit| {
+            assert_eq!(T::from_bytes(bytes, limit), codec::from_bytes(bytes, limit), "{bytes:?}");
+        };
+        for at in 0..=bytes.len() {
+            agree(&bytes, at);
+            agree(&bytes[..at], usize::MAX);
+        }
+        for (at, bit) in (0..bytes.len()).flat_map(|at| (0..8).map(move |bit| (at, bit))) {
+            let mut changed = bytes.clone();
+            changed[at] ^= 1 << bit;
+            agree(&changed, usize::MAX);
+        }
+    }
+
+    #[test]
+    fn weights_and_reveals_have_the_bytes_and_errors_of_the_generic_codec() {
+        let wide = vec![(0, 0), (1, 127), (127, 128), (128, 16_384), (16_384, 65_535), (65_535, 1)];
+        for (entries, number, sheet) in
+            [(vec![], 0, vec![7; 130]), (vec![(0, 0)], 1, vec![]), (wide, u16::MAX, vec![1])]
+        {
+            let (mechid, epoch, seq) = (number, Epoch::new(number.into()), u64::from(number) << 48);
+            let reveal = WeightReveal { mechid, epoch, seq, entries, sheet, ..reveal() };
+            agrees_with_the_generic_codec(&reveal);
+            let WeightReveal { signer, entries, task_preimage, .. } = reveal;
+            let weights = Weights { signer, mechid, epoch, seq, entries, task_preimage };
+            agrees_with_the_generic_codec(&weights);
+        }
+        let entries = (0..=u16::MAX).map(|uid| (uid, 1)).take(limits::UIDS + 1).collect();
+        let long = WeightReveal { entries, ..reveal() }.to_bytes();
+        let refused = DecodeError::field("uids", "has too many entries");
+        assert_eq!(WeightReveal::from_bytes(&long, usize::MAX), Err(refused));
     }
 
     #[test]

@@ -110,13 +110,10 @@ pub(super) fn close(
     };
     let payments: Vec<Payment> =
         payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
-    let rows: Vec<ResultRow> = state
-        .participants()
-        .zip(&payments)
-        .filter_map(|((uid, one), payment)| {
-            result_row(uid, one, payment, &output, assessments.get(&uid).copied())
-        })
-        .collect();
+    let mut rows = Vec::with_capacity(payments.len());
+    rows.extend(state.participants().zip(&payments).filter_map(|((uid, one), payment)| {
+        result_row(uid, one, payment, &output, assessments.get(&uid).copied())
+    }));
     pay(state, &header, payments);
 
     let earned = |values: &[i64]| values.iter().any(|value| *value != 0);
@@ -142,11 +139,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     };
     let permits: Vec<bool> =
         slots.clone().map(|slot| slot.as_ref().is_some_and(|one| one.permit)).collect();
-    let oldest = |uid| state.commits_of(uid).map(|(key, _)| key.epoch.get()).min();
-    let hidden = rules.commit_reveal_weights_enabled;
-    let commits: Option<Vec<u64>> = hidden.then(|| {
-        (0..state.uid_count()).map(|uid| oldest(Uid::new(uid)).unwrap_or(u64::MAX)).collect()
-    });
+    let commits = rules.commit_reveal_weights_enabled.then(|| oldest_commits(state));
     let mut stake = field(Participant::stake_weight, 0);
     for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
         if state.is_unseated(uid) {
@@ -185,6 +178,17 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let mode = rules.liquid_alpha_consensus_mode.unwrap_or_default();
     let stored = state.consensus.as_deref().unwrap_or_default();
     yuma::run_with_burn_uid(&input, mode, stored, rules.extensions.burn_uid().map(Uid::get))
+}
+
+/// The epoch of each uid's oldest open commit; `u64::MAX` without one.
+fn oldest_commits(state: &State) -> Vec<u64> {
+    let mut epochs = vec![u64::MAX; state.slots.len()];
+    for (key, _) in state.commits() {
+        if let Some(oldest) = epochs.get_mut(key.uid.index()) {
+            *oldest = key.epoch.get().min(*oldest);
+        }
+    }
+    epochs
 }
 
 fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<Share> {

@@ -75,8 +75,11 @@ impl EpochResult {
     /// Merkle root: leaf 0 is the header, then one leaf per row, so that one payment can be proven.
     #[must_use]
     pub fn root(&self) -> Digest {
-        let header = std::iter::once(self.header.to_bytes());
-        merkle::root(header.chain(self.rows.iter().map(ResultRow::to_bytes)))
+        let leaves = std::iter::once(None).chain(self.rows.iter().map(Some));
+        merkle::root_with(leaves, |row, bytes| match row {
+            None => self.header.to_proto().encode_raw(bytes),
+            Some(row) => row.to_proto().encode_raw(bytes),
+        })
     }
 
     /// The row of a uid.

@@ -20,6 +20,7 @@ use super::marking::MarkingRecord;
 use super::records::Record;
 use super::result::EpochResult;
 use super::revision::Revision;
+use super::rows::KnownDigests;
 use super::seats::Seat;
 use crate::yuma::SparseRow;
 
@@ -204,6 +205,8 @@ pub struct State {
     pub(super) seats: BTreeMap<Uid, Seat>,
     /// Derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
+    /// Valid only while nothing else changes: copy with [`State::to_modify`].
+    pub(super) digests: KnownDigests,
 }
 
 impl State {
@@ -233,12 +236,6 @@ impl State {
                 })
             })
             .collect();
-        // Every participant's coldkey has an account, so that it can send operations.
-        let mut accounts: BTreeMap<Coldkey, Account> =
-            manifest.participants.iter().map(|one| (one.coldkey, Account::default())).collect();
-        for (coldkey, balance) in &manifest.accounts {
-            accounts.insert(*coldkey, Account { balance: *balance, nonce: 0 });
-        }
         let rules = &manifest.hyperparameters;
         let state = Self {
             subnet: manifest.subnet_id(),
@@ -256,7 +253,7 @@ impl State {
                 slashed: Rao::ZERO,
                 next_revision: 1,
             },
-            accounts,
+            accounts: genesis_accounts(&manifest),
             weights: vec![SparseRow::new(); slots.len()],
             bonds: vec![SparseRow::new(); slots.len()],
             consensus: None,
@@ -277,6 +274,7 @@ impl State {
             links: BTreeMap::new(),
             seats: BTreeMap::new(),
             uids: index(&slots),
+            digests: KnownDigests::default(),
             slots,
             manifest,
         };
@@ -550,6 +548,16 @@ impl State {
             }
         }
     }
+}
+
+/// Every participant's coldkey has an account, so that it can send operations.
+fn genesis_accounts(manifest: &Manifest) -> BTreeMap<Coldkey, Account> {
+    let mut accounts: BTreeMap<Coldkey, Account> =
+        manifest.participants.iter().map(|one| (one.coldkey, Account::default())).collect();
+    for (coldkey, balance) in &manifest.accounts {
+        accounts.insert(*coldkey, Account { balance: *balance, nonce: 0 });
+    }
+    accounts
 }
 
 /// The uid of each hotkey.

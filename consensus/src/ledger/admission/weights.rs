@@ -92,8 +92,8 @@ impl RowRules {
         if !state.hyperparameters().commit_reveal_weights_enabled {
             return Self::now(state, signer);
         }
-        let others = others(state, state.next_epoch());
         let rules = state.parameters_to_come().hyperparameters;
+        let others = others(state, &rules, state.next_epoch());
         Self::new(&rules, signer, state.uid_count(), others)
     }
 
@@ -108,7 +108,7 @@ impl RowRules {
     pub(super) fn since(state: &State, signer: Uid, epoch: Epoch) -> Self {
         let rules = state.hyperparameters();
         let count = state.uid_count().max(rules.max_allowed_uids);
-        Self::new(rules, signer, count, others(state, epoch))
+        Self::new(rules, signer, count, others(state, rules, epoch))
     }
 
     fn new(rules: &Hyperparameters, signer: Uid, count: u16, others: u16) -> Self {
@@ -138,7 +138,7 @@ impl RowRules {
         if let Some((uid, _)) = row.last().filter(|(uid, _)| *uid >= count) {
             return Err(Inadmissible::UidOutOfRange { uid: Uid::new(*uid), count });
         }
-        if row.iter().any(|(uid, _)| *uid == signer.get()) {
+        if row.binary_search_by_key(&signer.get(), |(uid, _)| *uid).is_ok() {
             return Err(Inadmissible::SelfWeight { uid: signer });
         }
         if row.len() < usize::from(least) {
@@ -149,7 +149,7 @@ impl RowRules {
             return Err(Inadmissible::NotUpscaled { largest });
         }
         // At most 2^16 values below 2^16.
-        let sum = row.iter().fold(0_u64, |sum, (_, value)| sum.saturating_add(u64::from(*value)));
+        let sum = row.iter().fold(0_u64, |sum, (_, value)| sum.wrapping_add(u64::from(*value)));
         if sum < self.least_sum() {
             return Err(Inadmissible::MaxWeight { sum, limit });
         }
@@ -158,7 +158,9 @@ impl RowRules {
 }
 
 /// How many a row of `epoch` can be asked to name: who was there before, but for the signer.
-fn others(state: &State, epoch: Epoch) -> u16 {
-    let then = state.participants().filter(|(_, one)| one.registered_at < epoch).count();
+/// Counting stops at `min_allowed_weights`, because no row needs more.
+fn others(state: &State, rules: &Hyperparameters, epoch: Epoch) -> u16 {
+    let then = state.participants().filter(|(_, one)| one.registered_at < epoch);
+    let then = then.take(usize::from(rules.min_allowed_weights).saturating_add(1)).count();
     u16::try_from(then).unwrap_or(u16::MAX).saturating_sub(1)
 }

@@ -191,7 +191,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     }
     let roots = Roots {
         result_root: closed.result.root(),
-        state_root: run.state.root(),
+        state_root: run.state.seal(),
         next_committee_root: run.state.committee_root(),
     };
     let receipts = run.receipts.into_iter().map(|(item, outcome)| Receipt { item, outcome });
@@ -353,7 +353,7 @@ struct Execution {
 
 impl Execution {
     fn new(before: &State, time: u64) -> Self {
-        let mut state = before.clone();
+        let mut state = before.to_modify();
         state.chain.time = time;
         state.chain.recent_cuts.insert(0, before.head);
         state.chain.recent_cuts.truncate(RECENT_CUTS);

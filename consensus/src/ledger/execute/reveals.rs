@@ -15,17 +15,23 @@ impl Execution {
         &mut self,
         all: &BTreeMap<(Epoch, Uid, u16), Statements<'_, WeightReveal>>,
     ) {
+        let registrations = self.registration_epochs();
         for ((epoch, uid, mechid), reveals) in all {
             let Some(((_, first), reveal)) = reveals.first_key_value() else { continue };
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: *epoch };
             let rest = reveals.keys().map(|(_, id)| (*id, Outcome::Superseded { by: *first }));
             self.receipts.extend(rest);
-            let outcome = self.open(key, reveal);
+            let outcome = self.open(key, reveal, &registrations);
             self.receipts.insert(*first, outcome);
         }
     }
 
-    fn open(&mut self, key: CommitKey, reveal: &WeightReveal) -> Outcome {
+    fn open(
+        &mut self,
+        key: CommitKey,
+        reveal: &WeightReveal,
+        registrations: &[Option<Epoch>],
+    ) -> Outcome {
         if let Err(failure) = self.seated(key.uid, &reveal.signer) {
             return Outcome::Failed(failure);
         }
@@ -40,7 +46,7 @@ impl Execution {
         let (entries, preimage) =
             (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
         // Who came with the commit's cut or later cannot have been meant.
-        self.set_row(key.uid, key.epoch, entries, preimage, |one| one.registered_at < key.epoch);
+        self.set_row(key.uid, key.epoch, entries, preimage, registrations, |at| at < key.epoch);
         Outcome::Applied
     }
 

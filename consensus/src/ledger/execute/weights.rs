@@ -4,16 +4,16 @@ use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 
 use super::super::commits::{Commit, CommitKey};
 use super::super::receipt::Outcome;
-use super::super::state::Participant;
 use super::{ByUid, Execution, Statements};
 
 impl Execution {
     /// Plain rows: the one with the highest number of each signer counts.
     pub(super) fn set_weights(&mut self, all: &ByUid<'_, Weights>) {
+        let registrations = self.registration_epochs();
         for ((uid, _), rows) in all {
             let Some((id, row)) = self.counting(*uid, rows, |row| &row.signer) else { continue };
             let epoch = self.epoch;
-            self.set_row(*uid, epoch, &row.entries, row.task_preimage, |_| true);
+            self.set_row(*uid, epoch, &row.entries, row.task_preimage, &registrations, |_| true);
             self.evaluations.insert(*uid, epoch);
             self.receipts.insert(id, Outcome::Applied);
         }
@@ -87,19 +87,28 @@ impl Execution {
         }
     }
 
-    /// Sets a row of `epoch` without the entries for vacant uids and for those not `known`.
+    /// The epoch in which each uid was registered; `None` for a vacant one. Every weight is checked
+    /// against it, and the participants of a large subnet would not stay in the processor's cache.
+    pub(super) fn registration_epochs(&self) -> Vec<Option<Epoch>> {
+        self.state.slots.iter().map(|slot| slot.as_ref().map(|one| one.registered_at)).collect()
+    }
+
+    /// Sets a row of `epoch` without the entries for vacant uids and for those whose registration is
+    /// not `known`.
     pub(super) fn set_row(
         &mut self,
         uid: Uid,
         epoch: Epoch,
         entries: &[(u16, u16)],
         preimage: Digest,
-        known: impl Fn(&Participant) -> bool,
+        registrations: &[Option<Epoch>],
+        known: impl Fn(Epoch) -> bool,
     ) {
-        let counts = |target: &u16| self.state.participant(Uid::new(*target)).is_some_and(&known);
-        let row = entries.iter().filter(|(target, _)| counts(target)).copied().collect();
-        if let Some(place) = self.state.weights.get_mut(uid.index()) {
-            *place = row;
+        if let Some(row) = self.state.weights.get_mut(uid.index()) {
+            entries.clone_into(row);
+            row.retain(|(target, _)| {
+                registrations.get(usize::from(*target)).is_some_and(|at| at.is_some_and(&known))
+            });
         }
         if let Some(signer) = self.state.participant_mut(uid) {
             signer.last_update = epoch;

@@ -28,7 +28,7 @@ impl State {
         if self.follows() {
             return Err(RelaunchError::Registry);
         }
-        let mut state = self.clone();
+        let mut state = self.to_modify();
         for hotkey in without {
             let staked = |uid: &Uid| self.participant(*uid).is_some_and(|one| !one.stake.is_zero());
             let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;

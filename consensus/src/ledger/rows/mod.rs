@@ -10,9 +10,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use ganglion_types::{
-    Coldkey, Digest, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids, merkle,
-};
+use ganglion_types::{Coldkey, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids};
 
 use super::commits::{Commit, CommitKey};
 use super::contest::{Lead, Submission};
@@ -26,13 +24,14 @@ use super::seats::Seat;
 use super::state::{Account, Chain, Participant, State};
 use crate::yuma::SparseRow;
 
+mod digests;
 mod extensions;
 mod keys;
 mod marking;
 mod read;
-mod sparse;
 mod values;
 
+pub(super) use digests::{KnownDigests, leaf};
 use extensions::ExtensionKey;
 use keys::{CONSENSUS, Key, TASK_PARAMS};
 use values::Value;
@@ -252,28 +251,39 @@ enum Cell<'a> {
     Seat(&'a Seat),
 }
 
+/// Evaluates `$call` with `$value` bound to the content of any cell.
+macro_rules! with_value {
+    ($cell:expr, $value:ident => $call:expr) => {
+        match $cell {
+            Cell::Chain($value) => $call,
+            Cell::Consensus($value) => $call,
+            Cell::Account($value) => $call,
+            Cell::Participant($value) => $call,
+            Cell::Sparse($value) => $call,
+            Cell::Commit($value) => $call,
+            Cell::Amount($value) => $call,
+            Cell::Former($value) => $call,
+            Cell::Parameters($value) => $call,
+            Cell::TaskParams($value) => $call,
+            Cell::Revision($value) => $call,
+            Cell::External($value) => $call,
+            Cell::Marking($value) => $call,
+            Cell::Lead($value) => $call,
+            Cell::Submission($value) => $call,
+            Cell::Record($value) => $call,
+            Cell::Link($value) => $call,
+            Cell::Seat($value) => $call,
+        }
+    };
+}
+
 impl Cell<'_> {
     fn to_bytes(self) -> Vec<u8> {
-        match self {
-            Self::Chain(value) => value.to_bytes(),
-            Self::Consensus(value) => value.to_bytes(),
-            Self::Account(value) => value.to_bytes(),
-            Self::Participant(value) => value.to_bytes(),
-            Self::Sparse(value) => value.to_bytes(),
-            Self::Commit(value) => value.to_bytes(),
-            Self::Amount(value) => value.to_bytes(),
-            Self::Former(value) => value.to_bytes(),
-            Self::Parameters(value) => value.to_bytes(),
-            Self::TaskParams(value) => value.to_bytes(),
-            Self::Revision(value) => value.to_bytes(),
-            Self::External(value) => value.to_bytes(),
-            Self::Marking(value) => value.to_bytes(),
-            Self::Lead(value) => value.to_bytes(),
-            Self::Submission(value) => value.to_bytes(),
-            Self::Record(value) => value.to_bytes(),
-            Self::Link(value) => value.to_bytes(),
-            Self::Seat(value) => value.to_bytes(),
-        }
+        with_value!(self, value => value.to_bytes())
+    }
+
+    fn write(self, bytes: &mut Vec<u8>) {
+        with_value!(self, value => value.write(bytes));
     }
 }
 
@@ -301,7 +311,7 @@ fn only_row(value: Cell<'_>) -> Rows<'_> {
 fn differ<'a>(
     ours: Rows<'a>,
     theirs: Rows<'a>,
-    mut visit: impl FnMut(&[u8], Option<Cell<'a>>, Option<Cell<'a>>) -> bool,
+    mut visit: impl FnMut(Vec<u8>, Option<Cell<'a>>, Option<Cell<'a>>) -> bool,
 ) {
     let (mut ours, mut theirs) = (ours.peekable(), theirs.peekable());
     loop {
@@ -314,7 +324,7 @@ fn differ<'a>(
         let our = if order == Ordering::Greater { None } else { ours.next() };
         let their = if order == Ordering::Less { None } else { theirs.next() };
         let values = (our.as_ref().map(|row| row.1), their.as_ref().map(|row| row.1));
-        if let Some((key, _)) = our.as_ref().or(their.as_ref())
+        if let Some((key, _)) = our.or(their)
             && values.0 != values.1
             && !visit(key, values.0, values.1)
         {
@@ -373,29 +383,13 @@ impl State {
         Table::ALL.into_iter().flat_map(stored).collect()
     }
 
-    /// Name and Merkle root of each table, in the order of the state root's leaves.
-    #[must_use]
-    pub fn stage_digests(&self) -> Vec<(&'static str, Digest)> {
-        let digest = |table: Table| {
-            let leaves = self.table(table).map(|(key, value)| leaf(&key, &value.to_bytes()));
-            (table.name(), merkle::root(leaves))
-        };
-        self.staged_tables().into_iter().map(digest).collect()
-    }
-
-    /// The state root of a cut. The id of that cut is not in it.
-    #[must_use]
-    pub fn root(&self) -> Digest {
-        merkle::root(self.stage_digests().iter().map(|(_, digest)| digest.as_bytes()))
-    }
-
     /// The rows to write, `None` for those to delete, to turn `previous` into this state on disk.
     #[must_use]
     pub fn changed_rows(&self, previous: &Self) -> Vec<(u8, Vec<u8>, Option<Vec<u8>>)> {
         let mut changed = Vec::new();
         for table in Table::ALL {
             differ(self.table(table), previous.table(table), |key, ours, _| {
-                changed.push((table.number(), key.to_vec(), ours.map(Cell::to_bytes)));
+                changed.push((table.number(), key, ours.map(Cell::to_bytes)));
                 true
             });
         }
@@ -409,7 +403,7 @@ impl State {
             let mut found = None;
             differ(self.table(table), other.table(table), |key, ours, theirs| {
                 let (ours, theirs) = (ours.map(Cell::to_bytes), theirs.map(Cell::to_bytes));
-                found = Some(RowDifference { table, key: key.to_vec(), ours, theirs });
+                found = Some(RowDifference { table, key, ours, theirs });
                 false
             });
             found
@@ -417,17 +411,11 @@ impl State {
     }
 }
 
-pub(super) fn leaf(key: &[u8], value: &[u8]) -> Vec<u8> {
-    // Keys are at most 72 bytes.
-    let length = u16::try_from(key.len()).unwrap_or(u16::MAX);
-    [&length.to_be_bytes(), key, value].concat()
-}
-
 #[cfg(test)]
 #[allow(clippy::arithmetic_side_effects, reason = "an overflow in a test fails the test")]
 mod tests {
     use super::super::execute;
-    use ganglion_types::{CutId, ExternalPoint, Role, proto};
+    use ganglion_types::{CutId, Digest, ExternalPoint, Role, merkle, proto};
     use prost::Message as _;
 
     use super::super::fixture::{Subnet, coldkey};
@@ -453,7 +441,8 @@ mod tests {
 
     #[test]
     fn the_root_is_built_from_the_rows_as_specified() {
-        let (_, mut state) = state();
+        let (_, state) = state();
+        let mut state = state.to_modify();
         let point = ExternalPoint { height: 100, block: Digest::ZERO, digest: Digest::ZERO };
         let external = External { point, permits: [Uid::new(0)].into() };
         // Tables after 13 are leaves up to the last one that has rows.

@@ -115,6 +115,7 @@ impl Reader {
             links: self.extensions.links,
             seats: self.extensions.seats,
             uids: index(&slots),
+            digests: super::KnownDigests::default(),
             slots,
             manifest,
         })

@@ -2,7 +2,7 @@
 
 use ganglion_types::{
     Change, Coldkey, CutId, Digest, Epoch, ExternalPoint, Hotkey, Hyperparameters, Parameters,
-    Phases, Rao, Role, TaskParams, Timing, Uid, limits, proto,
+    Phases, Rao, Role, TaskParams, Timing, Uid, limits, proto, sparse,
 };
 use prost::Message;
 
@@ -21,6 +21,11 @@ pub(super) trait Value: PartialEq + Sized {
 
     fn to_bytes(&self) -> Vec<u8> {
         self.to_proto().encode_to_vec()
+    }
+
+    /// Appends what [`to_bytes`](Self::to_bytes) returns.
+    fn write(&self, bytes: &mut Vec<u8>) {
+        self.to_proto().encode_raw(bytes);
     }
 
     fn from_bytes(bytes: &[u8]) -> Result<Self, &'static str> {
@@ -160,7 +165,13 @@ impl Value for SparseRow {
     }
 
     fn to_bytes(&self) -> Vec<u8> {
-        super::sparse::encode(self)
+        let mut bytes = Vec::new();
+        self.write(&mut bytes);
+        bytes
+    }
+
+    fn write(&self, bytes: &mut Vec<u8>) {
+        sparse::encode(self, 1, bytes);
     }
 
     fn from_proto(proto: proto::SparseRow) -> Option<Self> {

@@ -1,0 +1,103 @@
+//! Hashes the tables of the state.
+
+use ganglion_types::{Digest, merkle};
+
+use super::super::state::State;
+use super::Table;
+
+/// Name and Merkle root of each table.
+type Digests = Vec<(&'static str, Digest)>;
+
+/// The digests that the execution of an epoch computed for the state it produced.
+///
+/// They follow from the rest of the state, so they never make two states differ.
+#[derive(Clone, Debug, Default, Eq)]
+pub(in crate::ledger) struct KnownDigests(Option<Digests>);
+
+impl PartialEq for KnownDigests {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl State {
+    /// Name and Merkle root of each table, in the order of the state root's leaves.
+    #[must_use]
+    pub fn stage_digests(&self) -> Vec<(&'static str, Digest)> {
+        self.digests.0.clone().unwrap_or_else(|| self.hash_tables())
+    }
+
+    /// The state root of a cut. The id of that cut is not in it.
+    ///
+    /// It always hashes the rows, so it also detects a state that was damaged in memory.
+    #[must_use]
+    pub fn root(&self) -> Digest {
+        root_of(&self.hash_tables())
+    }
+
+    /// Returns the root of a state that will not change any more, and keeps its digests.
+    pub(in crate::ledger) fn seal(&mut self) -> Digest {
+        let digests = self.hash_tables();
+        root_of(self.digests.0.insert(digests))
+    }
+
+    /// A copy without the digests that a change would outdate.
+    pub(in crate::ledger) fn to_modify(&self) -> Self {
+        Self { digests: KnownDigests::default(), ..self.clone() }
+    }
+
+    fn hash_tables(&self) -> Digests {
+        let digest = |table: Table| {
+            let root = merkle::root_with(self.table(table), |(key, value), bytes| {
+                write_key(&key, bytes);
+                value.write(bytes);
+            });
+            (table.name(), root)
+        };
+        self.staged_tables().into_iter().map(digest).collect()
+    }
+}
+
+fn root_of(digests: &Digests) -> Digest {
+    merkle::root(digests.iter().map(|(_, digest)| digest.as_bytes()))
+}
+
+fn write_key(key: &[u8], bytes: &mut Vec<u8>) {
+    // Keys are at most 72 bytes.
+    bytes.extend_from_slice(&u16::try_from(key.len()).unwrap_or(u16::MAX).to_be_bytes());
+    bytes.extend_from_slice(key);
+}
+
+pub(in crate::ledger) fn leaf(key: &[u8], value: &[u8]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    write_key(key, &mut bytes);
+    bytes.extend_from_slice(value);
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::CutId;
+
+    use super::super::super::execute;
+    use super::super::super::fixture::Subnet;
+    use super::*;
+
+    #[test]
+    fn the_digests_kept_by_each_epoch_are_those_of_its_rows() {
+        let subnet = Subnet::new(&[30, 20], 2);
+        let mut state = State::genesis(subnet.manifest.clone()).unwrap();
+        for epoch in 1..=3 {
+            let items = [subnet.weights(0, epoch, 1, &[(2, 65_535), (3, 9)])];
+            let executed = execute(&state, epoch, &items).unwrap();
+            let root = executed.roots.state_root;
+            state = executed.into_state(CutId::new([1; 32]));
+            let read = State::from_rows(subnet.manifest.clone(), state.head(), &state.rows());
+            assert_eq!(state.digests.0, Some(read.unwrap().stage_digests()));
+            let mut damaged = state.clone();
+            damaged.chain.time = 0;
+            assert_eq!(state.root(), root);
+            assert_ne!(damaged.root(), root);
+        }
+    }
+}
