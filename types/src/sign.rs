@@ -9,8 +9,11 @@
 //! cofactorless equation and no small-order points), so all nodes agree on whether a signature is
 //! valid.
 
+mod many;
+
 use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
 
+pub use self::many::verify_all;
 use crate::ids::{Hotkey, Signature, SubnetId};
 use crate::item::Kind;
 use crate::preimage::Preimage;
