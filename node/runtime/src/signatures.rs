@@ -1,37 +1,53 @@
-//! Checks the signatures of fetched epochs on all cores, while the driver stores the previous ones.
+//! Decodes fetched epochs and checks their signatures on all cores, while the driver stores the
+//! previous ones.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use ganglion_consensus::certificate::verify_signatures;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::committee_of;
-use ganglion_subnet::{SignatureCache, check_signatures};
-use ganglion_types::{Canonical as _, Digest, EpochBundle, limits, proto};
+use ganglion_subnet::SignatureCache;
+use ganglion_types::agreement::vote_hash;
+use ganglion_types::{
+    Canonical as _, Certificate, Digest, EpochBundle, Item, Kind, Signature, VoteType, limits,
+    proto, sign,
+};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Responses checked at a time. The participant checks any further one itself.
+/// Responses checked at a time, and as many are kept. The participant checks any further one itself.
 const RESPONSES_MAX: usize = 2;
-const REMEMBERED: usize = 2 * RESPONSES_MAX * limits::RESPONSE_EPOCHS;
 const THREADS_MAX: usize = 8;
 
-/// The fingerprints of the epochs checked last.
+/// Epochs with valid signatures, each with the message that it was decoded from.
+type Checked = VecDeque<(proto::EpochBundle, EpochBundle)>;
+
+/// The epochs of the responses checked last, until the participant takes them.
 #[derive(Debug)]
 pub(crate) struct CheckedEpochs {
-    fingerprints: Mutex<VecDeque<Digest>>,
+    responses: Mutex<VecDeque<Checked>>,
     permits: Arc<Semaphore>,
 }
 
 impl Default for CheckedEpochs {
     fn default() -> Self {
-        Self { fingerprints: Mutex::default(), permits: Arc::new(Semaphore::new(RESPONSES_MAX)) }
+        Self { responses: Mutex::default(), permits: Arc::new(Semaphore::new(RESPONSES_MAX)) }
     }
 }
 
 impl SignatureCache for CheckedEpochs {
-    fn contains(&self, fingerprint: &Digest) -> bool {
-        self.fingerprints().contains(fingerprint)
+    /// Epochs are looked up by their message, which saves encoding and hashing them.
+    fn contains(&self, _fingerprint: &Digest) -> bool {
+        false
+    }
+
+    fn take(&self, message: &proto::EpochBundle) -> Option<EpochBundle> {
+        self.responses().iter_mut().find_map(|checked| {
+            let at = checked.iter().position(|(source, _)| source == message)?;
+            checked.remove(at).map(|(_, bundle)| bundle)
+        })
     }
 }
 
@@ -46,48 +62,204 @@ pub(crate) fn epochs_of(response: &proto::Response) -> Option<&[proto::EpochBund
 }
 
 impl CheckedEpochs {
-    fn fingerprints(&self) -> MutexGuard<'_, VecDeque<Digest>> {
-        self.fingerprints.lock().unwrap_or_else(PoisonError::into_inner)
+    fn responses(&self) -> MutexGuard<'_, VecDeque<Checked>> {
+        self.responses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn permit(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.permits).try_acquire_owned().ok()
     }
 
-    /// Checks epochs until one is invalid. Blocks.
-    ///
-    /// So that a peer cannot waste this node's time with signatures of its own, an epoch must be new,
-    /// and name signers with more than a third of the stake in `state`.
-    pub(crate) fn check(&self, epochs: &[proto::EpochBundle], state: &State) {
-        let Some(committee) = committee_of(state) else { return };
-        let check = |bundle: &proto::EpochBundle| {
-            let bundle = EpochBundle::from_proto(bundle.clone()).ok()?;
-            let EpochBundle { cut, certificate, .. } = &bundle;
-            let signers = certificate.signatures.iter().map(|(signer, _)| signer);
-            let is_plausible = cut.epoch > state.epoch()
-                && cut.subnet == *state.subnet()
-                && certificate.cut == cut.id()
-                && committee.exceeds_third(committee.stake_of_all(signers));
-            is_plausible.then(|| check_signatures(&bundle))?
-        };
-        let next = AtomicUsize::new(0);
-        let work = || {
-            while let Some(bundle) = epochs.get(next.fetch_add(1, Ordering::Relaxed)) {
-                let Some(fingerprint) = check(bundle) else {
-                    return next.store(epochs.len(), Ordering::Relaxed);
-                };
-                let mut fingerprints = self.fingerprints();
-                fingerprints.truncate(REMEMBERED - 1);
-                fingerprints.push_front(fingerprint);
+    /// Keeps the certified epochs of a response if all their signatures are valid. Otherwise the
+    /// participant finds the first invalid one, and blames the sender. Blocks.
+    pub(crate) fn check(&self, messages: &[proto::EpochBundle], state: &State) {
+        let messages = &messages[..messages.len().min(limits::RESPONSE_EPOCHS)];
+        let decoded = in_parallel(messages, |one| EpochBundle::from_proto(one.clone()).ok());
+        let mut checked: Checked = messages.iter().cloned().zip(decoded).collect();
+        checked.retain(|(_, bundle)| bundle.cut.epoch > state.epoch());
+        checked.truncate(certified_prefix(&checked, state));
+        if !checked.is_empty() && are_signed(checked.iter().map(|(_, bundle)| bundle)) {
+            let mut responses = self.responses();
+            responses.truncate(RESPONSES_MAX - 1);
+            responses.push_front(checked);
+        }
+    }
+}
+
+/// How many leading epochs form a chain whose last cut is signed by more than a third of the stake
+/// in `state`. That cut commits to all their items, so a peer cannot waste this node's time with
+/// items of its own.
+fn certified_prefix(epochs: &Checked, state: &State) -> usize {
+    let Some(committee) = committee_of(state) else { return 0 };
+    let (mut count, mut last): (usize, Option<&Certificate>) = (0, None);
+    for (_, EpochBundle { cut, certificate, .. }) in epochs {
+        let signers = certificate.signatures.iter().map(|(signer, _)| signer);
+        let is_plausible = cut.subnet == *state.subnet()
+            && last.is_none_or(|last| last.cut == cut.prev)
+            && certificate.cut == cut.id()
+            && committee.exceeds_third(committee.stake_of_all(signers));
+        if !is_plausible {
+            break;
+        }
+        (count, last) = (count + 1, Some(certificate));
+    }
+    last.filter(|last| verify_signatures(last, state.subnet()).is_ok()).map_or(0, |_| count)
+}
+
+/// Whether [`ganglion_subnet::check_signatures`] accepts every epoch. Validators sign the same things
+/// in each, so their signatures are verified key by key.
+fn are_signed<'a>(epochs: impl Iterator<Item = &'a EpochBundle>) -> bool {
+    let mut by_signer: BTreeMap<&[u8; 32], Vec<([u8; 32], Signature)>> = BTreeMap::new();
+    let mut others: Vec<&Item> = Vec::new();
+    for bundle in epochs {
+        let Certificate { epoch, round, cut, signatures } = &bundle.certificate;
+        let hash = vote_hash(&bundle.cut.subnet, VoteType::Precommit, *epoch, *round, Some(cut));
+        for (signer, signature) in signatures {
+            by_signer.entry(signer.as_bytes()).or_default().push((hash, *signature));
+        }
+        for item in &bundle.items {
+            // Evidence and operations can contain further signatures.
+            if matches!(item.kind(), Kind::Weights | Kind::WeightCommit | Kind::WeightReveal) {
+                let signed = (*item.id().as_bytes(), *item.signature());
+                by_signer.entry(item.body().signer()).or_default().push(signed);
+            } else {
+                others.push(item);
             }
+        }
+    }
+    let by_signer = Vec::from_iter(by_signer);
+    all_in_parallel(&by_signer, |(signer, signed)| sign::verify_all(signer, signed))
+        && all_in_parallel(&others, |item| item.verify())
+}
+
+fn all_in_parallel<T: Sync>(inputs: &[T], test: impl Fn(&T) -> bool + Sync) -> bool {
+    in_parallel(inputs, |input| test(input).then_some(())).len() == inputs.len()
+}
+
+/// Like `map_while`, on all cores.
+fn in_parallel<T: Sync, R: Send + Sync>(
+    inputs: &[T],
+    map: impl Fn(&T) -> Option<R> + Sync,
+) -> Vec<R> {
+    let outputs: Vec<OnceLock<R>> = inputs.iter().map(|_| OnceLock::new()).collect();
+    let next = AtomicUsize::new(0);
+    let work = || {
+        loop {
+            let at = next.fetch_add(1, Ordering::Relaxed);
+            let Some(output) = inputs.get(at).and_then(&map) else {
+                return next.store(inputs.len(), Ordering::Relaxed);
+            };
+            outputs[at].get_or_init(|| output);
+        }
+    };
+    let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
+    std::thread::scope(|scope| {
+        for _ in 1..cores.min(THREADS_MAX).min(inputs.len()) {
+            // If the system refuses a thread, the others do its share.
+            let _ = std::thread::Builder::new().spawn_scoped(scope, work);
+        }
+        work();
+    });
+    outputs.into_iter().map_while(OnceLock::into_inner).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::fixture::{close, genesis, hotkey, key};
+    use ganglion_subnet::check_signatures;
+    use ganglion_types::{Body, Epoch, Operation, Rao, RegistryOp, WeightCommit};
+
+    use super::*;
+
+    const EPOCHS: usize = 20;
+
+    fn certify(bundle: &mut EpochBundle, signers: [u8; 2]) {
+        let EpochBundle { cut, certificate, items } = bundle;
+        items.sort_by_key(Item::id);
+        cut.items = items.iter().map(Item::id).collect();
+        let (round, id) = (certificate.round, cut.id());
+        let hash = vote_hash(&cut.subnet, VoteType::Precommit, cut.epoch, round, Some(&id));
+        let signed = signers.map(|number| (hotkey(number), sign::sign(&key(number), &hash)));
+        let signatures = BTreeMap::from(signed).into_iter().collect();
+        *certificate = Certificate { epoch: cut.epoch, round, cut: id, signatures };
+    }
+
+    /// Certified epochs with a weight commit and an operation each. They need not be executable.
+    fn chain(state: &State) -> Vec<EpochBundle> {
+        let (mut bundle, subnet) = (close(state, Vec::new()).bundle, *state.subnet());
+        let next = |seq: u64| {
+            let (signer, epoch) = (hotkey(1), Epoch::new(seq));
+            let commit = WeightCommit { signer, mechid: 0, epoch, seq, commitment: Digest::ZERO };
+            let operation = Operation::Unstake { hotkey: signer, amount: Rao::new(1) };
+            let op = RegistryOp {
+                signer: *signer.as_bytes(),
+                nonce: seq,
+                valid_until: epoch,
+                operation,
+            };
+            let bodies = [Body::WeightCommit(commit), Body::RegistryOp(op)];
+            bundle.items = bodies.map(|body| Item::sign(subnet, body, &key(1))).into();
+            (bundle.cut.epoch, bundle.cut.prev) = (epoch, bundle.certificate.cut);
+            certify(&mut bundle, [1, 2]);
+            bundle.clone()
         };
-        let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
-        std::thread::scope(|scope| {
-            for _ in 1..cores.min(THREADS_MAX) {
-                // If the system refuses a thread, the others do its share.
-                let _ = std::thread::Builder::new().spawn_scoped(scope, work);
-            }
-            work();
+        (1..).map(next).take(EPOCHS).collect()
+    }
+
+    fn messages(bundles: &[EpochBundle]) -> Vec<proto::EpochBundle> {
+        bundles.iter().map(EpochBundle::to_proto).collect()
+    }
+
+    /// The positions of the messages whose signatures the participant would not check.
+    fn skipped(messages: &[proto::EpochBundle], state: &State) -> Vec<usize> {
+        let cache = CheckedEpochs::default();
+        cache.check(messages, state);
+        let taken = messages.iter().enumerate().filter_map(|(at, message)| {
+            let bundle = cache.take(message)?;
+            assert!(bundle.to_proto() == *message && check_signatures(&bundle).is_some());
+            Some(at)
         });
+        taken.collect()
+    }
+
+    #[test]
+    fn a_forged_signature_is_never_skipped() {
+        let state = genesis(true);
+        let valid = messages(&chain(&state));
+        assert_eq!(skipped(&valid, &state).len(), EPOCHS);
+        for (at, which) in [0, 9, EPOCHS - 1].into_iter().flat_map(|at| [(at, 0), (at, 1)]) {
+            let mut forged = valid.clone();
+            forged[at].items[which].signature[40] ^= 1;
+            assert_eq!(skipped(&forged, &state), [0; 0], "item {which} of {at}");
+            let mut forged = valid.clone();
+            forged[at].certificate.as_mut().unwrap().signatures[which].signature[40] ^= 1;
+            assert_eq!(skipped(&forged, &state), [0; 0], "signer {which} of {at}");
+        }
+    }
+
+    #[test]
+    fn only_a_chain_that_the_committee_signed_is_checked() {
+        let state = genesis(true);
+        let valid = chain(&state);
+        let [mut swapped, mut foreign, mut unlinked] = [(); 3].map(|()| valid.clone());
+        swapped[3].items = valid[4].items.clone();
+        certify(&mut foreign[3], [200, 201]);
+        unlinked.remove(3);
+        for bundles in [swapped, foreign, unlinked] {
+            assert_eq!(skipped(&messages(&bundles), &state), [0, 1, 2]);
+        }
+    }
+
+    #[test]
+    fn an_epoch_is_taken_once_and_only_for_the_same_message() {
+        let state = genesis(true);
+        let (cache, valid) = (CheckedEpochs::default(), messages(&chain(&state)));
+        for response in valid.chunks(2).take(RESPONSES_MAX + 1) {
+            cache.check(response, &state);
+        }
+        let mut forged = valid[2].clone();
+        forged.items[0].signature[40] ^= 1;
+        let taken = [&valid[0], &forged, &valid[2], &valid[2]].map(|one| cache.take(one).is_some());
+        assert_eq!(taken, [false, false, true, false]);
     }
 }

@@ -2,12 +2,18 @@
 
 use ganglion_consensus::certificate::verify_signatures;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Canonical as _, Digest, EpochBundle};
+use ganglion_types::{Canonical as _, Digest, EpochBundle, proto};
 
 /// Remembers epochs whose signatures are all valid. It saves work and never changes a result.
 pub trait SignatureCache: std::fmt::Debug + Send + Sync {
     /// Whether [`check_signatures`] has returned this fingerprint.
     fn contains(&self, fingerprint: &Digest) -> bool;
+
+    /// The epoch that `message` decodes to, if it is known that [`check_signatures`] accepts it. This
+    /// saves decoding too.
+    fn take(&self, _message: &proto::EpochBundle) -> Option<EpochBundle> {
+        None
+    }
 }
 
 /// The epoch's fingerprint, if every signature of its certificate and its items is valid. Whether

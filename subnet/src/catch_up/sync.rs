@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::certificate::{verify_certificate, verify_signers};
-use ganglion_consensus::ledger::{admissible, execute};
+use ganglion_consensus::ledger::{ExecuteError, execute};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{CutId, Digest, Epoch, EpochBundle, Hotkey, Item, limits, proto};
 
@@ -56,6 +56,8 @@ pub struct Sync {
     slow: BTreeSet<Hotkey>,
     /// When another one is asked beside, unless epochs come.
     patience: u64,
+    /// Whether a request for epochs failed at this node, and is repeated at that time.
+    is_deferred: bool,
     turn: usize,
     progress: Option<Progress>,
     /// What was last reported of peers that are further and cannot help.
@@ -314,9 +316,11 @@ impl Participant {
                 self.on_certificate(from, epochs);
             }
             (Asked::Forks, Some(Response::Forks(forks))) => self.on_forks(forks),
-            // This node had no room for the answer. The next status brings it back to this.
+            // This node had no room for the answer, or has used up its rate of requests to that peer.
             (Asked::Epochs(_), Some(Response::Refused(refused))) if refused.code == OWN_FAULT => {
                 self.answered_epochs(from);
+                self.sync.is_deferred = true;
+                self.schedule_follow();
             }
             (Asked::Epochs(_), _) => self.fetch_elsewhere(from),
             // Refused, failed, or of another kind: the next timer asks somebody else.
@@ -405,7 +409,13 @@ impl Participant {
     /// help.
     pub(crate) fn on_follow_timer(&mut self) {
         self.sync.patience = 0;
-        let Some(slow) = self.sync.fetching else { return };
+        let is_deferred = std::mem::take(&mut self.sync.is_deferred);
+        let Some(slow) = self.sync.fetching else {
+            if is_deferred && !self.is_stopping() {
+                self.continue_sync();
+            }
+            return;
+        };
         if self.is_stopping() || injected::is(Bug::LiarAskedForever) {
             return;
         }
@@ -490,11 +500,11 @@ impl Participant {
         let first = self.state.epoch().get();
         let mut taken: usize = 0;
         for bundle in epochs.epochs.into_iter().take(limits::RESPONSE_EPOCHS) {
-            let Some(bundle) = self.decode_epoch(bundle) else {
+            let Some((bundle, is_checked)) = self.decode_fetched(bundle) else {
                 self.send(Effect::Penalize(from, Rejection::Malformed));
                 break;
             };
-            if !self.take_bundle(from, bundle) {
+            if !self.take_bundle(from, bundle, is_checked) {
                 break;
             }
             taken = taken.saturating_add(1);
@@ -524,10 +534,19 @@ impl Participant {
         }
     }
 
-    /// Checks and executes one fetched epoch. True to go on with the next one.
-    fn take_bundle(&mut self, from: Hotkey, bundle: EpochBundle) -> bool {
+    /// A fetched epoch, and whether the host has checked its signatures.
+    fn decode_fetched(&self, message: proto::EpochBundle) -> Option<(EpochBundle, bool)> {
         let cache = self.sync.signatures.as_ref();
+        if let Some(bundle) = cache.and_then(|cache| cache.take(&message)) {
+            return self.defined_epoch(bundle).map(|bundle| (bundle, true));
+        }
+        let bundle = self.decode_epoch(message)?;
         let is_checked = cache.is_some_and(|cache| cache.contains(&fingerprint(&bundle)));
+        Some((bundle, is_checked))
+    }
+
+    /// Checks and executes one fetched epoch. True to go on with the next one.
+    fn take_bundle(&mut self, from: Hotkey, bundle: EpochBundle, is_checked: bool) -> bool {
         let EpochBundle { cut, certificate, items } = bundle;
         let (own, head) = self.head();
         if cut.epoch == own && certificate.epoch == own {
@@ -559,13 +578,12 @@ impl Participant {
             self.send(Effect::Penalize(from, Rejection::BadSignature));
             return false;
         }
-        if let Some(item) = items.iter().find(|item| admissible(&self.state, item).is_err()) {
-            let detail = format!("item {} is not admissible here", item.id());
-            self.cannot_execute(&cut, "cut", detail);
-            return false;
-        }
         let executed = match execute(&self.state, cut.time, &items) {
             Ok(executed) => executed,
+            Err(ExecuteError::Inadmissible { item, .. }) => {
+                self.cannot_execute(&cut, "cut", format!("item {item} is not admissible here"));
+                return false;
+            }
             Err(error) => {
                 self.cannot_execute(&cut, "execution", error.to_string());
                 return false;

@@ -120,7 +120,12 @@ impl Participant {
 
     /// Decodes an epoch of a peer's response; `None` if it, or one of its items, is malformed.
     pub(crate) fn decode_epoch(&self, epoch: proto::EpochBundle) -> Option<EpochBundle> {
-        let (epoch, manifest) = (EpochBundle::from_proto(epoch).ok()?, &self.config.manifest);
+        self.defined_epoch(EpochBundle::from_proto(epoch).ok()?)
+    }
+
+    /// The epoch, if this subnet defines all its items.
+    pub(crate) fn defined_epoch(&self, epoch: EpochBundle) -> Option<EpochBundle> {
+        let manifest = &self.config.manifest;
         epoch.items.iter().all(|item| intake::is_defined(item, manifest)).then_some(epoch)
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ganglion_subnet::{
-    AnswerToken, AskId, Effect, Input, Now, Participant, Phase, Report, SignatureCache,
+    AnswerToken, AskId, Effect, Input, Now, Participant, Phase, Rejection, Report, SignatureCache,
     SyncProgress, Timer, check_signatures,
 };
 use ganglion_types::{Canonical as _, Digest, EpochBundle, Hotkey, Signature, proto};
@@ -382,5 +382,78 @@ fn a_signature_cache_admits_no_forged_or_undersigned_epoch() {
         let mut node = chain.newcomer();
         node.use_signature_cache(Arc::new(Checked(checked)));
         assert_eq!(chain.feed(&mut node, || 1).1.len(), 3);
+    }
+}
+
+/// Has checked and decoded these epochs.
+#[derive(Debug)]
+struct Decoded(Vec<EpochBundle>);
+
+impl SignatureCache for Decoded {
+    fn contains(&self, _fingerprint: &Digest) -> bool {
+        false
+    }
+
+    fn take(&self, message: &proto::EpochBundle) -> Option<EpochBundle> {
+        self.0.iter().find(|bundle| bundle.to_proto() == *message).cloned()
+    }
+}
+
+#[test]
+fn a_forged_or_swapped_item_and_a_forged_certificate_count_against_their_sender() {
+    type Change = fn(&mut [proto::EpochBundle]);
+    let cases: [(Change, Rejection); 4] = [
+        (|all| all[3].items[0].signature[40] ^= 1, Rejection::BadSignature),
+        (|all| all[3].items[0] = all[4].items[0].clone(), Rejection::Malformed),
+        (
+            |all| all[3].certificate.as_mut().unwrap().signatures[3].signature[40] ^= 1,
+            Rejection::BadSignature,
+        ),
+        // The remaining signatures are valid, so the cache has this one.
+        (
+            |all| all[3].certificate.as_mut().unwrap().signatures.truncate(2),
+            Rejection::BadSignature,
+        ),
+    ];
+    let chain = Chain::new(4, 5, 6);
+    let now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
+    for (change, expected) in cases {
+        let mut epochs: Vec<_> = chain.bundles.iter().map(EpochBundle::to_proto).collect();
+        change(&mut epochs);
+        let decoded = epochs.iter().filter_map(|one| EpochBundle::from_proto(one.clone()).ok());
+        let checked = decoded.filter(|bundle| check_signatures(bundle).is_some()).collect();
+        let (mut node, effects) = surrounded(&chain, 1, now);
+        node.use_signature_cache(Arc::new(Decoded(checked)));
+        let (id, from, ..) = asks_for_epochs(&effects).remove(0);
+        let response = Some(proto::response::Response::Epochs(proto::Epochs { epochs }));
+        let response = Some(proto::Response { response });
+        let effects = node.step(now, Input::Response { id, from, response });
+        let blamed = effects.iter().filter_map(|effect| match effect {
+            Effect::Penalize(peer, rejection) => Some((*peer, *rejection)),
+            _ => None,
+        });
+        assert_eq!(blamed.collect::<Vec<_>>(), [(from, expected)]);
+        assert_eq!(node.state().epoch().get(), 3);
+    }
+}
+
+#[test]
+fn a_request_that_this_node_refused_is_repeated_without_waiting_for_a_status() {
+    let chain = Chain::new(1, 1, 2);
+    let mut now = Now { mono: 10, wall: chain.manifest.genesis_time + 10_000_000 };
+    let (mut node, mut effects) = surrounded(&chain, 1, now);
+    for _ in 0..2 {
+        let (id, from, ..) = asks_for_epochs(&effects).remove(0);
+        let refused = proto::response::Response::Refused(proto::Refused::default());
+        let response = Some(proto::Response { response: Some(refused) });
+        let at_once = node.step(now, Input::Response { id, from, response });
+        assert_eq!(asks_for_epochs(&at_once), []);
+        let due = effects.iter().chain(&at_once).rev().find_map(|effect| match effect {
+            Effect::SetTimer(Timer::Follow, at) => Some(*at),
+            _ => None,
+        });
+        now.mono = due.unwrap();
+        effects = node.step(now, Input::Timer(Timer::Follow));
+        assert_eq!(asks_for_epochs(&effects).len(), 1);
     }
 }
