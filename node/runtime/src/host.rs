@@ -443,10 +443,14 @@ impl Host for NodeHost {
     fn report(&mut self, now: Now, report: Report) {
         if let Report::Certified(certified) = &report {
             self.keeper.keep_committee(&certified.state);
-            prefer_committee(&self.network, &certified.state);
             let tally = std::mem::take(&mut self.tally);
             let me = self.view.read(|view| view.hotkey);
-            self.metrics.certified(certified, &tally, &me, now.wall);
+            if self.keeper.is_amid_group(&certified.state) {
+                self.metrics.count_certified(certified, &tally, &me, now.wall);
+            } else {
+                prefer_committee(&self.network, &certified.state);
+                self.metrics.certified(certified, &tally, &me, now.wall);
+            }
             self.monitor.certified(now, certified);
             self.next_assessment = 0;
         }

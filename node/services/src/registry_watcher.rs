@@ -116,7 +116,7 @@ impl RegistryWatcher {
             Err(error) => return self.failed(error),
         };
         // Reading takes time: what counts is the epoch that is open now.
-        let state = Arc::clone(&self.view.now().state);
+        let state = self.view.state();
         if let Err(reason) = state.admit_registry_size(&registry) {
             return self.failed(reason.to_string());
         }

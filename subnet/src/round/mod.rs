@@ -87,12 +87,14 @@ impl Participant {
     /// What the epoch brought, for the worker beside us; `None` if we hold no uid.
     pub(crate) fn feedback(&self, result: &EpochResult) -> Option<Feedback> {
         let (uid, _) = self.own_entry()?;
+        let mut incentives: Vec<u16> = result.rows.iter().map(|row| row.incentive).collect();
+        incentives.sort_unstable_by(|a, b| b.cmp(a));
         let field = result
             .rows
             .iter()
             .map(|row| {
-                let better = result.rows.iter().filter(|other| other.incentive > row.incentive);
-                let rank = u16::try_from(better.count()).unwrap_or(u16::MAX).saturating_add(1);
+                let better = incentives.partition_point(|other| *other > row.incentive);
+                let rank = u16::try_from(better).unwrap_or(u16::MAX).saturating_add(1);
                 EpochPerformance {
                     uid: row.uid,
                     hotkey: row.hotkey,

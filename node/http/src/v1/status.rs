@@ -6,6 +6,7 @@ use ganglion_api::condition::StatusReport;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
+use ganglion_services::view::Snapshot;
 use ganglion_subnet::SyncProgress;
 use ganglion_types::{Canonical as _, Epoch, Fork, hex};
 use ganglion_worker::WorkerHandle;
@@ -27,14 +28,15 @@ pub(crate) async fn get(
 
 pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let (condition, notices) = (app.context.view.condition(), app.context.view.notices());
-    let mut report = StatusReport::new(node(app, access));
+    let worker = (app.context.worker)();
+    // Not a copy of the view, which has thousands of receipts: clients poll this route.
+    let mut report = StatusReport::new(app.context.view.read(|now| node(app, access, now, worker)));
     (report.current, report.presence) = (condition.current, condition.presence);
     report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
     report
 }
 
-fn node(app: &App, access: Access) -> Status {
-    let now = app.now();
+fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Status {
     let network = &app.context.network;
     let manifest = now.state.manifest();
     let peer_id = network.peer_id();
@@ -46,7 +48,6 @@ fn node(app: &App, access: Access) -> Status {
     } else {
         (false, "not in the committee")
     };
-    let worker = (app.context.worker)();
     let shows_log = worker == WorkerHealth::Starting && !access.is_public();
     let loading = app.context.view.worker().filter(|_| shows_log);
     Status {
@@ -85,7 +86,7 @@ fn node(app: &App, access: Access) -> Status {
         worker: worker.name().into(),
         worker_log: loading.and_then(WorkerHandle::last_line),
         forks: now.forks.iter().map(|(epoch, fork)| fork_seen(*epoch, fork.as_deref())).collect(),
-        halted: now.halted,
+        halted: now.halted.clone(),
     }
 }
 

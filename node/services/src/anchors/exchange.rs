@@ -186,7 +186,7 @@ impl Exchange {
 
     /// The next connected peer that holds a uid: whoever holds none could be anybody, any number of times.
     fn next(&self, before: Hotkey) -> Option<Hotkey> {
-        let state = self.view.now().state;
+        let state = self.view.state();
         let peers = self.network.peers().into_iter().filter(|peer| peer.connected);
         let mut peers: Vec<Hotkey> =
             peers.map(|peer| peer.hotkey).filter(|hotkey| state.uid_of(hotkey).is_some()).collect();

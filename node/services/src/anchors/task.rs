@@ -31,6 +31,8 @@ const SURVEY_LIMITED: Duration = Duration::from_secs(300);
 const STARTUP: Duration = Duration::from_secs(45);
 /// Pause before a status request to a rate-limited endpoint, so that others can use the same limit.
 const REST: Duration = Duration::from_secs(2);
+/// Pause between inputs while the node is syncing, so that one anchor covers many epochs.
+const SYNCING: Duration = Duration::from_secs(1);
 /// Pause after the outbox's file failed, before it is opened anew.
 const REOPEN: Duration = Duration::from_secs(30);
 
@@ -154,6 +156,9 @@ impl Task {
                 tracing::error!(target: LOG, %error, "the anchor file failed; it will be reopened after a delay");
                 self.tell(|board| board.failure = Some(error.to_string()));
                 self.reopen().await;
+            }
+            if self.view.read(|now| now.behind.is_some()) {
+                tokio::time::sleep(SYNCING).await;
             }
             input = match self.survey_at <= Instant::now() {
                 true => self.survey_until_input().await,
@@ -328,15 +333,14 @@ impl Task {
 
 /// This node's place in the committee by stake, most first, ties by hotkey; who has no seat comes after all.
 fn rank(view: &View) -> u32 {
-    let now = view.now();
-    let mut members: Vec<(std::cmp::Reverse<u64>, Hotkey)> = now
-        .state
+    let (state, me) = view.read(|now| (Arc::clone(&now.state), now.hotkey));
+    let mut members: Vec<(std::cmp::Reverse<u64>, Hotkey)> = state
         .committee()
         .into_iter()
         .map(|member| (std::cmp::Reverse(member.stake.get()), member.hotkey))
         .collect();
     members.sort_unstable();
-    let place = members.iter().position(|(_, hotkey)| *hotkey == now.hotkey);
+    let place = members.iter().position(|(_, hotkey)| *hotkey == me);
     u32::try_from(place.unwrap_or(members.len())).unwrap_or(u32::MAX)
 }
 

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use ganglion_consensus::agreement::TimerKind;
-use ganglion_consensus::ledger::{EpochResult, ResultRow, State};
+use ganglion_consensus::ledger::{ResultRow, State};
 use ganglion_subnet::{Certified, Disagreement, Rejection, Spoken, SyncProgress};
 use ganglion_types::{Epoch, Hotkey, Role};
 use metrics::{counter, gauge, histogram};
@@ -157,11 +157,21 @@ impl DriverMetrics {
     /// An epoch was decided, or fetched: it has no latency then. `me` is this node's hotkey, `wall` its clock in
     /// milliseconds.
     pub fn certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
-        let Certified { cut, result, state, latency_ms, .. } = certified;
-        counter!(EPOCHS).increment(1);
+        let Certified { cut, result, state, .. } = certified;
+        self.count_certified(certified, tally, me, wall);
         gauge!(CLOSING).set(float64(state.next_epoch().get()));
         gauge!(CUT_ITEMS).set(float(cut.items.len()));
         gauge!(CUT_LISTS).set(float(cut.lists.len()));
+        self.rows(&result.rows);
+        self.state(state);
+        let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);
+        marking.record(&result.rows, me, self.uids_max);
+    }
+
+    /// [`Self::certified`] without the gauges that the next epoch overwrites.
+    pub fn count_certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
+        let Certified { cut, result, state, latency_ms, .. } = certified;
+        counter!(EPOCHS).increment(1);
         match latency_ms {
             Some(latency) => {
                 histogram!(CERTIFY_SECONDS).record(Duration::from_millis(*latency));
@@ -178,7 +188,9 @@ impl DriverMetrics {
         for (result, count) in &tally.reveals {
             counter!(REVEALED, "result" => *result).increment(*count);
         }
-        self.paid(result, state, me);
+        let own = result.rows.iter().find(|row| row.hotkey == *me);
+        counter!(OWN_PAID).increment(own.map_or(0, |row| row.paid.get()));
+        super::payout::count(result, state);
     }
 
     /// Shows a certified state. A node calls this at its start, since the next epoch may never come.
@@ -191,17 +203,6 @@ impl DriverMetrics {
             gauge!(PARTICIPANTS, "role" => role.name()).set(float(many));
         }
         self.seats(state);
-    }
-
-    /// What the state and the last result say of who takes part.
-    fn paid(&self, result: &EpochResult, state: &State, me: &Hotkey) {
-        let own = result.rows.iter().find(|row| row.hotkey == *me);
-        counter!(OWN_PAID).increment(own.map_or(0, |row| row.paid.get()));
-        super::payout::count(result, state);
-        self.rows(&result.rows);
-        self.state(state);
-        let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);
-        marking.record(&result.rows, me, self.uids_max);
     }
 
     fn rows(&self, rows: &[ResultRow]) {
