@@ -365,6 +365,7 @@ impl Service {
         let verified = record::verify(item, &terms)?;
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
+        self.ticks.hurry(now);
         if inserted == peers::Inserted::New && source == Source::News && self.peer_id > id {
             let wait = self.yield_time();
             self.peers.wait_until(&id, now + wait);

@@ -220,9 +220,10 @@ impl Pending {
             self.order.retain(|(_, token)| self.waiting.contains_key(token));
         }
         self.next += 1;
-        self.waiting.insert(self.next, message);
-        self.order.push_back((now + VERDICT_TIME, self.next));
-        Some(MessageToken(self.next))
+        let token = MessageToken::new(self.next, message.forward);
+        self.waiting.insert(token.0, message);
+        self.order.push_back((now + VERDICT_TIME, token.0));
+        Some(token)
     }
 
     pub(crate) fn take(&mut self, token: MessageToken) -> Option<Waiting> {

@@ -36,6 +36,22 @@ pub const PUBLISH_BYTES_PER_SECOND: f64 = 1024.0 * 1024.0;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct MessageToken(pub(crate) u64);
 
+impl MessageToken {
+    /// The lowest bit records whether the message is forwarded if it is accepted.
+    pub(crate) fn new(number: u64, forward: bool) -> Self {
+        Self(number << 1 | u64::from(forward))
+    }
+
+    /// Whether `verdict` forwards the message or charges its sender.
+    pub(crate) const fn is_urgent(self, verdict: Verdict) -> bool {
+        match verdict {
+            Verdict::Accept => self.0 & 1 == 1,
+            Verdict::Ignore => false,
+            Verdict::Reject => true,
+        }
+    }
+}
+
 /// Names a request of a peer until its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ResponseToken(pub(crate) u64);
@@ -349,6 +365,8 @@ pub(crate) struct Shared {
     pub(crate) external: Vec<String>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) answers: mpsc::Sender<Answer>,
+    /// For verdicts that are not urgent.
+    pub(crate) deferred: mpsc::Sender<Answer>,
     pub(crate) snapshot: watch::Receiver<Snapshot>,
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
@@ -421,7 +439,10 @@ impl Handle {
 
     /// Says what becomes of a gossiped message. Once per token; later ones, and those after 4 s, do nothing.
     pub fn verdict(&self, token: MessageToken, verdict: Verdict) {
-        self.answer(Answer::Verdict { token, verdict });
+        let answer = || Answer::Verdict { token, verdict };
+        if token.is_urgent(verdict) || self.shared.deferred.try_send(answer()).is_err() {
+            self.answer(answer());
+        }
     }
 
     /// Answers a request. Once per token; later ones, and those after 8 s, do nothing. A response over

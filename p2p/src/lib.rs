@@ -54,6 +54,7 @@
 //! [`Config::known`]; with them a node finds the subnet even if every bootnode is down.
 
 mod answers;
+mod batched;
 mod behaviour;
 mod bucket;
 mod calls;
@@ -78,9 +79,11 @@ mod panic_guard;
 mod partners;
 mod peers;
 mod record;
+mod repoll;
 mod request;
 mod service;
 mod subnet_filter;
+mod ticks;
 mod timeouts;
 pub mod topics;
 mod traffic;

@@ -17,6 +17,7 @@ use libp2p::core::upgrade::{InboundConnectionUpgrade, OutboundConnectionUpgrade,
 use tokio::time::{Sleep, sleep};
 use yamux::{Connection, ConnectionError, DEFAULT_CREDIT, Mode};
 
+use crate::batched::Batched;
 use crate::bucket::Bucket;
 
 /// Streams of one connection: gossip 2, Kademlia 32, requests 32 each way, the rest identify, ping
@@ -71,7 +72,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> OutboundConnectionUpgrade<S> for Upgrade
 
 /// A connection of many streams.
 pub(crate) struct Muxer<S> {
-    connection: Connection<Paced<S>>,
+    connection: Connection<Batched<Paced<S>>>,
     /// Streams that the other end opened and nobody took yet. They count to `STREAMS` like all others.
     opened: VecDeque<yamux::Stream>,
 }
@@ -82,8 +83,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Muxer<S> {
         config
             .set_max_num_streams(STREAMS)
             .set_max_connection_receive_window(Some(UNREAD_STREAMS_MAX));
-        let connection = Connection::new(Paced::new(stream, Instant::now()), config, mode);
-        Self { connection, opened: VecDeque::new() }
+        let stream = Batched::new(Paced::new(stream, Instant::now()));
+        Self { connection: Connection::new(stream, config, mode), opened: VecDeque::new() }
     }
 
     fn poll_opened(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<yamux::Stream>> {

@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 
 use ed25519_dalek::SigningKey;
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use libp2p::core::transport::TransportError;
 use libp2p::swarm::{ListenError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, identify, relay};
 use tokio::sync::{mpsc, watch};
-use tokio::time::MissedTickBehavior;
 
 use ganglion_types::{Hotkey, SubnetId, sign};
 
@@ -28,7 +28,9 @@ use crate::handle::{
     StopReason, rates,
 };
 use crate::peers::{BAN_TIME, Connected, Table, Way};
+use crate::repoll::repoll;
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
+use crate::ticks::{Due, Ticks};
 use crate::topics::{Topic, Topics};
 use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
@@ -46,12 +48,6 @@ pub(crate) const NEWCOMER: Duration = Duration::from_secs(3);
 const IDENTIFY: Duration = Duration::from_secs(15);
 /// Connections without a stream are kept: the limits, pings and the trimming below decide.
 const IDLE: Duration = Duration::from_secs(24 * 60 * 60);
-/// How often time is looked at.
-const TICK: Duration = Duration::from_millis(200);
-/// How often the snapshot is renewed at least, in ticks.
-const SNAPSHOT_TICKS: u32 = 5;
-/// How often the table is swept, in ticks: a minute.
-const SWEEP_TICKS: u32 = 300;
 /// Time for the addresses listened at to be known.
 const LISTEN: Duration = Duration::from_secs(5);
 
@@ -124,6 +120,10 @@ pub(crate) struct Service {
     /// Whether the snapshot says less than is known. Peers can make it so as often as they like, and each renewal
     /// writes the whole table: it waits for the next tick.
     pub(crate) stale: bool,
+    pub(crate) ticks: Ticks,
+    /// Verdicts that send nothing. They do not wake the service, which reads them with the next message or tick.
+    pub(crate) deferred: mpsc::Receiver<Answer>,
+    defer: mpsc::Sender<Answer>,
     counting: Counting,
     counted: Counted,
 }
@@ -166,6 +166,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
             external: service.external.iter().map(ToString::to_string).collect(),
             commands,
             answers,
+            deferred: service.defer.clone(),
             snapshot: snapshots,
             stop,
             preferred,
@@ -183,7 +184,7 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
         preferred: preferred_input,
         partners: partners_input,
     };
-    tokio::spawn(service.run(inputs));
+    tokio::spawn(repoll(Box::pin(service.run(inputs))));
     Ok((handle, events))
 }
 
@@ -205,8 +206,10 @@ impl Service {
         let transport =
             transport::build(&keypair, circuits, &mut counts).map_err(StartError::Transport)?;
         let (counting, counted) = counts.finish();
+        let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
         let settings =
-            libp2p::swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE);
+            libp2p::swarm::Config::with_executor(spawn).with_idle_connection_timeout(IDLE);
+        let (defer, deferred) = mpsc::channel(PENDING_MAX);
         Ok(Self {
             swarm: Swarm::new(transport, behaviour, peer_id, settings),
             key: config.key.clone(),
@@ -235,6 +238,9 @@ impl Service {
             outbox: Outbox { sender, backlog: VecDeque::new() },
             snapshot,
             stale: false,
+            ticks: Ticks::new(now),
+            deferred,
+            defer,
             counting,
             counted,
         })
@@ -279,10 +285,14 @@ impl Service {
     }
 
     async fn run(mut self, mut inputs: Inputs) {
-        let mut ticks = tokio::time::interval(TICK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let mut count = 0u32;
+        let mut tick = std::pin::pin!(tokio::time::sleep_until(self.ticks.next().into()));
         let reason = loop {
+            if self.has_work_for_tick() {
+                self.ticks.hurry(Instant::now());
+            }
+            if tick.deadline() != self.ticks.next().into() {
+                tick.as_mut().reset(self.ticks.next().into());
+            }
             tokio::select! {
                 event = self.swarm.select_next_some() => {
                     if self.on_swarm(event) {
@@ -299,13 +309,15 @@ impl Service {
                 },
                 Ok(()) = inputs.preferred.changed() => {
                     self.prefer(&inputs.preferred.borrow_and_update());
+                    self.ticks.hurry(Instant::now());
                 }
                 Ok(()) = inputs.partners.changed() => {
                     self.set_partners(&inputs.partners.borrow_and_update(), Instant::now());
+                    self.ticks.hurry(Instant::now());
                 }
-                _ = ticks.tick() => {
-                    count = count.wrapping_add(1);
-                    self.on_tick(count);
+                () = &mut tick => {
+                    let due = self.ticks.tick(Instant::now());
+                    self.on_tick(due);
                 }
                 changed = inputs.stop.changed() => {
                     break if changed.is_ok() { StopReason::Asked } else { StopReason::NoHandle };
@@ -326,9 +338,18 @@ impl Service {
         drop(inputs);
     }
 
-    fn on_tick(&mut self, count: u32) {
+    /// Whether something waits for a tick that should not wait a second.
+    fn has_work_for_tick(&self) -> bool {
+        self.stale
+            || !self.outbox.backlog.is_empty()
+            || !self.unsent.is_empty()
+            || self.uploads.has_queued()
+    }
+
+    fn on_tick(&mut self, due: Due) {
         let now = Instant::now();
         self.outbox.flush();
+        self.apply_deferred();
         self.expire_pending(now);
         self.expire_inbound(now);
         self.expire_answers(now);
@@ -339,14 +360,14 @@ impl Service {
         self.discover(now);
         self.dial_partners(now);
         self.announce_connectivity();
-        if count.is_multiple_of(SNAPSHOT_TICKS) {
+        if due.tidy {
             self.tidy(now);
             self.stale = true;
         }
         if self.stale {
             self.renew_snapshot();
         }
-        if count.is_multiple_of(SWEEP_TICKS) {
+        if due.sweep {
             self.peers.sweep(now, unix_seconds());
         }
     }
@@ -431,6 +452,9 @@ impl Service {
     fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         let now = Instant::now();
         self.counting.record(&event);
+        if !matches!(event, SwarmEvent::Behaviour(_)) {
+            self.ticks.hurry(now);
+        }
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour(event, now),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
@@ -578,7 +602,8 @@ impl Service {
 mod tests {
     use super::*;
     use crate::frame::Frame;
-    use crate::handle::{RequestError, RequestId};
+    use crate::gossip::Waiting;
+    use crate::handle::{RequestError, RequestId, Verdict};
     use crate::request::{Asked, FORGOTTEN, OUTBOUND_PEER_MAX, Reply};
     use ganglion_types::proto;
     use libp2p::gossipsub;
@@ -605,11 +630,34 @@ mod tests {
             let topic = service.topics.hash(Topic::Tasks);
             service.on_gossip(gossipsub::Event::Unsubscribed { peer_id: peer, topic }, now);
         }
-        service.on_tick(1);
+        service.on_tick(Due::default());
         assert!(shown.has_changed().unwrap(), "the last word is shown all the same");
         assert_eq!(shown.borrow_and_update().peers.len(), 1);
-        service.on_tick(2);
+        service.on_tick(Due::default());
         assert!(!shown.has_changed().unwrap());
+    }
+
+    #[tokio::test]
+    async fn only_verdicts_that_forward_or_charge_wake_the_service() {
+        let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));
+        let checked = Checked::new(Config::new(key, SubnetId::new([1; 32]))).unwrap();
+        let (sender, _events) = mpsc::channel(EVENTS_MAX);
+        let (snapshot, _shown) = watch::channel(Snapshot::default());
+        let mut service = Service::new(&checked, sender, snapshot, now).unwrap();
+        for (forward, verdict, is_urgent) in [
+            (true, Verdict::Accept, true),
+            (false, Verdict::Reject, true),
+            (false, Verdict::Accept, false),
+            (true, Verdict::Ignore, false),
+        ] {
+            let (id, from) = (gossipsub::MessageId::new(&[1]), PeerId::random());
+            let waiting = Waiting { id, from, topic: Topic::Tasks, forward };
+            let token = service.pending.insert(waiting, 1, now).unwrap();
+            assert_eq!(token.is_urgent(verdict), is_urgent, "{forward} {verdict:?}");
+            service.defer.try_send(Answer::Verdict { token, verdict }).unwrap();
+            service.on_tick(Due::default());
+            assert!(service.pending.take(token).is_none(), "a tick applies a deferred verdict");
+        }
     }
 
     /// As with a connection whose task died: nothing comes of what is sent to it.

@@ -65,6 +65,13 @@ impl Service {
         }
     }
 
+    /// Applies the verdicts that did not wake the service.
+    pub(crate) fn apply_deferred(&mut self) {
+        while let Ok(answer) = self.deferred.try_recv() {
+            self.on_answer(answer);
+        }
+    }
+
     fn publish(&mut self, topic: Topic, bytes: Vec<u8>, until: Instant) {
         let hash = self.topics.hash(topic);
         let result = self.swarm.behaviour_mut().gossip.publish(hash, bytes.as_slice());
@@ -177,6 +184,7 @@ impl Service {
             return self.judge(&waiting, verdict, name(verdict));
         }
         waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
+        self.apply_deferred();
         let room = self.outbox.has_capacity();
         let token = room.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
         let Some(token) = token else {

@@ -77,6 +77,11 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         self.slots.values().filter(|(peer, _)| !is_partner(peer)).count() < UPLOADS_PUBLIC_MAX
     }
 
+    /// Whether a request waits for a slot.
+    pub(crate) fn has_queued(&self) -> bool {
+        !self.queue.is_empty()
+    }
+
     pub(crate) fn has_slot(&self, id: Id) -> bool {
         self.slots.contains_key(&id)
     }
