@@ -26,7 +26,7 @@ pub use ganglion_services::clock::Clock;
 /// Inputs that wait. At 64 peers and 500 messages a second each this is a quarter of a second.
 const MAILBOX: usize = 8_192;
 /// The loop looks around at least this often.
-const IDLE: Duration = Duration::from_millis(500);
+const IDLE: Duration = Duration::from_secs(1);
 
 /// A cheap way to tell the driver something.
 #[derive(Clone, Debug)]

@@ -135,6 +135,12 @@ impl Gateway {
         self.0.keys.save();
     }
 
+    /// Whether [`Self::save_usage`] has anything to write.
+    #[must_use]
+    pub fn has_unsaved_usage(&self) -> bool {
+        !self.0.keys.is_saved()
+    }
+
     /// Answers any request, with errors in OpenAI's shape. Dropping the future or the response's
     /// body cancels the call.
     pub async fn respond(&self, request: Request, client: Client<'_>) -> Response {

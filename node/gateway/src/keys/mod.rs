@@ -121,6 +121,10 @@ impl Keys {
         Ok(Some(Grant { keys: Arc::clone(self), hash, usage: Usage::default() }))
     }
 
+    pub(crate) fn is_saved(&self) -> bool {
+        lock(&self.state).is_saved
+    }
+
     /// Writes the usage file if there is news.
     pub(crate) fn save(&self) {
         let usage = {

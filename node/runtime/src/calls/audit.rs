@@ -51,11 +51,13 @@ impl Prober {
         let mut cursors = vec![Cursor::default(); self.audits.len() + 1];
         let (mut verifying, mut resting) = (JoinSet::new(), BTreeMap::new());
         loop {
-            let epoch = self.outbound.facts().subnet.epoch;
-            sleep((epoch / QUERIES_PER_EPOCH).clamp(EVERY_MIN, EVERY_MAX)).await;
+            let facts = self.outbound.facts();
+            let epoch = facts.subnet.epoch;
+            let has_routes = Route::ALL.iter().any(|route| route.task() == facts.subnet.task);
+            let pause = if has_routes { epoch / QUERIES_PER_EPOCH } else { EVERY_MAX };
+            sleep(pause.clamp(EVERY_MIN, EVERY_MAX)).await;
             self.dispatcher.expire_sample();
             let facts = self.outbound.facts();
-            let has_routes = Route::ALL.iter().any(|route| route.task() == facts.subnet.task);
             let is_due = self.samples_calls && facts.is_validator && has_routes;
             let Some(worker) = self.workers.running().filter(|_| is_due) else { continue };
             for miner in verifying.try_join_next().and_then(Result::ok).unwrap_or_else(Vec::new) {

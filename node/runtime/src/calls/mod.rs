@@ -130,8 +130,10 @@ impl Calls {
         let saving = async move {
             loop {
                 tokio::time::sleep(SAVE_EVERY).await;
-                let gateway = gateway.clone();
-                let _ = tokio::task::spawn_blocking(move || gateway.save_usage()).await;
+                if gateway.has_unsaved_usage() {
+                    let gateway = gateway.clone();
+                    let _ = tokio::task::spawn_blocking(move || gateway.save_usage()).await;
+                }
             }
         };
         let prober = Arc::new(prober);

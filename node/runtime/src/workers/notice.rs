@@ -7,7 +7,7 @@ use ganglion_services::view::View;
 
 use super::Workers;
 
-const EVERY: Duration = Duration::from_millis(250);
+const EVERY: Duration = Duration::from_secs(1);
 
 impl Workers {
     /// Runs for ever.

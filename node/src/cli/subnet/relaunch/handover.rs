@@ -35,7 +35,7 @@ const REJECTED: &str = "successor.rejected";
 /// In the parent's directory; contains the successor's id.
 const MARK: &str = "relaunched-as";
 const SMALL_BYTES_MAX: u64 = 64 * 1024;
-const POLL: Duration = Duration::from_millis(500);
+const POLL: Duration = Duration::from_secs(2);
 
 /// An operator's decision to move a node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
