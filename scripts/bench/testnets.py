@@ -6,10 +6,10 @@ import tempfile
 import threading
 from collections import defaultdict
 from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
+from contextlib import contextmanager, suppress
+from dataclasses import astuple, dataclass
 from pathlib import Path
-from statistics import mean, median
+from statistics import mean, median, quantiles
 
 from .nodes import BenchError, Node, Setup, process, table, wait_for
 
@@ -74,11 +74,26 @@ def total(metrics: dict[str, float], name: str, label: str = "") -> float:
     return sum(value for key, value in metrics.items() if key.startswith(name) and label in key)
 
 
+def wake_ups(node: Node) -> dict[str, int]:
+    """Returns the voluntary context switches of each thread that the node has now."""
+    counts = {}
+    for thread in Path(f"/proc/{node.pid}/task").iterdir():
+        with suppress(FileNotFoundError, ProcessLookupError):
+            after = (thread / "status").read_text().split("\nvoluntary_ctxt_switches:")[1]
+            counts[thread.name] = int(after.split()[0])
+    return counts
+
+
+def wake_ups_since(node: Node, before: dict[str, int]) -> int:
+    return sum(count - before.get(thread, 0) for thread, count in wake_ups(node).items())
+
+
 @dataclass(frozen=True)
 class Usage:
     """Means over the nodes of one role, per epoch where that applies."""
 
     cpu_ms: float
+    wake_ups: float
     kib_in: float
     kib_out: float
     copies: float
@@ -88,8 +103,18 @@ class Usage:
 @dataclass(frozen=True)
 class Run:
     usage: dict[str, Usage]
-    decision_ms: float
+    decisions_ms: list[int]
     missed: int
+
+
+def pooled(runs: list[Run]) -> Run:
+    """Combines runs of equal length."""
+    usage = {
+        role: Usage(*map(mean, zip(*(astuple(run.usage[role]) for run in runs), strict=True)))
+        for role in ROLES
+    }
+    decisions = [one for run in runs for one in run.decisions_ms]
+    return Run(usage, decisions, sum(run.missed for run in runs))
 
 
 def measure(nodes: Nodes, first: int, last: int) -> Run:
@@ -98,8 +123,10 @@ def measure(nodes: Nodes, first: int, last: int) -> Run:
     wait_for(f"epoch {first}", lambda: clock.epoch() >= first, 600, pause=0.5)
     before = {node: node.metrics() for node in everyone}
     cpu = {node: -node.cpu_seconds() for node in everyone}
+    woken = {node: wake_ups(node) for node in everyone}
     wait_for(f"epoch {last}", lambda: clock.epoch() >= last, 1200, pause=0.5)
     cpu = {node: cpu[node] + node.cpu_seconds() for node in everyone}
+    wakes = {node: wake_ups_since(node, woken[node]) for node in everyone}
     after = {node: node.metrics() for node in everyone}
 
     def grown(role: str, name: str, label: str = "") -> float:
@@ -110,6 +137,7 @@ def measure(nodes: Nodes, first: int, last: int) -> Run:
     usage = {
         role: Usage(
             mean(cpu[node] for node in nodes[role]) * 1000 / epochs,
+            mean(wakes[node] for node in nodes[role]) / epochs,
             grown(role, "ganglion_p2p_bytes_total", '"in"') / 1024 / epochs,
             grown(role, "ganglion_p2p_bytes_total", '"out"') / 1024 / epochs,
             grown(role, GOSSIP + "counts_unfiltered") / grown(role, GOSSIP + "counts_total"),
@@ -122,7 +150,7 @@ def measure(nodes: Nodes, first: int, last: int) -> Run:
     latencies = [one["latency_ms"] for node in validators for one in node.get(path)]
     return Run(
         usage,
-        median(latency for latency in latencies if latency is not None),
+        [latency for latency in latencies if latency is not None],
         max(node.get("/v1/status")["missed"] for node in everyone),
     )
 
@@ -132,22 +160,39 @@ def show(run: Run) -> None:
         [role, *(f"{figure:.1f}" for figure in vars(usage).values())]
         for role, usage in run.usage.items()
     ]
-    print(f"deadline to certificate {run.decision_ms} ms, epochs missed {run.missed}\n")
-    table(["Role", "CPU ms per epoch", "KiB in", "KiB out", "Gossip copies", "Peak MiB"], rows)
+    low, middle, high = quantiles(run.decisions_ms)
+    print(f"deadline to certificate {middle:g} ms (quartiles {low:g} and {high:g}), ", end="")
+    print(f"epochs missed {run.missed}\n")
+    per_epoch = ["CPU ms per epoch", "Wake-ups", "KiB in", "KiB out"]
+    table(["Role", *per_epoch, "Gossip copies", "Peak MiB"], rows)
 
 
 def idle(setup: Setup) -> None:
-    """CPU time, gossip copies and decision time in the default testnet, beside the release."""
-    runs = {}
-    for name, binary in setup.compared().items():
-        with testnet(binary) as nodes:
-            runs[name] = measure(nodes, 2, 12)
+    """CPU time, wake-ups and decision time in the default testnet, beside the release."""
+    binaries = setup.compared()
+    runs: dict[str, list[Run]] = defaultdict(list)
+    # In this order, a steady drift of the machine's speed affects both alike.
+    for name in ["release", "current", "current", "release"]:
+        with testnet(binaries[name], genesis_in=10) as nodes:
+            runs[name].append(measure(nodes, 2, 7))
+    for name, repeated in runs.items():
         print(f"{name}: ", end="")
-        show(runs[name])
-    old, new = runs["release"], runs["current"]
-    rows = [[f"CPU, {role}", new.usage[role].cpu_ms / old.usage[role].cpu_ms] for role in ROLES]
-    rows.append(["Deadline to certificate", new.decision_ms / old.decision_ms])
-    table(["Figure", "Ratio to the release"], [[f"{name}", f"{ratio:.2f}"] for name, ratio in rows])
+        show(pooled(repeated))
+
+    def figures(run: Run) -> dict[str, float]:
+        return {
+            **{f"CPU, {role}": run.usage[role].cpu_ms for role in ROLES},
+            **{f"Wake-ups, {role}": run.usage[role].wake_ups for role in ROLES},
+            "Deadline to certificate": median(run.decisions_ms),
+        }
+
+    pairs = [(pooled(runs["release"]), pooled(runs["current"]))]
+    pairs += zip(runs["release"], runs["current"], strict=True)
+    rows = [
+        [name, *(f"{figures(new)[name] / figures(old)[name]:.2f}" for old, new in pairs)]
+        for name in figures(pairs[0][0])
+    ]
+    table(["Figure", "Ratio to the release", "First pair", "Second pair"], rows)
 
 
 def processes(setup: Setup) -> None:
