@@ -408,6 +408,9 @@ impl Running {
             let _ = tokio::time::timeout(Duration::from_secs(1), worker.stop()).await;
         }
         self.network.shutdown();
+        // A task that is still running would panic on a timer of the stopping runtime.
+        let aborted = futures::future::join_all(self.beside);
+        let _ = tokio::time::timeout(Duration::from_millis(500), aborted).await;
         if !self.bridge.is_finished() {
             let _ = tokio::time::timeout(Duration::from_millis(500), self.bridge).await;
         }
