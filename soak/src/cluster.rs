@@ -165,6 +165,11 @@ impl Cluster {
         nodes.filter(|(_, node)| node.record.role == role).map(|(at, _)| at).collect()
     }
 
+    /// A node's data directory.
+    pub(crate) fn dir(&self, at: usize) -> PathBuf {
+        self.layout.node(&self.nodes[at].record.name)
+    }
+
     /// The node's interface, whether it runs or not.
     pub(crate) fn client(&self, at: usize) -> anyhow::Result<Client> {
         let NodeRecord { api_port, .. } = self.nodes[at].record;
@@ -361,7 +366,7 @@ impl Drop for Cluster {
 }
 
 /// The binary under trial.
-fn binary(options: &Options) -> anyhow::Result<PathBuf> {
+pub(crate) fn binary(options: &Options) -> anyhow::Result<PathBuf> {
     let own = std::env::current_exe().context("this program's own path is not known")?;
     let beside = own.parent().unwrap_or(Path::new(".")).join("ganglion");
     let binary = options.binary.clone().unwrap_or(beside);

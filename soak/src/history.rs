@@ -6,6 +6,8 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use ganglion::api::about::NodeInfo;
 use ganglion::api::types::{EpochDetail, EpochSummary, Status};
+use ganglion::testnet::spec::Role;
+use serde_json::Value;
 
 use crate::cluster::{Cluster, LOOK, pause};
 
@@ -37,6 +39,8 @@ pub(crate) struct History {
     epochs: BTreeMap<u64, Fixed>,
     /// The last epoch that each node has shown, by its place.
     shown: BTreeMap<usize, u64>,
+    /// The proven result row of one participant in each epoch, with its Merkle path.
+    claims: BTreeMap<u64, Value>,
     /// Nodes that may lack their oldest epochs.
     mended: BTreeSet<usize>,
     /// From deadline to decision, in milliseconds, by node and epoch.
@@ -93,6 +97,42 @@ impl History {
         let offences: BTreeSet<String> =
             (0..cluster.nodes.len()).flat_map(|at| self.offences(cluster, at)).collect();
         self.contradictions.extend(offences);
+    }
+
+    /// Asks a node for a payout proof of every epoch that it has shown. Each must equal the first
+    /// one that any node served.
+    pub(crate) fn audit_payouts(&mut self, cluster: &Cluster, at: usize) {
+        if let Err(error) = insist(cluster, || self.read_payouts(cluster, at)) {
+            let name = &cluster.nodes[at].record.name;
+            self.contradictions.push(format!("{name} does not prove its payouts: {error:#}"));
+        }
+    }
+
+    /// Like [`Self::audit_payouts`], but returns the first request that fails.
+    pub(crate) fn read_payouts(&mut self, cluster: &Cluster, at: usize) -> anyhow::Result<()> {
+        let (client, validators) = (cluster.client(at)?, cluster.all(Role::Validator));
+        let first = match self.mended.contains(&at) {
+            true => client.get::<NodeInfo>("/v1/node")?.first_epoch.max(1),
+            false => 1,
+        };
+        for epoch in first..=self.shown.get(&at).copied().unwrap_or(0) {
+            let payee = validators[usize::try_from(epoch)? % validators.len()];
+            let hotkey = &cluster.nodes[payee].record.hotkey;
+            let route = format!("/v1/epochs/{epoch}/proof/{hotkey}?from={epoch}");
+            let proof = client.get_value(&route).context(route)?;
+            let claim = proof.get("claim").context("a proof has no claim")?;
+            if self.claims.entry(epoch).or_insert_with(|| claim.clone()) != claim {
+                let name = &cluster.nodes[at].record.name;
+                self.contradictions.push(format!("{name} proves another payout in epoch {epoch}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Audits the payouts of every node, and returns the number of epochs that were compared.
+    pub(crate) fn audit_all_payouts(&mut self, cluster: &Cluster) -> usize {
+        (0..cluster.nodes.len()).for_each(|at| self.audit_payouts(cluster, at));
+        self.claims.len()
     }
 
     /// What the cuts that a node has shown prove, or that it does not say.

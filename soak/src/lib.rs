@@ -27,6 +27,8 @@ mod reopen;
 mod report;
 mod restarts;
 mod routers;
+mod served;
+mod specimen;
 
 use std::io::Write as _;
 use std::num::NonZero;
@@ -58,13 +60,13 @@ enum Action {
     #[command(flatten)]
     Trial(Trial),
     /// Write the data directory of a node with a long history, for benchmarks
-    Generate(generate::Generate),
+    Generate(generate::Arguments),
 }
 
 /// Options common to all trials.
 #[derive(Clone, Debug, Args)]
 struct Options {
-    /// Run the long set: minutes to an hour for each trial [default: the quick set of CI]
+    /// Run the long set: five minutes or more for each trial [default: the quick set of CI]
     #[arg(long, global = true)]
     long: bool,
     /// Number of fault rounds, overriding the set's default
@@ -85,6 +87,9 @@ struct Options {
     /// The binary to test [default: the `ganglion` next to this program]
     #[arg(long, global = true, value_name = "FILE")]
     binary: Option<PathBuf>,
+    /// The `ganglion-soak` of release 3beb3b8f, which generates a larger directory to migrate
+    #[arg(long, global = true, value_name = "FILE")]
+    release_soak: Option<PathBuf>,
     /// Keep the nodes' directories here [default: a temporary one, removed on success]
     #[arg(long, global = true, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -102,7 +107,7 @@ impl Options {
 enum Trial {
     /// No faults: measure the time from an epoch's deadline to its certificate on four nodes
     Latency,
-    /// Nodes are killed (SIGKILL) at random instants, one by one and all at once
+    /// Nodes are killed (SIGKILL) at random instants, as are migrations and database rewrites
     Kills,
     /// The network is partitioned: 2-2, 3-1, one way, flapping
     Partitions,
@@ -110,7 +115,7 @@ enum Trial {
     Nat,
     /// Clocks jump and drift, on one node and on all
     Clocks,
-    /// A validator's disk is full, read-only, or fails, and is repaired
+    /// A validator's disk is full, read-only or fails; a migration has too little space
     Disk,
     /// One file of a data directory is damaged: bits, pages, lengths, names, older copies
     Corruption,
@@ -178,18 +183,10 @@ impl Trial {
 /// The program: takes its command line, and says with its exit code whether all held.
 #[must_use]
 pub fn run() -> ExitCode {
-    // A trial starts its attacker so: it is no command for people.
-    if let [_, first, order] = std::env::args().collect::<Vec<_>>().as_slice()
-        && first == "attack"
+    if let [_, name, argument] = std::env::args().collect::<Vec<_>>().as_slice()
+        && let Some(outcome) = run_child(name, argument)
     {
-        return match serde_json::from_str::<Attack>(order).map_err(Into::into).and_then(Attack::run)
-        {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(error) => {
-                eprintln!("attack: {error:#}");
-                ExitCode::from(2)
-            }
-        };
+        return exit_code(name, outcome.map(|()| true));
     }
     let cli = Cli::parse();
     let (name, held) = match cli.action {
@@ -199,6 +196,19 @@ pub fn run() -> ExitCode {
             (trial.name(), one(trial, &cli.options).map(|report| report.held()))
         }
     };
+    exit_code(name, held)
+}
+
+/// Runs the internal command `name`, with which a trial starts this program again.
+fn run_child(name: &str, argument: &str) -> Option<anyhow::Result<()>> {
+    match name {
+        "attack" => Some(serde_json::from_str(argument).map_err(Into::into).and_then(Attack::run)),
+        power_loss::rewrite::COMMAND => Some(power_loss::rewrite::write(argument.as_ref())),
+        _ => None,
+    }
+}
+
+fn exit_code(name: &str, held: anyhow::Result<bool>) -> ExitCode {
     match held {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,

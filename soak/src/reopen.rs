@@ -13,6 +13,7 @@ use anyhow::Context as _;
 use ganglion::config::MANIFEST_NAME;
 use ganglion::keys::{KeyKind, KeyPair, Password};
 use ganglion::node::{NodeError, Resumed, resume};
+use ganglion::testnet::layout::Layout;
 use ganglion_storage::watermark::RoundCut;
 use ganglion_storage::{Entry, Position, SigningStatus, StoreError, Watermark};
 use ganglion_types::Manifest;
@@ -31,15 +32,31 @@ pub(crate) struct Owner {
 
 impl Owner {
     pub(crate) fn of(cluster: &Cluster, at: usize) -> anyhow::Result<Self> {
-        let (layout, record) = (&cluster.layout, &cluster.nodes[at].record);
-        let (path, file) = layout.home().read_key(KeyKind::Hotkey, &record.name)?;
-        let hotkey = file.open(&path, &Password::none())?;
-        Ok(Self {
-            manifest: Arc::new(ganglion::manifest::load(
-                &layout.node(&record.name).join(MANIFEST_NAME),
-            )?),
-            hotkey,
-        })
+        Self::in_home(&cluster.layout, &cluster.nodes[at].record.name)
+    }
+
+    /// The node that has the same name as its hotkey.
+    pub(crate) fn in_home(layout: &Layout, name: &str) -> anyhow::Result<Self> {
+        let (path, file) = layout.home().read_key(KeyKind::Hotkey, name)?;
+        Self::with_key(&layout.node(name), file.open(&path, &Password::none())?)
+    }
+
+    /// An unregistered key, for a generated history.
+    pub(crate) fn observer(dir: &Path) -> anyhow::Result<Self> {
+        Self::with_key(dir, KeyPair::from_seed(&[7; 32]))
+    }
+
+    fn with_key(dir: &Path, hotkey: KeyPair) -> anyhow::Result<Self> {
+        let manifest = Arc::new(ganglion::manifest::load(&dir.join(MANIFEST_NAME))?);
+        Ok(Self { manifest, hotkey })
+    }
+
+    /// Starts on `dir`, where a refusal or a panic of any thread is a failure.
+    pub(crate) fn start(&self, dir: &Path) -> Result<Resumed, String> {
+        let before = panics();
+        let resumed = self.resume(dir).map_err(|panic| format!("it panicked: {panic}"))?;
+        let resumed = resumed.map_err(|error| format!("it does not start: {error}"))?;
+        if panics() > before { Err("a thread panicked".into()) } else { Ok(resumed) }
     }
 
     /// Starts on `dir` as the node does. A panic that gets out is the error of the outer result.
@@ -66,18 +83,23 @@ pub(crate) struct Held {
 
 impl Held {
     pub(crate) fn of(resumed: &Resumed) -> anyhow::Result<Self> {
-        let mut held = Self::default();
+        let mut held = Self::signed_by(resumed);
         let reader = resumed.store.reader();
         for epoch in 1..=resumed.epoch {
             let bundle = reader.bundle(epoch)?.with_context(|| format!("epoch {epoch} is gone"))?;
             held.bundles.insert(epoch, bundle);
         }
-        held.signed = resumed.found.watermark;
+        Ok(held)
+    }
+
+    /// Only what the node has signed.
+    pub(crate) fn signed_by(resumed: &Resumed) -> Self {
+        let mut held = Self { signed: resumed.found.watermark, ..Self::default() };
         let last = held.signed.map_or(0, |mark| mark.last_record);
         if let SigningStatus::Whole { entries } = &resumed.found.standing {
             held.said = entries.iter().filter(|one| one.sequence <= last).cloned().collect();
         }
-        Ok(held)
+        held
     }
 
     pub(crate) fn last(&self) -> u64 {

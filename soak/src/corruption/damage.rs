@@ -110,7 +110,7 @@ impl Damage {
             Kind::BitFlip => chance.below(length * 8),
             Kind::ZeroedPage => chance.below(length.div_ceil(PAGE)) * PAGE,
             Kind::Truncated => chance.below(length),
-            Kind::Stray => chance.below(5),
+            Kind::Stray => chance.below(8),
             Kind::Emptied | Kind::Missing | Kind::Older => 0,
         };
         Ok(Self { kind, file, place })
@@ -144,7 +144,11 @@ impl Damage {
             Kind::Emptied => open()?.set_len(0),
             Kind::Missing => fs::remove_file(path),
             Kind::Older => fs::copy(older.join(&self.file), path).map(drop),
-            Kind::Stray => fs::write(root.join(self.stray()), b"what no node wrote"),
+            Kind::Stray => {
+                let stray = root.join(self.stray());
+                fs::create_dir_all(stray.parent().unwrap_or(root))?;
+                fs::write(stray, b"what no node wrote")
+            }
         }
     }
 
@@ -156,6 +160,9 @@ impl Damage {
             1 => self.file.with_file_name(format!("{own}.new")),
             2 => "certificates-00000009.log".into(),
             3 => "agreement-00000000000000009999.log".into(),
+            4 => "results/00000000000000009985.log".into(),
+            5 => "state.next/db".into(),
+            6 => "state.old/db".into(),
             _ => "state/snap.0000000000000001.generating".into(),
         }
     }

@@ -58,7 +58,14 @@ impl Living {
         let path = self.home.join(&damage.file);
         let before = fs::read(&path)?;
         damage.inflict(&self.home, older)?;
-        let end = self.start(cluster, damage)?;
+        let mut end = self.start(cluster, damage)?;
+        // Damage to the results of earlier epochs is reported only when they are read.
+        if end == Ok(End::Unharmed)
+            && damage.file.starts_with("results")
+            && self.history.read_payouts(cluster, self.at).is_err()
+        {
+            end = self.mend(cluster)?.map(|_| End::SaidWhenRead);
+        }
         if end.is_err() {
             return Ok(end);
         }
@@ -77,6 +84,7 @@ impl Living {
         }
         let known = self.history.contradictions.len();
         self.history.audit(cluster, self.at);
+        self.history.audit_payouts(cluster, self.at);
         if self.history.contradictions.len() > known {
             return Ok(Err(self.history.contradictions[known..].join("; ")));
         }
@@ -173,6 +181,8 @@ impl Living {
         cluster.wait_ready(self.at, Duration::from_secs(120))?;
         self.history.look(cluster);
         self.history.audit_all(cluster);
+        report
+            .figure("epochs with payout proofs compared", self.history.audit_all_payouts(cluster));
         report.figure("epochs certified while it was damaged", self.history.newest());
         let codes: Vec<String> =
             self.refusals.iter().map(|(how, count)| format!("{how}: {count}")).collect();

@@ -4,12 +4,14 @@
 //!  a validator of a running subnet, stopped ─► a copy for each case ─► one thing damaged ─► the node's own start
 //!                                                                                       └► `ganglion recover` if it says so
 //!  every tenth case, and each that damages settings: the process itself, in its subnet, on its one directory
+//!  as many cases again: results and databases of a generated history whose older items are pruned
 //! ```
 //! A start without a network is the node's own ([`ganglion::node::resume`]). In the subnet, the
 //! node's live directory is damaged, because starting a copy twice would make the node equivocate.
 
 mod damage;
 mod living;
+mod pruned;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -31,6 +33,7 @@ use crate::chance::Chance;
 use crate::cluster::{Cluster, Size, note};
 use crate::reopen::{self, Held, Owner};
 use crate::report::Report;
+use crate::served::Served;
 
 /// One in so many cases is tried with the process in its subnet.
 const LIVING_EVERY: usize = 10;
@@ -68,8 +71,8 @@ impl End {
 
 /// Damages `--count` directories.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    let cases = options.rounds(40, 1_000);
-    let epochs = if cases > 500 { 20 } else { 8 };
+    let cases = options.rounds(40, 300);
+    let epochs = if cases > 200 { 20 } else { 8 };
     let mut report = Report::new("Damage to files of the real binary");
     reopen::count_panics();
     let size = Size { epoch_ms: 2_000, ..Size::SMALL };
@@ -91,10 +94,14 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let owner = Owner::of(&cluster, victim)?;
     let dir = scratch.path().join("case");
     reopen::copy(&whole, &dir)?;
-    let held = Held::of(&owner.resume(&dir).map_err(anyhow::Error::msg)??)?;
+    let resumed = owner.start(&dir).map_err(anyhow::Error::msg)?;
+    let (held, served) =
+        (Held::of(&resumed)?, Served::of(resumed.store.reader(), &owner.manifest)?);
+    drop(resumed);
     let mut trial = Trial {
         owner,
         held,
+        served,
         whole,
         dir,
         older,
@@ -113,6 +120,8 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     trial.tell(cases, &mut report);
     let history = trial.living.finish(&mut cluster, &mut report)?;
+    cluster.kill_all(&Vec::from_iter(0..cluster.nodes.len()))?;
+    pruned::run(&cluster, options.seed, cases, &mut report)?;
     Ok(report.end(Some(history), &mut cluster))
 }
 
@@ -134,6 +143,7 @@ fn until_epoch(cluster: &mut Cluster, at: usize, epoch: u64) -> anyhow::Result<(
 struct Trial {
     owner: Owner,
     held: Held,
+    served: Served,
     whole: PathBuf,
     dir: PathBuf,
     older: PathBuf,
@@ -222,6 +232,14 @@ impl Trial {
             return Ok(Ok(End::Frozen));
         }
         let found = verify(resumed.store.reader(), &self.owner.manifest, &mut |_, _, _| {})?;
+        let (reader, manifest) = (resumed.store.reader(), &self.owner.manifest);
+        let compared = match found.wrong.is_empty() && unreadable == 0 {
+            true => self.served.unchanged(reader, manifest, ..),
+            false => self.served.gaps(reader, manifest, ..).map(drop),
+        };
+        if let Err(what) = compared {
+            return Ok(Err(what));
+        }
         if unreadable > 0 || !found.wrong.is_empty() {
             drop(resumed);
             return self.mended(cluster, &format!("{:?}", found.wrong), End::SaidWhenRead);
@@ -254,6 +272,10 @@ impl Trial {
         let found = verify(again.store.reader(), &self.owner.manifest, &mut |_, _, _| {})?;
         if !found.wrong.is_empty() {
             return Ok(Err(format!("after the cure: {:?}; {told}; {recovered}", found.wrong)));
+        }
+        let reader = again.store.reader();
+        if let Err(what) = self.served.unchanged(reader, &self.owner.manifest, ..=again.epoch) {
+            return Ok(Err(format!("after the cure: {what}; {told}; {recovered}")));
         }
         Ok(Ok(if again.epoch < self.held.last() { End::FromPeers } else { end }))
     }

@@ -6,6 +6,7 @@
 //! ```
 //! Signing is judged by what other nodes can prove: the victim's name in a certificate, or all lists in a cut.
 
+mod migration;
 mod small;
 
 use std::collections::BTreeSet;
@@ -68,8 +69,9 @@ struct Seen {
 /// Breaks a disk `--count` times, case by case.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     namespaces::enter(Own::Mounts)?;
-    let rounds = options.rounds(CASES.len(), 8 * CASES.len());
+    let rounds = options.rounds(CASES.len(), 2 * CASES.len());
     let mut report = Report::new("Full, read-only and broken disks under a real node");
+    migration::run(options, &mut report)?;
     let mut cluster = Cluster::new(options, "disk", Size::SMALL)?;
     let victim = *cluster.all(Role::Validator).first().context("no validator")?;
     let disk = SmallDisk::under(&cluster, victim)?;
@@ -98,6 +100,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         trial.tell(name, seen);
     }
     report = trial.report;
+    report.figure("epochs with payout proofs compared", trial.history.audit_all_payouts(&cluster));
     report.figure("epochs certified", trial.history.newest());
     if !report.held() {
         trial.disk.keep()?;
@@ -161,6 +164,7 @@ impl Trial {
             self.disk.start(cluster, self.victim)?;
         }
         self.signs_again(cluster, room, seen)?;
+        self.history.audit_payouts(cluster, self.victim);
         seen.rounds += 1;
         let aside = self.disk.aside()?;
         self.report.demand(aside == 0, || format!("{name}: {aside} parts were put aside"));

@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::symlink;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::cluster::Cluster;
 use crate::namespaces::call;
@@ -11,7 +11,7 @@ use crate::{preload, reopen};
 
 const BREAKER: &str = include_str!("failing.c");
 /// Room for what is kept back and tried out, some 40 MiB, and for the epochs of a long trial.
-const SIZE: &str = "size=160m,mode=0700";
+const SIZE_MIB: u64 = 160;
 /// Takes all room that is left.
 const FILLER: &str = "filler";
 const LOG: &str = "log";
@@ -48,7 +48,7 @@ impl SmallDisk {
         let scratch = tempfile::Builder::new().prefix("ganglion-disk-").tempdir()?;
         let before = scratch.path().join("before");
         reopen::copy(&dir, &before)?;
-        call("mount", &["-t", "tmpfs", "-o", SIZE, "tmpfs", &dir.display().to_string()])?;
+        mount(&dir, SIZE_MIB)?;
         reopen::copy(&before, &dir)?;
         File::create(dir.with_extension("log"))?;
         let library = preload::build(scratch.path(), "failing", BREAKER)?;
@@ -81,11 +81,11 @@ impl SmallDisk {
     pub(super) fn strike(&self, fault: Fault) -> anyhow::Result<()> {
         let dir = self.dir.display().to_string();
         match fault {
-            Fault::Full => self.fill(FILLER),
+            Fault::Full => fill(&self.dir.join(FILLER)),
             Fault::FullWithLog => {
-                self.fill(FILLER)?;
+                fill(&self.dir.join(FILLER))?;
                 // A line would still fit where the last one ended.
-                self.fill(LOG)
+                fill(&self.dir.join(LOG))
             }
             Fault::ReadOnly => {
                 call("mount", &["--bind", &dir, &dir])?;
@@ -101,15 +101,6 @@ impl SmallDisk {
             Fault::ReadOnly => call("umount", &[&self.dir.display().to_string()]),
             Fault::Fails(kind) => Ok(fs::remove_file(self.switch.with_extension(kind))?),
         }
-    }
-
-    /// Takes all room that is left, at the end of a file.
-    fn fill(&self, name: &str) -> anyhow::Result<()> {
-        let mut file = File::options().create(true).append(true).open(self.dir.join(name))?;
-        for block in [1 << 16, 512, 1] {
-            while file.write_all(&vec![b'\n'; block]).is_ok() {}
-        }
-        Ok(())
     }
 
     /// Parts that were put aside as damaged.
@@ -132,4 +123,19 @@ impl Drop for SmallDisk {
         // Without it the directory above cannot be removed. The process on it may still run: the mount goes when that ends.
         let _ = call("umount", &["--lazy", &self.dir.display().to_string()]);
     }
+}
+
+/// Mounts an empty file system.
+pub(super) fn mount(dir: &Path, mib: u64) -> anyhow::Result<()> {
+    let options = format!("size={mib}m,mode=0700");
+    call("mount", &["-t", "tmpfs", "-o", &options, "tmpfs", &dir.display().to_string()])
+}
+
+/// Appends to a file until its disk is full.
+pub(super) fn fill(path: &Path) -> anyhow::Result<()> {
+    let mut file = File::options().create(true).append(true).open(path)?;
+    for block in [1 << 16, 512, 1] {
+        while file.write_all(&vec![b'\n'; block]).is_ok() {}
+    }
+    Ok(())
 }

@@ -1,31 +1,44 @@
 //! `generate`: writes the data directory of a node that has run for many epochs, without a network.
 //!
 //! The history is valid: items and certificates are signed, so other nodes can sync it. All keys
-//! follow from their uid, so it is only good for benchmarks.
+//! follow from their uid, so it is only good for benchmarks and trials.
 
 mod subnet;
 
-use std::path::PathBuf;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
+use ganglion::config::MANIFEST_NAME;
 use ganglion::{files, manifest};
 use ganglion_persist::history::default_history;
 use ganglion_persist::{StoreWriter, restart, snapshots};
 use ganglion_storage::Store;
 
-use self::subnet::Subnet;
+pub(crate) use self::subnet::Subnet;
 use crate::cluster::note;
 
 /// As a node's default.
 const SNAPSHOT_EVERY: u64 = 128;
 
+/// The arguments of the command.
+#[derive(Clone, Debug, PartialEq, Eq, Args)]
+pub(crate) struct Arguments {
+    /// A new directory; it gets the store and `subnet.toml`. A tmpfs is much faster than a disk
+    data_dir: PathBuf,
+    #[command(flatten)]
+    history: Generate,
+    /// After each epoch, print its number and the directory's bytes without the certificate log
+    #[arg(long)]
+    sizes: bool,
+}
+
 /// The size of the history.
 #[derive(Clone, Debug, PartialEq, Eq, Args)]
 pub(crate) struct Generate {
-    /// A new directory; it gets the store and `subnet.toml`. A tmpfs is much faster than a disk
-    data_dir: PathBuf,
     /// Number of validators
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u16).range(1..=256))]
     validators: u16,
@@ -41,38 +54,82 @@ pub(crate) struct Generate {
     /// Keep the results of every epoch, as a data directory of release 0.1.0 does
     #[arg(long)]
     all_history: bool,
+    /// Keep the results of this many epochs [default: as a new node]
+    #[arg(long, value_name = "EPOCHS", conflicts_with = "all_history")]
+    history_epochs: Option<u64>,
 }
 
-pub(crate) fn run(options: &Generate) -> anyhow::Result<()> {
-    let Generate { data_dir: dir, validators, miners, epochs, archive, all_history } = options;
-    ensure!(!dir.exists(), "{} already exists", dir.display());
-    let mut subnet = Subnet::new(*validators, *miners);
-    let manifest = Arc::new(subnet.manifest());
-    let violations = manifest.violations();
-    ensure!(violations.is_empty(), "invalid subnet: {violations:?}");
-    files::create_private_dir(dir)?;
-    std::fs::write(dir.join("subnet.toml"), manifest::render(&manifest))?;
-    let id = *manifest.subnet_id().as_bytes();
-    Store::init(dir, id)?;
-    let (mut store, found) = Store::open(dir, id)?;
-    let history = if *all_history { None } else { default_history(&mut store, &found)? };
-    store.keep_history(history);
-    let mut state = Arc::new(restart::recover(&mut store, &found, &manifest)?);
-    let mut writer = StoreWriter::new(store, *archive);
-    for epoch in 1..=*epochs {
-        writer.keep_committee(&state);
-        let commit = subnet.close(&state).with_context(|| format!("cannot close epoch {epoch}"))?;
-        writer.commit(&commit)?;
-        state = commit.state;
-        writer.prune(&state)?;
-        if epoch.is_multiple_of(SNAPSHOT_EVERY) {
-            let (files, bundle) = (writer.reader().snapshots(), &commit.bundle);
-            snapshots::keep(files, &state, &bundle.cut, &bundle.certificate);
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    let Arguments { data_dir, history, sizes } = arguments;
+    history.write(data_dir, &mut |epoch| {
+        if *sizes {
+            writeln!(io::stdout(), "{epoch} {}", bytes_without_log(data_dir)?)?;
         }
-        writer.compaction(&state).map(|compaction| compaction.run()).transpose()?;
-        if epoch.is_multiple_of(epochs.div_ceil(10)) {
-            note(&format!("epoch {epoch} of {epochs}"));
+        if epoch.is_multiple_of(history.epochs.div_ceil(10)) {
+            note(&format!("epoch {epoch} of {}", history.epochs));
         }
+        Ok(())
+    })
+}
+
+impl Generate {
+    /// A history of four validators and five miners.
+    pub(crate) const fn small(epochs: u64, archive: bool) -> Self {
+        Self { validators: 4, miners: 5, epochs, archive, all_history: false, history_epochs: None }
     }
-    Ok(())
+
+    /// Writes the history to the new directory `dir`, and calls `stored` after each epoch.
+    pub(crate) fn write(
+        &self,
+        dir: &Path,
+        stored: &mut dyn FnMut(u64) -> io::Result<()>,
+    ) -> anyhow::Result<()> {
+        ensure!(!dir.exists(), "{} already exists", dir.display());
+        let mut subnet = Subnet::new(self.validators, self.miners);
+        let manifest = Arc::new(subnet.manifest());
+        let violations = manifest.violations();
+        ensure!(violations.is_empty(), "invalid subnet: {violations:?}");
+        files::create_private_dir(dir)?;
+        fs::write(dir.join(MANIFEST_NAME), manifest::render(&manifest))?;
+        let id = *manifest.subnet_id().as_bytes();
+        Store::init(dir, id)?;
+        let (mut store, found) = Store::open(dir, id)?;
+        let history = if self.all_history { None } else { default_history(&mut store, &found)? };
+        store.keep_history(self.history_epochs.or(history));
+        let mut state = Arc::new(restart::recover(&mut store, &found, &manifest)?);
+        let mut writer = StoreWriter::new(store, self.archive);
+        for epoch in 1..=self.epochs {
+            writer.keep_committee(&state);
+            let commit =
+                subnet.close(&state).with_context(|| format!("cannot close epoch {epoch}"))?;
+            writer.commit(&commit)?;
+            state = commit.state;
+            writer.prune(&state)?;
+            if epoch.is_multiple_of(SNAPSHOT_EVERY) {
+                let (files, bundle) = (writer.reader().snapshots(), &commit.bundle);
+                snapshots::keep(files, &state, &bundle.cut, &bundle.certificate);
+            }
+            writer.compaction(&state).map(|compaction| compaction.run()).transpose()?;
+            stored(epoch)?;
+        }
+        Ok(())
+    }
+}
+
+fn bytes_without_log(dir: &Path) -> io::Result<u64> {
+    let mut bytes = 0;
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if entry.file_name().as_encoded_bytes().starts_with(b"certificates-") {
+            continue;
+        }
+        bytes += match entry.metadata() {
+            Ok(metadata) if metadata.is_dir() => bytes_without_log(&entry.path())?,
+            Ok(metadata) => metadata.len(),
+            // sled replaces its snapshot files on another thread.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
+            Err(error) => return Err(error),
+        };
+    }
+    Ok(bytes)
 }

@@ -43,13 +43,13 @@ struct Validator {
     reveal: Option<WeightReveal>,
 }
 
-pub(super) struct Subnet {
+pub(crate) struct Subnet {
     validators: Vec<Validator>,
     miners: std::ops::Range<u16>,
 }
 
 impl Subnet {
-    pub(super) fn new(validators: u16, miners: u16) -> Self {
+    pub(crate) fn new(validators: u16, miners: u16) -> Self {
         let validator =
             |uid| Validator { uid, key: key("hot", uid), chain: chain(uid, 0), reveal: None };
         Self {
@@ -58,7 +58,7 @@ impl Subnet {
         }
     }
 
-    pub(super) fn manifest(&self) -> Manifest {
+    pub(crate) fn manifest(&self) -> Manifest {
         let participant = |uid: u16| {
             let validator = self.validators.get(usize::from(uid));
             GenesisParticipant {
@@ -94,7 +94,7 @@ impl Subnet {
     }
 
     /// Decides and executes the next epoch.
-    pub(super) fn close(&mut self, state: &State) -> anyhow::Result<Commit> {
+    pub(crate) fn close(&mut self, state: &State) -> anyhow::Result<Commit> {
         let epoch = state.next_epoch();
         let miners = self.miners.clone();
         let signed = self.validators.iter_mut().flat_map(|one| one.items(state, miners.clone()));

@@ -5,10 +5,11 @@
 //! `sync_file_range`, which sled uses, promises nothing.
 
 use std::collections::BTreeMap;
+use std::ffi::OsString;
 use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context as _, bail};
 
@@ -30,34 +31,40 @@ struct File {
     pending: Vec<Change>,
 }
 
-/// What is behind a name.
+/// What a name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Behind {
-    Directory,
-    /// Place in [`Drive::files`].
+    /// Index in [`Drive::directories`].
+    Directory(usize),
+    /// Index in [`Drive::files`].
     File(usize),
 }
 
-/// A change of names in one directory.
+/// An atomic change of the names in one directory.
 #[derive(Clone, Debug)]
 struct Naming {
-    gone: Option<PathBuf>,
-    new: Option<(PathBuf, Behind)>,
+    gone: Option<OsString>,
+    new: Option<(OsString, Behind)>,
 }
 
-type Names = BTreeMap<PathBuf, Behind>;
+type Names = BTreeMap<OsString, Behind>;
 
-/// A model of a disk under power loss. Paths are relative to the directory that was traced.
-#[derive(Debug, Default)]
-pub(crate) struct Drive {
-    files: Vec<File>,
+/// A directory keeps its entries, and its unsynced changes, when it is renamed.
+#[derive(Clone, Debug, Default)]
+struct Directory {
     /// As a running process sees them.
     names: Names,
     durable: Names,
-    /// By directory, in order.
-    pending: BTreeMap<PathBuf, Vec<Naming>>,
-    inodes: BTreeMap<u64, usize>,
-    directories: BTreeMap<u64, PathBuf>,
+    pending: Vec<Naming>,
+}
+
+/// A model of a disk under power loss. Paths are relative to the directory that was traced.
+#[derive(Clone, Debug)]
+pub(crate) struct Drive {
+    files: Vec<File>,
+    /// The first is the traced directory.
+    directories: Vec<Directory>,
+    inodes: BTreeMap<u64, Behind>,
 }
 
 /// How much of what was not synced is there.
@@ -68,148 +75,183 @@ pub(crate) enum Unsynced {
     Some,
 }
 
+impl Default for Drive {
+    fn default() -> Self {
+        Self { files: Vec::new(), directories: vec![Directory::default()], inodes: BTreeMap::new() }
+    }
+}
+
 impl Drive {
-    /// What lies in a directory, all of it durable.
+    /// The contents of a directory, all of them durable.
     pub(crate) fn of(dir: &Path) -> anyhow::Result<Self> {
         let mut drive = Self::default();
-        drive.take(dir, Path::new(""))?;
+        drive.take(dir, 0)?;
         Ok(drive)
     }
 
-    fn take(&mut self, root: &Path, below: &Path) -> anyhow::Result<()> {
-        for entry in fs::read_dir(root.join(below))? {
+    fn take(&mut self, path: &Path, dir: usize) -> anyhow::Result<()> {
+        for entry in fs::read_dir(path)? {
             let entry = entry?;
-            let path = below.join(entry.file_name());
             let behind = if entry.file_type()?.is_dir() {
-                self.take(root, &path)?;
-                Behind::Directory
+                let below = self.new_directory();
+                self.take(&entry.path(), below)?;
+                Behind::Directory(below)
             } else {
-                self.files.push(File { durable: fs::read(entry.path())?, pending: Vec::new() });
-                Behind::File(self.files.len() - 1)
+                self.new_file(fs::read(entry.path())?)
             };
-            self.names.insert(path.clone(), behind);
-            self.durable.insert(path, behind);
+            self.directories[dir].names.insert(entry.file_name(), behind);
+            self.directories[dir].durable.insert(entry.file_name(), behind);
         }
         Ok(())
+    }
+
+    fn new_directory(&mut self) -> usize {
+        self.directories.push(Directory::default());
+        self.directories.len() - 1
+    }
+
+    fn new_file(&mut self, durable: Vec<u8>) -> Behind {
+        self.files.push(File { durable, pending: Vec::new() });
+        Behind::File(self.files.len() - 1)
     }
 
     /// Carries a call out.
     pub(crate) fn apply(&mut self, call: &Call) -> anyhow::Result<()> {
         match call {
-            Call::Open { path, inode, directory: true, .. } => {
-                self.directories.insert(*inode, path.clone());
-            }
             Call::Open { path, inode, created, cut, .. } => {
-                self.open(path, *inode, *created, *cut)?
+                if *created {
+                    let file = self.new_file(Vec::new());
+                    self.name(path, Some(file))?;
+                }
+                self.inodes.insert(*inode, self.find(path)?);
+                if *cut { self.change(*inode, Change::Truncate(0)) } else { Ok(()) }
             }
             Call::Write { inode, at, bytes } => {
-                self.change(*inode, Change::Write { at: *at, bytes: bytes.clone() })?;
+                self.change(*inode, Change::Write { at: *at, bytes: bytes.clone() })
             }
-            Call::Truncate { inode, length } => self.change(*inode, Change::Truncate(*length))?,
-            Call::Sync { inode } => self.sync(*inode)?,
-            Call::Rename { from, to } => {
-                let behind = self.names.remove(from).with_context(|| format!("no {from:?}"))?;
-                if behind == Behind::Directory {
-                    bail!("a directory was renamed: {from:?}");
-                }
-                self.name(Naming { gone: Some(from.clone()), new: Some((to.clone(), behind)) });
-            }
-            Call::Unlink { path } | Call::RemoveDir { path } => {
-                self.name(Naming { gone: Some(path.clone()), new: None });
-            }
+            Call::Truncate { inode, length } => self.change(*inode, Change::Truncate(*length)),
+            Call::Sync { inode } => self.sync(*inode),
+            Call::Rename { from, to } => self.rename(from, to),
+            Call::Unlink { path } | Call::RemoveDir { path } => self.name(path, None),
             Call::MakeDir { path } => {
-                self.name(Naming { gone: None, new: Some((path.clone(), Behind::Directory)) });
+                let dir = self.new_directory();
+                self.name(path, Some(Behind::Directory(dir)))
             }
         }
+    }
+
+    /// Resolves a path as the running process does.
+    fn find(&self, path: &Path) -> anyhow::Result<Behind> {
+        let found = path.iter().try_fold(Behind::Directory(0), |behind, name| match behind {
+            Behind::Directory(dir) => self.directories[dir].names.get(name).copied(),
+            Behind::File(_) => None,
+        });
+        found.with_context(|| format!("{path:?} does not exist in the model"))
+    }
+
+    /// The directory that contains a path, and its name there.
+    fn entry(&self, path: &Path) -> anyhow::Result<(usize, OsString)> {
+        let (parent, name) =
+            path.parent().zip(path.file_name()).context("a path without a name")?;
+        match self.find(parent)? {
+            Behind::Directory(dir) => Ok((dir, name.into())),
+            Behind::File(_) => bail!("{parent:?} is not a directory"),
+        }
+    }
+
+    /// Creates a name, or removes it if `behind` is `None`.
+    fn name(&mut self, path: &Path, behind: Option<Behind>) -> anyhow::Result<()> {
+        let (dir, name) = self.entry(path)?;
+        let new = behind.map(|behind| (name.clone(), behind));
+        self.directories[dir].change(Naming { gone: Some(name), new });
         Ok(())
     }
 
-    fn open(&mut self, path: &Path, inode: u64, created: bool, cut: bool) -> anyhow::Result<()> {
-        self.directories.remove(&inode);
-        if created {
-            self.files.push(File::default());
-            let file = self.files.len() - 1;
-            self.inodes.insert(inode, file);
-            self.name(Naming { gone: None, new: Some((path.to_owned(), Behind::File(file))) });
-            return Ok(());
+    fn rename(&mut self, from: &Path, to: &Path) -> anyhow::Result<()> {
+        let behind = self.find(from)?;
+        let ((source, gone), (target, name)) = (self.entry(from)?, self.entry(to)?);
+        if source != target {
+            // Each directory is synced separately, so both names may survive, or neither.
+            self.name(from, None)?;
+            return self.name(to, Some(behind));
         }
-        match self.names.get(path) {
-            Some(Behind::File(file)) => self.inodes.insert(inode, *file),
-            other => bail!("{path:?} was opened and is {other:?} here"),
-        };
-        if cut { self.change(inode, Change::Truncate(0)) } else { Ok(()) }
+        self.directories[target].change(Naming { gone: Some(gone), new: Some((name, behind)) });
+        Ok(())
     }
 
     fn change(&mut self, inode: u64, change: Change) -> anyhow::Result<()> {
-        let file = self.inodes.get(&inode).context("a write to a file that nobody opened")?;
+        let Some(Behind::File(file)) = self.inodes.get(&inode) else {
+            bail!("a write to a file that was not opened");
+        };
         self.files[*file].pending.push(change);
         Ok(())
     }
 
     fn sync(&mut self, inode: u64) -> anyhow::Result<()> {
-        if let Some(dir) = self.directories.get(&inode) {
-            for naming in self.pending.remove(dir).unwrap_or_default() {
-                naming.carry_out(&mut self.durable);
+        match *self.inodes.get(&inode).context("a sync of a file that was not opened")? {
+            Behind::Directory(dir) => {
+                let dir = &mut self.directories[dir];
+                dir.durable.clone_from(&dir.names);
+                dir.pending.clear();
             }
-            return Ok(());
-        }
-        let file = self.inodes.get(&inode).context("a sync of a file that nobody opened")?;
-        let file = &mut self.files[*file];
-        for change in std::mem::take(&mut file.pending) {
-            change.carry_out(&mut file.durable)?;
-        }
-        Ok(())
-    }
-
-    fn name(&mut self, naming: Naming) {
-        let path = naming.new.as_ref().map(|(path, _)| path).or(naming.gone.as_ref());
-        let dir = path.and_then(|path| path.parent()).unwrap_or(Path::new("")).to_owned();
-        naming.clone().carry_out(&mut self.names);
-        self.pending.entry(dir).or_default().push(naming);
-    }
-
-    /// The durable content of a file whose name is durable too.
-    pub(crate) fn durable(&self, path: &Path) -> Option<&[u8]> {
-        match self.durable.get(path)? {
-            Behind::File(file) => Some(&self.files[*file].durable),
-            Behind::Directory => None,
-        }
-    }
-
-    /// Writes what is left after power was lost to `dir`, which is not there yet, without the names in `skip`.
-    pub(crate) fn leave(
-        &self,
-        dir: &Path,
-        unsynced: Unsynced,
-        skip: &[&str],
-        chance: &mut Chance,
-    ) -> anyhow::Result<()> {
-        let mut names = self.durable.clone();
-        for pending in self.pending.values() {
-            let kept = match unsynced {
-                Unsynced::Nothing => 0,
-                Unsynced::All => pending.len(),
-                Unsynced::Some => chance.index(pending.len() + 1),
-            };
-            pending.iter().take(kept).for_each(|naming| naming.clone().carry_out(&mut names));
-        }
-        fs::create_dir_all(dir)?;
-        for (path, behind) in &names {
-            // A file in a directory whose own name is not durable is lost with it. Parents sort before their children.
-            let whole = dir.join(path);
-            if skip.iter().any(|name| path == Path::new(name))
-                || !whole.parent().is_some_and(Path::is_dir)
-            {
-                continue;
-            }
-            match behind {
-                Behind::Directory => fs::create_dir(&whole)?,
-                Behind::File(file) => {
-                    write_private(&whole, &self.files[*file].left(unsynced, chance)?)?;
+            Behind::File(file) => {
+                let file = &mut self.files[file];
+                for change in std::mem::take(&mut file.pending) {
+                    change.carry_out(&mut file.durable)?;
                 }
             }
         }
         Ok(())
+    }
+
+    /// The durable content of a file in the traced directory, if its name is durable too.
+    pub(crate) fn durable(&self, name: &Path) -> Option<&[u8]> {
+        match self.directories[0].durable.get(name.as_os_str())? {
+            Behind::File(file) => Some(&self.files[*file].durable),
+            Behind::Directory(_) => None,
+        }
+    }
+
+    /// Writes what a loss of power leaves to the new directory `to`, without the names in `skip`.
+    pub(crate) fn leave(
+        &self,
+        to: &Path,
+        unsynced: Unsynced,
+        skip: &[&str],
+        chance: &mut Chance,
+    ) -> anyhow::Result<()> {
+        let mut waiting = vec![(0, to.to_owned())];
+        while let Some((dir, path)) = waiting.pop() {
+            fs::create_dir_all(&path)?;
+            for (name, behind) in self.directories[dir].left(unsynced, chance) {
+                match behind {
+                    _ if dir == 0 && skip.iter().any(|skipped| name == *skipped) => {}
+                    Behind::Directory(below) => waiting.push((below, path.join(name))),
+                    Behind::File(file) => {
+                        write_private(&path.join(name), &self.files[file].left(unsynced, chance)?)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Directory {
+    fn change(&mut self, naming: Naming) {
+        naming.clone().carry_out(&mut self.names);
+        self.pending.push(naming);
+    }
+
+    fn left(&self, unsynced: Unsynced, chance: &mut Chance) -> Names {
+        let kept = match unsynced {
+            Unsynced::Nothing => 0,
+            Unsynced::All => self.pending.len(),
+            Unsynced::Some => chance.index(self.pending.len() + 1),
+        };
+        let mut names = self.durable.clone();
+        self.pending.iter().take(kept).for_each(|naming| naming.clone().carry_out(&mut names));
+        names
     }
 }
 
@@ -291,12 +333,13 @@ fn length_of(length: u64) -> io::Result<usize> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
 
     fn open(name: &str, inode: u64, created: bool) -> Call {
-        Call::Open { path: name.into(), inode, created, cut: false, directory: name.is_empty() }
+        Call::Open { path: name.into(), inode, created, cut: false }
     }
 
     fn write(inode: u64, at: u64, bytes: &[u8]) -> Call {
@@ -331,7 +374,7 @@ mod tests {
         drive.apply(&Call::Sync { inode: 1 }).unwrap();
         assert_eq!(left(&drive, Unsynced::Nothing, 1)["a"], [1; 600]);
         assert_eq!(left(&drive, Unsynced::All, 1)["a"], [&[1; 600][..], &[2; 1_000]].concat());
-        let some: std::collections::BTreeSet<Vec<u8>> =
+        let some: BTreeSet<Vec<u8>> =
             (0..200).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
         assert!(some.iter().all(|one| one.starts_with(&[1; 600]) && one.len() <= 1_600));
         let torn =
@@ -354,8 +397,69 @@ mod tests {
             Call::Rename { from: "a.new".into(), to: "a".into() },
         ];
         calls.iter().for_each(|call| drive.apply(call).unwrap());
-        let seen: std::collections::BTreeSet<Vec<u8>> =
+        let seen: BTreeSet<Vec<u8>> =
             (0..100).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
         assert_eq!(seen, [b"new".to_vec(), b"old".to_vec()].into());
+    }
+
+    /// The contents of `state/db` and `state.old/db` that a loss of power can leave.
+    fn databases(drive: &Drive) -> BTreeSet<[Option<String>; 2]> {
+        let one = |seed| {
+            let home = tempfile::tempdir().unwrap();
+            drive.leave(home.path(), Unsynced::Some, &[], &mut Chance::new(seed)).unwrap();
+            ["state/db", "state.old/db"].map(|name| fs::read_to_string(home.path().join(name)).ok())
+        };
+        (0..100).map(one).collect()
+    }
+
+    #[test]
+    fn a_directory_is_renamed_with_its_files_and_emptied_independently() {
+        let mut drive = Drive::default();
+        let mut apply = |calls: &[Call]| {
+            calls.iter().for_each(|call| drive.apply(call).unwrap());
+            databases(&drive)
+        };
+        for (name, inode, content) in [("state", 2, "old"), ("state.next", 4, "new")] {
+            apply(&[
+                open("", 1, false),
+                Call::MakeDir { path: name.into() },
+                open(name, inode, false),
+                open(&format!("{name}/db"), inode + 1, true),
+                write(inode + 1, 0, content.as_bytes()),
+                Call::Sync { inode: inode + 1 },
+                Call::Sync { inode },
+                Call::Sync { inode: 1 },
+            ]);
+        }
+        let (old, new) = (Some("old".to_owned()), Some("new".to_owned()));
+        let renamed = apply(&[
+            Call::Rename { from: "state".into(), to: "state.old".into() },
+            Call::Rename { from: "state.next".into(), to: "state".into() },
+        ]);
+        let expected = [[old.clone(), None], [None, old.clone()], [new.clone(), old.clone()]];
+        assert_eq!(renamed, expected.into());
+        let emptied = apply(&[Call::Unlink { path: "state.old/db".into() }]);
+        assert!(emptied.contains(&[None, None]), "the renames were not synced");
+        assert_eq!(apply(&[Call::Sync { inode: 1 }]), [[new.clone(), old], [new, None]].into());
+    }
+
+    #[test]
+    fn an_unsynced_truncation_may_be_undone() {
+        let mut drive = Drive::default();
+        let calls = [
+            open("", 1, false),
+            open("a", 2, true),
+            write(2, 0, b"kept, torn"),
+            Call::Sync { inode: 2 },
+            Call::Sync { inode: 1 },
+            Call::Truncate { inode: 2, length: 4 },
+            write(2, 4, b"!"),
+        ];
+        calls.iter().for_each(|call| drive.apply(call).unwrap());
+        let seen: BTreeSet<Vec<u8>> =
+            (0..200).map(|seed| left(&drive, Unsynced::Some, seed)["a"].clone()).collect();
+        for content in ["kept, torn", "kept", "kept!", "kept! torn"] {
+            assert!(seen.contains(content.as_bytes()), "{content}");
+        }
     }
 }

@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 enum { OPEN = 1, WRITE, TRUNCATE, SYNC, RENAME, UNLINK, MKDIR, RMDIR, BROKEN };
-enum { CREATED = 1, CUT = 2, DIRECTORY = 4 };
+enum { CREATED = 1, CUT = 2 };
 
 struct record {
     uint32_t kind, flags;
@@ -128,7 +128,7 @@ static int opened(int at, const char *path, int flags, mode_t mode) {
         size_t place = 0;
         while (place < seen_count && seen[place] != meta.st_ino) place++;
         if (place == seen_count && seen_count < SEEN) seen[seen_count++] = meta.st_ino;
-        uint32_t said = S_ISDIR(meta.st_mode) ? DIRECTORY : 0;
+        uint32_t said = 0;
         if (!was && !S_ISDIR(meta.st_mode)) said |= CREATED;
         if (was && (flags & O_TRUNC) && before.st_size > 0) said |= CUT;
         put_path(seen_count < SEEN ? OPEN : BROKEN, said, meta.st_ino, whole);

@@ -17,7 +17,6 @@ pub(crate) enum Call {
         inode: u64,
         created: bool,
         cut: bool,
-        directory: bool,
     },
     /// Bytes at a place.
     Write {
@@ -47,6 +46,18 @@ pub(crate) enum Call {
     RemoveDir {
         path: PathBuf,
     },
+}
+
+impl Call {
+    /// Whether it creates a file below the directory `dir`.
+    pub(crate) fn creates_in(&self, dir: &str) -> bool {
+        matches!(self, Self::Open { path, created: true, .. } if path.starts_with(dir))
+    }
+
+    /// Whether it removes a file below the directory `dir`.
+    pub(crate) fn removes_from(&self, dir: &str) -> bool {
+        matches!(self, Self::Unlink { path } if path.starts_with(dir))
+    }
 }
 
 /// A call and when it returned, in nanoseconds since 1970.
@@ -81,7 +92,6 @@ pub(crate) fn read(bytes: &[u8], root: &Path) -> anyhow::Result<Vec<Recorded>> {
                 inode,
                 created: flags & 1 > 0,
                 cut: flags & 2 > 0,
-                directory: flags & 4 > 0,
             },
             2 => Call::Write { inode, at: offset, bytes: payload.to_vec() },
             3 => Call::Truncate { inode, length: offset },

@@ -1,7 +1,9 @@
-//! `kill -9` at random instants: one validator, or the whole subnet.
+//! `kill -9` at random instants: one validator, the whole subnet, a migration or a rewrite.
 //!
 //! Half of the instants are drawn from the whole epoch, half from the time around the deadline, when
 //! lists, votes and the certificate are signed and written.
+
+mod compaction;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -23,11 +25,12 @@ const READY_GOAL_MS: u64 = 2_000;
 /// Around the deadline: from before it until most epochs are stored.
 const BUSY_MS: u64 = 600;
 
-/// Kills one validator `--count` times, and everybody a tenth as often.
+/// Kills one validator `--count` times, everybody a tenth as often, and `db compact` twice as often.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    let single = options.rounds(12, 200);
+    let single = options.rounds(12, 60);
     let whole = single.div_ceil(10);
     let mut report = Report::new("Kills of the real binary");
+    compaction::run(options, single * 2, &mut report)?;
     let mut cluster = Cluster::new(options, "kills", Size::SMALL)?;
     cluster.begin()?;
     let mut trial = Trial {
@@ -97,6 +100,7 @@ impl Trial {
         for at in &victims {
             cluster.wait_ready(*at, LOOK)?;
             self.history.audit(cluster, *at);
+            self.history.audit_payouts(cluster, *at);
         }
         let times = if everybody { &mut self.whole } else { &mut self.single };
         times.extend(took.into_iter().flatten().map(millis));
@@ -124,6 +128,8 @@ impl Trial {
         }
         self.history.look(cluster);
         self.history.audit_all(cluster);
+        report
+            .figure("epochs with payout proofs compared", self.history.audit_all_payouts(cluster));
         report.figure("kills of one validator", self.single.len());
         let nodes = cluster.nodes.len();
         report.figure("kills of all nodes", self.whole.len() / nodes.max(1));

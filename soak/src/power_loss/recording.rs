@@ -1,0 +1,173 @@
+//! The recorded disk calls of one process, and the points at which power can be lost.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::ensure;
+
+use super::drive::{Drive, Unsynced};
+use super::trace::{self, Call, Recorded};
+use crate::chance::Chance;
+use crate::{preload, reopen};
+
+/// Files without data that could be lost.
+pub(super) const SKIP: [&str; 4] = ["ballast", "probe.new", "log", "worker"];
+
+/// Records one process at a time.
+pub(super) struct Recorder {
+    library: PathBuf,
+    scratch: PathBuf,
+}
+
+/// What a process did to a data directory.
+pub(super) struct Recording {
+    /// The directory before the first call.
+    pub(super) base: Drive,
+    pub(super) calls: Vec<Recorded>,
+    /// When an epoch had been reported as certified: nanoseconds since 1970, and the epoch.
+    shown: Vec<(u64, u64)>,
+}
+
+/// A loss of power.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Point {
+    /// The number of calls that had returned.
+    pub(super) calls: usize,
+    pub(super) unsynced: Unsynced,
+    /// The last epoch that had been reported as certified.
+    pub(super) acknowledged: u64,
+}
+
+/// The time as the recorder writes it.
+pub(super) fn now() -> anyhow::Result<u64> {
+    Ok(u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_nanos())?)
+}
+
+impl Recorder {
+    pub(super) fn build(scratch: &Path) -> anyhow::Result<Self> {
+        let library = preload::build(scratch, "recorder", include_str!("recorder.c"))?;
+        Ok(Self { library, scratch: scratch.into() })
+    }
+
+    /// Makes a command record its calls below `dir`.
+    pub(super) fn attach(&self, command: &mut Command, dir: &Path) {
+        command.env("LD_PRELOAD", &self.library);
+        command.env("GANGLION_TRACE", self.scratch.join("trace")).env("GANGLION_TRACE_DIR", dir);
+    }
+
+    /// Calls `run`, which runs an attached process to its end and returns what that reported.
+    ///
+    /// Replaying all calls must give the directory that the process left, or a call was missed.
+    pub(super) fn record(
+        &self,
+        dir: &Path,
+        run: impl FnOnce() -> anyhow::Result<Vec<(u64, u64)>>,
+    ) -> anyhow::Result<Recording> {
+        let (base, trace) = (Drive::of(dir)?, self.scratch.join("trace"));
+        let shown = run()?;
+        let calls = trace::read(&fs::read(&trace)?, dir)?;
+        fs::remove_file(trace)?;
+        let mut drive = base.clone();
+        calls.iter().try_for_each(|one| drive.apply(&one.call))?;
+        let (played, left) = (self.scratch.join("played"), self.scratch.join("really"));
+        drive.leave(&played, Unsynced::All, &SKIP, &mut Chance::new(0))?;
+        reopen::copy(dir, &left)?;
+        let compared = Command::new("diff").arg("-r").args([&played, &left]).output()?;
+        let found = String::from_utf8_lossy(&compared.stdout).into_owned();
+        ensure!(compared.status.success(), "the recorder missed something: {found}");
+        reopen::remove(&played)?;
+        reopen::remove(&left)?;
+        Ok(Recording { base, calls, shown })
+    }
+}
+
+impl Recording {
+    /// The numbers of calls after which the disk has changed, apart from skipped files.
+    fn instants(&self) -> Vec<usize> {
+        let mut idle = BTreeSet::new();
+        let mut instants = vec![0];
+        for (number, one) in self.calls.iter().enumerate() {
+            match &one.call {
+                Call::Open { path, inode, created, cut, .. } => {
+                    if SKIP.iter().any(|name| path == Path::new(name)) {
+                        idle.insert(*inode);
+                    } else {
+                        idle.remove(inode);
+                    }
+                    if !created && !cut {
+                        continue;
+                    }
+                }
+                Call::Write { inode, .. } if idle.contains(inode) => continue,
+                _ => {}
+            }
+            instants.push(number + 1);
+        }
+        instants
+    }
+
+    /// Draws points, in order. A third of them directly follow a change of a directory or of a
+    /// file's length, since those calls are rare among the writes.
+    pub(super) fn points(&self, count: usize, chance: &mut Chance) -> Vec<Point> {
+        let all = self.instants();
+        let is_rare = |calls: &usize| {
+            let last = calls.checked_sub(1).map(|last| &self.calls[last].call);
+            !matches!(last, Some(Call::Write { .. } | Call::Sync { .. }))
+        };
+        let rare: Vec<usize> = all.iter().copied().filter(is_rare).collect();
+        let draw = |_| {
+            let instants = if chance.below(3) == 0 { &rare } else { &all };
+            let calls = instants[chance.index(instants.len())];
+            let unsynced = match chance.below(8) {
+                0 => Unsynced::Nothing,
+                1 => Unsynced::All,
+                _ => Unsynced::Some,
+            };
+            Point { calls, unsynced, acknowledged: self.acknowledged(calls) }
+        };
+        let mut points: Vec<Point> = (0..count).map(draw).collect();
+        points.sort_by_key(|point| point.calls);
+        points
+    }
+
+    /// Power can be lost until the next call returns, so every report before then counts.
+    fn acknowledged(&self, calls: usize) -> u64 {
+        let until = self.calls.get(calls).map_or(u64::MAX, |next| next.time);
+        let shown = self.shown.iter().take_while(|(when, _)| *when < until).last();
+        shown.map_or(0, |(_, epoch)| *epoch)
+    }
+
+    /// Calls `visit` with the disk at each of the points, which are in order.
+    pub(super) fn replay(
+        &self,
+        points: &[Point],
+        mut visit: impl FnMut(usize, Point, &Drive) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (mut drive, mut done) = (self.base.clone(), 0);
+        for (number, point) in points.iter().enumerate() {
+            self.calls[done..point.calls].iter().try_for_each(|one| drive.apply(&one.call))?;
+            done = point.calls;
+            visit(number, *point, &drive)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn count(&self, wanted: impl Fn(&Call) -> bool) -> usize {
+        self.calls.iter().filter(|one| wanted(&one.call)).count()
+    }
+
+    /// Describes the calls for the report.
+    pub(super) fn summary(&self) -> String {
+        format!(
+            "{} writes, {} syncs, {} renames, {} removals, {} truncations",
+            self.count(|call| matches!(call, Call::Write { .. })),
+            self.count(|call| matches!(call, Call::Sync { .. })),
+            self.count(|call| matches!(call, Call::Rename { .. })),
+            self.count(|call| matches!(call, Call::Unlink { .. } | Call::RemoveDir { .. })),
+            self.count(|call| matches!(call, Call::Truncate { .. })),
+        )
+    }
+}

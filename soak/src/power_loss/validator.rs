@@ -1,0 +1,160 @@
+//! Power loss in a validator of a running subnet, which must also remember what it has signed.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context as _, ensure};
+use ganglion::api::types::Status;
+use ganglion::testnet::spec::Role;
+use ganglion_storage::watermark::RoundCut;
+use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
+
+use super::drive::Drive;
+use super::recording::Point;
+use super::{Outcomes, Trial, is_durable, watch};
+use crate::Options;
+use crate::cluster::{Cluster, Size, note};
+use crate::reopen::{self, Held, Owner};
+use crate::specimen::Specimen;
+
+const NAME: &str = "validating";
+/// One in this many points restarts the binary, and not only its start-up code.
+const PROCESS_EVERY: usize = 150;
+
+pub(super) fn run(trial: &mut Trial, options: &Options, count: usize) -> anyhow::Result<Cluster> {
+    let epochs = if count > 500 { 20 } else { 6 };
+    let size = Size { epoch_ms: 2_000, ..Size::SMALL };
+    let mut cluster = Cluster::new(options, "power-loss", size)?;
+    let victim = *cluster.all(Role::Validator).first().context("no validator")?;
+    let home = cluster.dir(victim);
+    note(&format!("recording {epochs} epochs of a validator"));
+    let recording = trial.recorder.record(&home, || {
+        let everybody: Vec<usize> = (0..cluster.nodes.len()).collect();
+        for &at in &everybody {
+            cluster.start_with(at, |command| {
+                if at == victim {
+                    trial.recorder.attach(command, &home);
+                    // Puts the writes of snapshots into the trace.
+                    command.env("GANGLION_SNAPSHOT_EVERY", "4");
+                }
+            })?;
+        }
+        let shown = watch(&mut cluster, victim, epochs)?;
+        // A kill could come between a call and its record.
+        cluster.stop(victim)?;
+        cluster.kill_all(&everybody)?;
+        Ok(shown)
+    })?;
+    let complete = Specimen::of(NAME, &home, Owner::of(&cluster, victim)?)?;
+    let held = Held::of(&complete.owner.start(&home).map_err(anyhow::Error::msg)?)?;
+    let mut starts = Starts { complete, held, said: BTreeMap::new(), signing: BTreeMap::new() };
+    let mut outcomes = Outcomes::default();
+    let points = recording.points(count, &mut trial.chance);
+    recording.replay(&points, |number, point, drive| {
+        trial.point(NAME, (point, drive), &mut outcomes, |dir| {
+            if number % PROCESS_EVERY != PROCESS_EVERY / 2 {
+                return starts.start(dir, point, drive);
+            }
+            *starts.signing.entry("restarted as a process").or_default() += 1;
+            let restarted = restart_process(&mut cluster, victim, dir, point.acknowledged);
+            restarted.map(|()| None).map_err(|error| format!("the process: {error:#}"))
+        })
+    })?;
+    trial.tell(NAME, &recording, &outcomes);
+    for (outcome, count) in starts.signing {
+        trial.report.figure(&format!("  {outcome}"), count);
+    }
+    Ok(cluster)
+}
+
+/// Starts in this process.
+struct Starts {
+    /// The directory at the end of the trace, and its epochs.
+    complete: Specimen,
+    held: Held,
+    /// Records of the agreement log by epoch and number, as some start has found them.
+    said: BTreeMap<(u64, u64), Entry>,
+    /// The number of starts by what they may sign.
+    signing: BTreeMap<&'static str, usize>,
+}
+
+impl Starts {
+    fn start(
+        &mut self,
+        dir: &Path,
+        point: Point,
+        drive: &Drive,
+    ) -> Result<Option<OpenError>, String> {
+        let Specimen { owner, served, .. } = &self.complete;
+        let mut resumed = owner.start(dir)?;
+        is_durable(&resumed, point)?;
+        self.held.epochs_in(&resumed, point.acknowledged)?;
+        served.unchanged(resumed.store.reader(), &owner.manifest, ..=resumed.epoch)?;
+        let signed = signed(drive);
+        let outcome = match &resumed.found.standing {
+            SigningStatus::Whole { .. } => "knows all that it signed",
+            _ if signed.is_none() => "had not signed yet",
+            _ => "mute until an epoch has passed",
+        };
+        *self.signing.entry(outcome).or_default() += 1;
+        let said = signed.map_or_else(Vec::new, |signed| {
+            let last = (signed.epoch, signed.last_record);
+            self.said.range((signed.epoch, 0)..=last).map(|(_, entry)| entry.clone()).collect()
+        });
+        Held { signed, said, ..Held::default() }.contradicted_by(&mut resumed)?;
+        if let (SigningStatus::Whole { entries }, Some(mark)) =
+            (&resumed.found.standing, resumed.found.watermark)
+        {
+            for entry in entries.iter().filter(|one| one.sequence <= mark.last_record) {
+                self.said.entry((mark.epoch, entry.sequence)).or_insert_with(|| entry.clone());
+            }
+        }
+        Ok(resumed.rebuilt)
+    }
+}
+
+/// Starts the binary on a copy of `dir`. Its peers are gone, so nobody receives what it signs.
+fn restart_process(cluster: &mut Cluster, at: usize, dir: &Path, epoch: u64) -> anyhow::Result<()> {
+    let home = cluster.dir(at);
+    reopen::remove(&home)?;
+    reopen::copy(dir, &home)?;
+    cluster.start(at)?;
+    let answered = cluster.wait(at, Duration::from_secs(60), "its status", |client| {
+        client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= epoch)
+    });
+    cluster.kill(at)?;
+    let log = fs::read_to_string(home.join("log"))?;
+    ensure!(!log.contains("panicked at"), "it panicked: {log}");
+    answered
+}
+
+/// Parses the synced watermark by `docs/spec/storage.md`, without the node's code.
+fn signed(drive: &Drive) -> Option<Watermark> {
+    let file = drive.durable(Path::new("watermark"))?;
+    let long = |slot: &[u8], at: usize| {
+        slot.get(at..at + 8).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes)
+    };
+    let slots = [file.get(..154), file.get(4096..4096 + 154)];
+    let newest = slots
+        .into_iter()
+        .flatten()
+        .filter(|slot| slot.starts_with(b"GNGLWMRK"))
+        .max_by_key(|slot| long(slot, 12))?;
+    let cut_at = |at: usize, flag: u8| -> Option<RoundCut> {
+        let round = u32::from_be_bytes(newest.get(at..at + 4)?.try_into().ok()?);
+        let cut = newest.get(at + 4..at + 36)?.try_into().ok()?;
+        (newest.get(33)? & flag != 0).then_some(RoundCut { round, cut })
+    };
+    Some(Watermark {
+        locked: cut_at(34, 1),
+        valid: cut_at(70, 2),
+        epoch: long(newest, 20)?,
+        round: u32::from_be_bytes(newest.get(28..32)?.try_into().ok()?),
+        step: *newest.get(32)?,
+        last_record: long(newest, 106)?,
+        item_seq_reserved: long(newest, 114)?,
+        ..Watermark::default()
+    })
+}
