@@ -3,6 +3,7 @@
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
@@ -11,9 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
-from .nodes import BenchError, Node, Setup, disk_mib, hotkey, observer, table, wait_for
+from .nodes import BenchError, Node, Setup, Size, disk_mib, hotkey, observer, table, wait_for
 
 MANIFEST = "subnet.toml"
+VIEW_MS_MAX = 100
 
 
 @contextmanager
@@ -47,17 +49,37 @@ def sync(binary: Path, history: Path, epochs: int) -> Sync:
     return result
 
 
+def compare_syncs(setup: Setup, size: Size) -> tuple[Sync, Sync]:
+    """Alternates the release and the current binary, and returns the medians of each."""
+    binaries = setup.compared()
+    histories = {name: setup.history(size, "archive", version=name) for name in binaries}
+    runs: dict[str, list[Sync]] = {name: [] for name in binaries}
+    for _ in range(setup.rounds):
+        for name, binary in binaries.items():
+            runs[name].append(sync(binary, histories[name], size.epochs))
+    for name, syncs in runs.items():
+        speeds = ", ".join(f"{one.epochs_per_second:.0f}" for one in syncs)
+        print(f"  {size}, {name}: {speeds} epochs/s", file=sys.stderr)
+    old, new = (
+        Sync(
+            median(one.epochs_per_second for one in syncs),
+            median(one.cpu_ms_per_epoch for one in syncs),
+        )
+        for syncs in runs.values()
+    )
+    return old, new
+
+
 def catch_up(setup: Setup) -> None:
     """Syncing between two processes, beside the release."""
     rows = []
     for validators, miners, epochs in [(4, 5, 5000), (16, 48, 2000)]:
-        history = setup.history(validators, miners, epochs, "archive")
-        old, new = (sync(binary, history, epochs) for binary in setup.compared().values())
+        old, new = compare_syncs(setup, Size(validators, miners, epochs))
         rows.append(
             [
                 f"{validators}, {miners}",
                 f"{old.epochs_per_second:.0f} / {new.epochs_per_second:.0f}",
-                f"{new.epochs_per_second / old.epochs_per_second:.1f}",
+                f"{new.epochs_per_second / old.epochs_per_second:.2f}",
                 f"{old.cpu_ms_per_epoch:.2f} / {new.cpu_ms_per_epoch:.2f}",
             ]
         )
@@ -90,7 +112,7 @@ def age(setup: Setup) -> None:
     """Start-up, memory and disk use after 1,000, 20,000 and 100,000 epochs."""
     rows, first = [], None
     for epochs in [1000, 20_000, 100_000]:
-        history = setup.history(4, 5, epochs)
+        history = setup.history(Size(4, 5, epochs))
         figures = start_up(setup.binary, history, epochs)
         first = first or figures
         log = disk_mib(history, "certificates-*")
@@ -101,30 +123,45 @@ def age(setup: Setup) -> None:
 
 
 def explorer(setup: Setup) -> None:
-    """CPU time of each explorer view at 256 uids and 10,000 epochs. Needs Chromium and 22 GB."""
+    """CPU time of each explorer view at 256 uids and 10,000 epochs. Needs Chromium."""
     package = Path(__file__).resolve().parents[2] / "node/explorer"
-    history = setup.history(64, 192, 10_000)
+    history = setup.history(Size(64, 192, 10_000))
     with copy_of(history) as data, started(setup.binary, data, 10_000) as (node, _):
         # A generated history has no anchors, so the node begins by making them.
         wait_for("an idle node", node.is_idle, 300)
         arguments = [f"http://127.0.0.1:{node.port}", str(node.pid)]
-        subprocess.run(["npm", "run", "--silent", "cost", *arguments], cwd=package, check=True)
+        command = ["npm", "run", "--silent", "cost", *arguments]
+        output = subprocess.check_output(command, cwd=package, text=True)
+    print(output, flush=True)
+    rows = [line.split(" | ") for line in output.splitlines()[2:]]
+    if not rows:
+        raise BenchError("no view was measured")
+    if slow := [view for view, *visits in rows if max(map(float, visits)) >= VIEW_MS_MAX]:
+        raise BenchError(f"views cost {VIEW_MS_MAX} ms or more: {', '.join(slow)}")
+
+
+def metagraph_ms(binary: Path, history: Path, epochs: int) -> float:
+    with copy_of(history) as data, started(binary, data, epochs) as (node, _):
+        before = node.cpu_seconds()
+        for _ in range(20):
+            node.text("/v1/metagraph")
+        return (node.cpu_seconds() - before) * 1000 / 20
 
 
 def growth(setup: Setup) -> None:
     """Costs at 26, 256 and 2,560 uids, with 16 validators that weigh every miner."""
     rows, validators, epochs = [], 16, 256
+    costs = {}
     for uids in [26, 256, 2560]:
-        history = setup.history(validators, uids - validators, epochs, "archive")
-        synced = sync(setup.binary, history, epochs)
+        size = Size(validators, uids - validators, epochs)
+        old, new = compare_syncs(setup, size)
+        history = setup.history(size, "archive")
         _, start_ms, memory = start_up(setup.binary, history, epochs)
-        with copy_of(history) as data, started(setup.binary, data, epochs) as (node, _):
-            before = node.cpu_seconds()
-            for _ in range(20):
-                node.text("/v1/metagraph")
-            metagraph_ms = (node.cpu_seconds() - before) * 1000 / 20
-        figures = [synced.cpu_ms_per_epoch, start_ms, metagraph_ms, memory]
-        weights = validators * (uids - validators)
+        weights = validators * size.miners
+        costs[uids] = [weights, old.cpu_ms_per_epoch, new.cpu_ms_per_epoch]
+        figures = [*costs[uids][1:], start_ms, metagraph_ms(setup.binary, history, epochs), memory]
         rows.append([f"{uids:,}", f"{weights:,}", *(f"{figure:.1f}" for figure in figures)])
-    header = ["Uids", "Weights", "Catch-up, CPU ms per epoch", "Start-up, ms"]
+    header = ["Uids", "Weights", "Catch-up, CPU ms per epoch: release", "Now", "Start-up, ms"]
     table([*header, "Metagraph, CPU ms", "Memory, MiB"], rows)
+    ratios = [f"{large / small:.1f}" for small, large in zip(costs[256], costs[2560], strict=True)]
+    table(["Uids", "Weights", "Catch-up CPU: release", "Now"], [["2,560 over 256", *ratios]])

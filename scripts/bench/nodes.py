@@ -8,7 +8,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
@@ -20,27 +20,53 @@ class BenchError(Exception):
 
 
 @dataclass(frozen=True)
+class Size:
+    """The size of a generated history."""
+
+    validators: int
+    miners: int
+    epochs: int
+
+    def __str__(self) -> str:
+        return f"{self.validators}x{self.miners}x{self.epochs}"
+
+    def flags(self) -> list[str]:
+        return [f"--{name}={value}" for name, value in asdict(self).items()]
+
+
+@dataclass(frozen=True)
 class Setup:
     """The programs under test, and a directory that keeps generated histories between runs."""
 
     binary: Path
     release: Path | None
     soak: Path
+    release_soak: Path | None
     directory: Path
+    scratch: Path
+    rounds: int
+    disk_size: Size
 
     def compared(self) -> dict[str, Path]:
         if self.release is None:
-            raise BenchError("this benchmark needs --release, a build of commit 64a8e2b")
+            raise BenchError("this benchmark needs --release, the ganglion of commit 3beb3b8f")
         return {"release": self.release, "current": self.binary}
 
-    def history(self, validators: int, miners: int, epochs: int, *flags: str) -> Path:
+    def generator(self, version: str) -> Path:
+        """Returns the `ganglion-soak` that writes directories for a key of `compared`."""
+        if version == "current":
+            return self.soak
+        if self.release_soak is None:
+            raise BenchError("this benchmark needs --release-soak, the ganglion-soak of 3beb3b8f")
+        return self.release_soak
+
+    def history(self, size: Size, *flags: str, version: str = "current") -> Path:
         """Returns a generated data directory. Copy it before starting a node on it."""
-        path = self.directory / "-".join([f"{validators}x{miners}x{epochs}", *flags])
+        path = self.directory / "-".join([version, str(size), *flags])
         if not path.exists():
             draft = path.with_name(f"{path.name}.{os.getpid()}")
-            size = [f"--validators={validators}", f"--miners={miners}", f"--epochs={epochs}"]
-            options = [f"--{flag}" for flag in flags]
-            subprocess.run([self.soak, "generate", draft, *size, *options], check=True)
+            options = [*size.flags(), *(f"--{flag}" for flag in flags)]
+            subprocess.run([self.generator(version), "generate", draft, *options], check=True)
             draft.rename(path)
         return path
 

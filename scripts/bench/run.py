@@ -2,24 +2,30 @@
 """Runs benchmarks of real nodes, and prints Markdown tables. Use an otherwise idle machine."""
 
 import argparse
+import subprocess
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from bench import histories, testnets
-from bench.nodes import BenchError, Setup
+from bench import disk, histories, testnets
+from bench.nodes import BenchError, Setup, Size
 
 TARGET = Path(__file__).resolve().parents[2] / "target"
 BENCHMARKS = {
     "catch-up": histories.catch_up,
     "age": histories.age,
     "growth": histories.growth,
+    "disk": disk.disk,
     "explorer": histories.explorer,
     "idle": testnets.idle,
     "processes": testnets.processes,
     "streams": testnets.streams,
 }
+
+
+def size(text: str) -> Size:
+    return Size(*map(int, text.split("x")))
 
 
 def main() -> int:
@@ -32,7 +38,22 @@ def main() -> int:
     parser.add_argument("names", nargs="+", choices=BENCHMARKS, metavar="BENCHMARK")
     parser.add_argument("--binary", type=Path, default=TARGET / "release/ganglion")
     parser.add_argument("--soak", type=Path, default=TARGET / "release/ganglion-soak")
-    parser.add_argument("--release", type=Path, help="a build of commit 64a8e2b")
+    parser.add_argument("--release", type=Path, help="the ganglion of commit 3beb3b8f")
+    parser.add_argument("--release-soak", type=Path, help="the ganglion-soak of that commit")
+    parser.add_argument("--rounds", type=int, default=3, help="syncs of each binary, for a median")
+    parser.add_argument(
+        "--disk-size",
+        type=size,
+        default=Size(64, 192, 10_000),
+        metavar="VALIDATORSxMINERSxEPOCHS",
+        help="the history of `disk` (default: %(default)s)",
+    )
+    parser.add_argument(
+        "--scratch",
+        type=Path,
+        default=TARGET,
+        help="where `disk` puts its temporary histories; not a tmpfs",
+    )
     parser.add_argument(
         "--histories",
         type=Path,
@@ -41,12 +62,21 @@ def main() -> int:
     )
     options = parser.parse_args()
     options.histories.mkdir(parents=True, exist_ok=True)
-    setup = Setup(options.binary, options.release, options.soak, options.histories)
+    setup = Setup(
+        binary=options.binary,
+        release=options.release,
+        soak=options.soak,
+        release_soak=options.release_soak,
+        directory=options.histories,
+        scratch=options.scratch,
+        rounds=options.rounds,
+        disk_size=options.disk_size,
+    )
     try:
         for name in options.names:
             print(f"## {name}\n", flush=True)
             BENCHMARKS[name](setup)
-    except (BenchError, OSError) as error:
+    except (BenchError, OSError, subprocess.CalledProcessError) as error:
         print(f"error: {error}", file=sys.stderr)
         return 1
     return 0
