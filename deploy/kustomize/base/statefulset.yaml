@@ -64,7 +64,8 @@ spec:
           startupProbe:
             httpGet: {path: /healthz, port: api}
             periodSeconds: 2
-            failureThreshold: 60
+            # 30 minutes: a node serves nothing while it migrates a large state database.
+            failureThreshold: 900
           livenessProbe:
             httpGet: {path: /healthz, port: api}
             periodSeconds: 10
@@ -95,4 +96,5 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
+        # Only the certificate log keeps growing: see "Sizing" in docs/MEASUREMENTS.md.
         resources: {requests: {storage: 10Gi}}
