@@ -87,6 +87,9 @@ struct Options {
     /// The binary to test [default: the `ganglion` next to this program]
     #[arg(long, global = true, value_name = "FILE")]
     binary: Option<PathBuf>,
+    /// In `kills`, `disk`, `corruption` and `power-loss`, run only the parts that start no node
+    #[arg(long, global = true)]
+    offline: bool,
     /// The `ganglion-soak` of release 3beb3b8f, which generates a larger directory to migrate
     #[arg(long, global = true, value_name = "FILE")]
     release_soak: Option<PathBuf>,

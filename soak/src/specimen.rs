@@ -1,6 +1,5 @@
 //! Data directories of stopped nodes, with the answers that every copy must still give after a fault.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -121,8 +120,13 @@ pub(crate) fn no_leftovers(dir: &Path) -> Result<(), String> {
 
 /// `ganglion db compact`, which migrates a directory if necessary and rewrites its database.
 pub(crate) fn compact(binary: &Path, dir: &Path) -> anyhow::Result<Command> {
-    let home = Layout::new(&fs::canonicalize(dir)?.with_extension("home"))?;
+    command(binary, &["db", "compact"], dir)
+}
+
+/// A command on the stopped node in `dir`, without the caller's home and settings.
+pub(crate) fn command(binary: &Path, words: &[&str], dir: &Path) -> anyhow::Result<Command> {
+    let home = Layout::new(&dir.with_extension("home"))?;
     let mut command = process::command(binary, &home).into_std();
-    command.args(["db", "compact", "--data-dir"]).arg(dir).stdin(Stdio::null());
+    command.args(words).arg("--data-dir").arg(dir).stdin(Stdio::null());
     Ok(command)
 }

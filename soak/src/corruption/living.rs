@@ -123,7 +123,7 @@ impl Living {
     /// Takes the cure.
     fn mend(&mut self, cluster: &mut Cluster) -> anyhow::Result<Result<End, String>> {
         cluster.kill(self.at)?;
-        let told = recover(cluster, &self.home)?;
+        let told = recover(&cluster.binary, &self.home)?;
         self.history.was_mended(self.at);
         start(cluster, self.at)?;
         match self.await_start(cluster, LIMIT)? {

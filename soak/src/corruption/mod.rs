@@ -34,6 +34,7 @@ use crate::cluster::{Cluster, Size, note};
 use crate::reopen::{self, Held, Owner};
 use crate::report::Report;
 use crate::served::Served;
+use crate::specimen;
 
 /// One in so many cases is tried with the process in its subnet.
 const LIVING_EVERY: usize = 10;
@@ -75,6 +76,10 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let epochs = if cases > 200 { 20 } else { 8 };
     let mut report = Report::new("Damage to files of the real binary");
     reopen::count_panics();
+    pruned::run(options, cases, &mut report)?;
+    if options.offline {
+        return Ok(report);
+    }
     let size = Size { epoch_ms: 2_000, ..Size::SMALL };
     let mut cluster = Cluster::new(options, "corruption", size)?;
     let victim = *cluster.all(Role::Validator).first().context("no validator")?;
@@ -120,8 +125,6 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     trial.tell(cases, &mut report);
     let history = trial.living.finish(&mut cluster, &mut report)?;
-    cluster.kill_all(&Vec::from_iter(0..cluster.nodes.len()))?;
-    pruned::run(&cluster, options.seed, cases, &mut report)?;
     Ok(report.end(Some(history), &mut cluster))
 }
 
@@ -258,7 +261,7 @@ impl Trial {
         told: &str,
         end: End,
     ) -> anyhow::Result<Result<End, String>> {
-        let recovered = recover(cluster, &self.dir)?;
+        let recovered = recover(&cluster.binary, &self.dir)?;
         let mut again = match self.owner.resume(&self.dir) {
             Err(panic) => return Ok(Err(format!("it panicked after the cure: {panic}"))),
             Ok(Err(error)) => {
@@ -299,12 +302,8 @@ impl Trial {
 }
 
 /// `ganglion recover`: what it said.
-fn recover(cluster: &Cluster, dir: &Path) -> anyhow::Result<String> {
-    let output = process::command(&cluster.binary, &cluster.layout)
-        .into_std()
-        .args(["recover", "--data-dir"])
-        .arg(dir)
-        .output()?;
+fn recover(binary: &Path, dir: &Path) -> anyhow::Result<String> {
+    let output = specimen::command(binary, &["recover"], dir)?.output()?;
     let text = [output.stdout, output.stderr].concat();
     let how = process::how(output.status);
     Ok(format!("{how}: {}", String::from_utf8_lossy(&text).trim()))

@@ -11,15 +11,16 @@ use ganglion::node::Resumed;
 use super::damage::{Damage, Kind};
 use super::{TOLD, recover};
 use crate::chance::Chance;
-use crate::cluster::{Cluster, note};
+use crate::cluster::{self, note};
 use crate::generate::Generate;
-use crate::reopen;
+use crate::reopen::Owner;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
+use crate::{Options, reopen};
 
-const EPOCHS: u64 = 420;
+const EPOCHS: u64 = 300;
 /// Older copies are taken at these epochs: one whose items are pruned later, and a recent one.
-const COPIES: [u64; 2] = [100, 400];
+const COPIES: [u64; 2] = [100, 280];
 /// Epochs in a file of results.
 const FILE_EPOCHS: u64 = 64;
 
@@ -45,14 +46,10 @@ struct Trial {
 }
 
 /// Runs `cases` cases: half on `results/`, a quarter on `state/`, and a quarter with leftovers.
-pub(super) fn run(
-    cluster: &Cluster,
-    seed: u64,
-    cases: usize,
-    report: &mut Report,
-) -> anyhow::Result<()> {
+pub(super) fn run(options: &Options, cases: usize, report: &mut Report) -> anyhow::Result<()> {
+    let binary = cluster::binary(options)?;
     let scratch = tempfile::Builder::new().prefix("ganglion-pruned-").tempdir()?;
-    let mut trial = Trial::new(scratch.path(), seed)?;
+    let mut trial = Trial::new(scratch.path(), options.seed)?;
     let (mut ends, mut failures) = (BTreeMap::<String, usize>::new(), 0);
     for number in 0..cases {
         trial.specimen.copy_to(&trial.dir)?;
@@ -64,7 +61,7 @@ pub(super) fn run(
                 ("results/ damaged", damage.to_string(), trial.irreplaceable(&damage)?)
             }
         };
-        match trial.start(cluster, &may_lose) {
+        match trial.start(&binary, &may_lose) {
             Ok(end) => *ends.entry(format!("  {group}: {end}")).or_default() += 1,
             Err(what) => {
                 failures += 1;
@@ -86,10 +83,12 @@ pub(super) fn run(
 impl Trial {
     fn new(scratch: &Path, seed: u64) -> anyhow::Result<Self> {
         let older = COPIES.map(|epoch| scratch.join(format!("epoch-{epoch}")));
-        for (epoch, dir) in COPIES.iter().zip(&older) {
-            Generate::small(*epoch, false).write(dir, &mut |_| Ok(()))?;
-        }
-        let specimen = Specimen::generated(&scratch.join("last"), &Generate::small(EPOCHS, false))?;
+        let last = scratch.join("last");
+        Generate::small(EPOCHS, false).write(&last, &mut |epoch| {
+            let copy = COPIES.iter().position(|copied| *copied == epoch);
+            copy.map_or(Ok(()), |copy| reopen::copy(&last, &older[copy]))
+        })?;
+        let specimen = Specimen::of("pruned history", &last, Owner::observer(&last)?)?;
         let dir = scratch.join("case");
         specimen.copy_to(&dir)?;
         let resumed = specimen.restart(&dir).map_err(anyhow::Error::msg)?;
@@ -152,7 +151,7 @@ impl Trial {
     }
 
     /// Starts, runs `ganglion recover` if any damage is reported, and describes the outcome.
-    fn start(&self, cluster: &Cluster, may_lose: &Range<u64>) -> Result<&'static str, String> {
+    fn start(&self, binary: &Path, may_lose: &Range<u64>) -> Result<&'static str, String> {
         let Specimen { owner, served, .. } = &self.specimen;
         if let Ok(resumed) = owner.resume(&self.dir)? {
             let gaps = served.gaps(resumed.store.reader(), &owner.manifest, ..)?;
@@ -169,7 +168,7 @@ impl Trial {
                 };
             }
         }
-        let told = recover(cluster, &self.dir).map_err(|error| error.to_string())?;
+        let told = recover(binary, &self.dir).map_err(|error| error.to_string())?;
         let after = |what| format!("after `recover`, {what}; it said {told}");
         let resumed = owner.start(&self.dir).map_err(after)?;
         self.specimen.verify(&resumed).map_err(after)?;

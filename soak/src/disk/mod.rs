@@ -72,6 +72,9 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let rounds = options.rounds(CASES.len(), 2 * CASES.len());
     let mut report = Report::new("Full, read-only and broken disks under a real node");
     migration::run(options, &mut report)?;
+    if options.offline {
+        return Ok(report);
+    }
     let mut cluster = Cluster::new(options, "disk", Size::SMALL)?;
     let victim = *cluster.all(Role::Validator).first().context("no validator")?;
     let disk = SmallDisk::under(&cluster, victim)?;

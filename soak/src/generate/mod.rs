@@ -82,7 +82,7 @@ impl Generate {
     pub(crate) fn write(
         &self,
         dir: &Path,
-        stored: &mut dyn FnMut(u64) -> io::Result<()>,
+        stored: &mut dyn FnMut(u64) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         ensure!(!dir.exists(), "{} already exists", dir.display());
         let mut subnet = Subnet::new(self.validators, self.miners);

@@ -26,7 +26,7 @@ pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyh
     let scratch = tempfile::Builder::new().prefix("ganglion-kills-").tempdir()?;
     let mut specimens = Specimen::released(options, scratch.path())?;
     let current =
-        Specimen::generated(&scratch.path().join("current"), &Generate::small(300, false));
+        Specimen::generated(&scratch.path().join("current"), &Generate::small(100, false));
     specimens.push(current?);
     let dir = scratch.path().join("killed");
     for specimen in &specimens {

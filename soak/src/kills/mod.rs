@@ -31,6 +31,9 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let whole = single.div_ceil(10);
     let mut report = Report::new("Kills of the real binary");
     compaction::run(options, single * 2, &mut report)?;
+    if options.offline {
+        return Ok(report);
+    }
     let mut cluster = Cluster::new(options, "kills", Size::SMALL)?;
     cluster.begin()?;
     let mut trial = Trial {

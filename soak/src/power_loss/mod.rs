@@ -54,13 +54,17 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     };
     migration::run(&mut trial, options, points / 5)?;
     rewrite::run(&mut trial, points * 3 / 20)?;
-    catch_up::run(&mut trial, options, points * 3 / 20)?;
-    let mut cluster = validator::run(&mut trial, options, points / 2)?;
+    let mut cluster = None;
+    if !options.offline {
+        catch_up::run(&mut trial, options, points * 3 / 20)?;
+        cluster = Some(validator::run(&mut trial, options, points / 2)?);
+    }
     trial.report.figure("panics", reopen::panics());
     if !trial.report.held() {
         note(&format!("the failed directories stay in {}", temporary.keep().display()));
+        cluster.iter_mut().for_each(Cluster::keep);
     }
-    Ok(trial.report.end(None, &mut cluster))
+    Ok(trial.report)
 }
 
 struct Trial {
