@@ -12,6 +12,7 @@ use super::{End, log_since, recover, start, until_epoch};
 use crate::cluster::{Cluster, pause};
 use crate::history::History;
 use crate::report::Report;
+use crate::specimen;
 
 /// What a start gets until it answers or ends.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -59,12 +60,8 @@ impl Living {
         let before = fs::read(&path)?;
         damage.inflict(&self.home, older)?;
         let mut end = self.start(cluster, damage)?;
-        // Damage to the results of earlier epochs is reported only when they are read.
-        if end == Ok(End::Unharmed)
-            && damage.file.starts_with("results")
-            && self.history.read_payouts(cluster, self.at).is_err()
-        {
-            end = self.mend(cluster)?.map(|_| End::SaidWhenRead);
+        if end == Ok(End::Unharmed) && damage.file.starts_with("results") {
+            end = self.verify_results(cluster, damage)?;
         }
         if end.is_err() {
             return Ok(end);
@@ -115,16 +112,46 @@ impl Living {
                     return Ok(Err(format!("it ended without a cure, {how}: {said}")));
                 }
                 *self.refusals.entry(how).or_default() += 1;
-                if damage.hits_settings() { Ok(Ok(End::Refused)) } else { self.mend(cluster) }
+                if damage.hits_settings() {
+                    Ok(Ok(End::Refused))
+                } else {
+                    self.mend(cluster, damage)
+                }
             }
         }
     }
 
+    /// A start does not read the results of earlier epochs. Their damage must give errors rather
+    /// than wrong proofs, and `db verify` must find it.
+    fn verify_results(
+        &mut self,
+        cluster: &mut Cluster,
+        damage: &Damage,
+    ) -> anyhow::Result<Result<End, String>> {
+        let read = self.history.read_payouts(cluster, self.at);
+        cluster.kill(self.at)?;
+        let verified =
+            specimen::command(&cluster.binary, &["db", "verify"], &self.home)?.output()?;
+        if !verified.status.success() {
+            return Ok(self.mend(cluster, damage)?.map(|_| End::SaidWhenRead));
+        }
+        start(cluster, self.at)?;
+        Ok(read
+            .map(|()| End::Unharmed)
+            .map_err(|error| format!("`db verify` passes, but {error:#}")))
+    }
+
     /// Takes the cure.
-    fn mend(&mut self, cluster: &mut Cluster) -> anyhow::Result<Result<End, String>> {
+    fn mend(
+        &mut self,
+        cluster: &mut Cluster,
+        damage: &Damage,
+    ) -> anyhow::Result<Result<End, String>> {
         cluster.kill(self.at)?;
         let told = recover(&cluster.binary, &self.home)?;
-        self.history.was_mended(self.at);
+        if !damage.file.starts_with("results") {
+            self.history.was_mended(self.at);
+        }
         start(cluster, self.at)?;
         match self.await_start(cluster, LIMIT)? {
             Started::Answers => {}

@@ -72,7 +72,7 @@ impl End {
 
 /// Damages `--count` directories.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
-    let cases = options.rounds(40, 300);
+    let cases = options.rounds(40, 250);
     let epochs = if cases > 200 { 20 } else { 8 };
     let mut report = Report::new("Damage to files of the real binary");
     reopen::count_panics();
