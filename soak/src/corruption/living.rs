@@ -12,6 +12,7 @@ use super::{End, log_since, recover, start, until_epoch};
 use crate::cluster::{Cluster, pause};
 use crate::history::History;
 use crate::report::Report;
+use crate::specimen;
 
 /// What a start gets until it answers or ends.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -58,7 +59,10 @@ impl Living {
         let path = self.home.join(&damage.file);
         let before = fs::read(&path)?;
         damage.inflict(&self.home, older)?;
-        let end = self.start(cluster, damage)?;
+        let mut end = self.start(cluster, damage)?;
+        if end == Ok(End::Unharmed) && damage.file.starts_with("results") {
+            end = self.verify_results(cluster, damage)?;
+        }
         if end.is_err() {
             return Ok(end);
         }
@@ -77,6 +81,7 @@ impl Living {
         }
         let known = self.history.contradictions.len();
         self.history.audit(cluster, self.at);
+        self.history.audit_payouts(cluster, self.at);
         if self.history.contradictions.len() > known {
             return Ok(Err(self.history.contradictions[known..].join("; ")));
         }
@@ -107,16 +112,46 @@ impl Living {
                     return Ok(Err(format!("it ended without a cure, {how}: {said}")));
                 }
                 *self.refusals.entry(how).or_default() += 1;
-                if damage.hits_settings() { Ok(Ok(End::Refused)) } else { self.mend(cluster) }
+                if damage.hits_settings() {
+                    Ok(Ok(End::Refused))
+                } else {
+                    self.mend(cluster, damage)
+                }
             }
         }
     }
 
-    /// Takes the cure.
-    fn mend(&mut self, cluster: &mut Cluster) -> anyhow::Result<Result<End, String>> {
+    /// A start does not read the results of earlier epochs. Their damage must give errors rather
+    /// than wrong proofs, and `db verify` must find it.
+    fn verify_results(
+        &mut self,
+        cluster: &mut Cluster,
+        damage: &Damage,
+    ) -> anyhow::Result<Result<End, String>> {
+        let read = self.history.read_payouts(cluster, self.at);
         cluster.kill(self.at)?;
-        let told = recover(cluster, &self.home)?;
-        self.history.was_mended(self.at);
+        let verified =
+            specimen::command(&cluster.binary, &["db", "verify"], &self.home)?.output()?;
+        if !verified.status.success() {
+            return Ok(self.mend(cluster, damage)?.map(|_| End::SaidWhenRead));
+        }
+        start(cluster, self.at)?;
+        Ok(read
+            .map(|()| End::Unharmed)
+            .map_err(|error| format!("`db verify` passes, but {error:#}")))
+    }
+
+    /// Takes the cure.
+    fn mend(
+        &mut self,
+        cluster: &mut Cluster,
+        damage: &Damage,
+    ) -> anyhow::Result<Result<End, String>> {
+        cluster.kill(self.at)?;
+        let told = recover(&cluster.binary, &self.home)?;
+        if !damage.file.starts_with("results") {
+            self.history.was_mended(self.at);
+        }
         start(cluster, self.at)?;
         match self.await_start(cluster, LIMIT)? {
             Started::Answers => {}
@@ -173,6 +208,8 @@ impl Living {
         cluster.wait_ready(self.at, Duration::from_secs(120))?;
         self.history.look(cluster);
         self.history.audit_all(cluster);
+        report
+            .figure("epochs with payout proofs compared", self.history.audit_all_payouts(cluster));
         report.figure("epochs certified while it was damaged", self.history.newest());
         let codes: Vec<String> =
             self.refusals.iter().map(|(how, count)| format!("{how}: {count}")).collect();
