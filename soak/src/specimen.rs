@@ -112,10 +112,13 @@ impl Specimen {
     }
 }
 
-/// Checks that a start has removed the temporary databases of a rewrite.
+/// Checks that a start has removed the temporary database of a rewrite.
 pub(crate) fn no_leftovers(dir: &Path) -> Result<(), String> {
-    let left = ["state.next", "state.old"].into_iter().find(|name| dir.join(name).exists());
-    left.map_or(Ok(()), |name| Err(format!("{name} remains after a start")))
+    if dir.join("state/next").exists() {
+        Err("state/next remains after a start".into())
+    } else {
+        Ok(())
+    }
 }
 
 /// `ganglion db compact`, which migrates a directory if necessary and rewrites its database.

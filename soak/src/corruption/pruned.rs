@@ -34,7 +34,7 @@ enum Database {
 }
 
 /// The directories of a rewrite.
-const DATABASES: [&str; 3] = ["state", "state.next", "state.old"];
+const DATABASES: [&str; 2] = ["state", "state/next"];
 
 struct Trial {
     specimen: Specimen,
@@ -99,16 +99,15 @@ impl Trial {
     }
 
     /// Removes `state/`, plants leftovers of a rewrite, or both. The first cases are fixed: a
-    /// deleted `state/`, and the three states that a crash can leave.
+    /// deleted `state/`, and an intact one with a damaged or a stale copy.
     fn arrange(&mut self, number: usize) -> anyhow::Result<String> {
         use Database::{Current, Junk, Missing, Older};
         let mut any = || [Missing, Current, Older, Junk][self.chance.index(4)];
         let databases = match number {
-            0 => [Missing, Missing, Missing],
-            1 => [Current, Junk, Missing],
-            2 => [Missing, Current, Older],
-            3 => [Current, Missing, Junk],
-            _ => [any(), any(), any()],
+            0 => [Missing, Missing],
+            1 => [Current, Junk],
+            2 => [Current, Older],
+            _ => [any(), any()],
         };
         for (name, database) in DATABASES.iter().zip(databases) {
             let (to, older) = (self.dir.join(name), &self.older[self.chance.index(COPIES.len())]);
@@ -118,7 +117,7 @@ impl Trial {
                 Current => reopen::copy(&self.specimen.dir.join("state"), &to)?,
                 Older => reopen::copy(&older.join("state"), &to)?,
                 Junk => {
-                    fs::create_dir(&to)?;
+                    fs::create_dir_all(&to)?;
                     fs::write(to.join("db"), b"what no node wrote")?;
                 }
             }

@@ -99,7 +99,6 @@ impl Generate {
         let mut state = Arc::new(restart::recover(&mut store, &found, &manifest)?);
         let mut writer = StoreWriter::new(store, self.archive);
         for epoch in 1..=self.epochs {
-            writer.keep_committee(&state);
             let commit =
                 subnet.close(&state).with_context(|| format!("cannot close epoch {epoch}"))?;
             writer.commit(&commit)?;

@@ -17,7 +17,7 @@ use crate::{Options, reopen};
 /// The most kills in a row before a directory is checked.
 const KILLS_MAX: u64 = 3;
 /// Names that appear during a migration or a rewrite. Kills wait for one, since most steps are short.
-const MARKS: [&str; 4] = ["lock", "results", "state.next", "state.old"];
+const MARKS: [&str; 4] = ["lock", "results", "state/next", "state/next/db"];
 
 /// Interrupts about `rounds` commands, each up to [`KILLS_MAX`] times.
 pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyhow::Result<()> {
@@ -61,7 +61,7 @@ pub(super) fn run(options: &Options, rounds: usize, report: &mut Report) -> anyh
     Ok(())
 }
 
-/// Kills one command that would take `length`. Returns the directories that it left, or `None` if
+/// Kills one command that would take `length`. Returns the files that it left, or `None` if
 /// it finished first.
 fn kill(
     binary: &Path,
@@ -70,7 +70,7 @@ fn kill(
     chance: &mut Chance,
 ) -> anyhow::Result<Option<String>> {
     let mark = chance.index(MARKS.len());
-    let longest = u64::try_from(length.as_micros())? >> (2 * mark);
+    let longest = u64::try_from(length.as_micros())? >> mark.min(2);
     let mut command = specimen::compact(binary, dir)?;
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?;
     while !dir.join(MARKS[mark]).exists() && child.try_wait()?.is_none() {
@@ -83,6 +83,6 @@ fn kill(
         ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         return Ok(None);
     }
-    let names = ["results", "state", "state.next", "state.old"].into_iter();
+    let names = ["results", "state/db", "state/next", "state/next/db"].into_iter();
     Ok(Some(names.filter(|name| dir.join(name).exists()).collect::<Vec<_>>().join(", ")))
 }
