@@ -31,8 +31,10 @@ use crate::report::Report;
 
 /// What nodes get to notice, to end, to go on, and to sign again.
 const LIMIT: Duration = Duration::from_secs(120);
-/// What `/readyz` and the log say of a disk without room.
+/// What `/readyz` says of a disk without space.
 const WAITS: &str = "the disk is not writable";
+/// What the log says of it.
+const LOGGED: &str = "the disk rejects writes";
 /// Epochs that the others have to certify meanwhile; the victim may have signed the first before.
 const EPOCHS: u64 = 3;
 
@@ -156,7 +158,7 @@ impl Trial {
         self.goes_on_without(cluster, name, before)?;
         if waits {
             self.still_waits(cluster, name, before)?;
-            let said = with_log || self.logged(written).contains(WAITS);
+            let said = with_log || self.logged(written).contains(LOGGED);
             self.report.demand(said, || format!("{name}: the log says nothing of the disk"));
         }
         seen.epochs += self.history.newest() - before;
