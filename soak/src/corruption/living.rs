@@ -160,7 +160,7 @@ impl Living {
             }
             Started::Silent => return Ok(Err(format!("silent after the cure: {told}"))),
         }
-        let lost = told.contains("are fetched from peers");
+        let lost = told.contains("from peers");
         Ok(Ok(if lost { End::FromPeers } else { End::Refused }))
     }
 
