@@ -17,45 +17,46 @@ use ganglion_types::{
 };
 pub(crate) use verified::Verified;
 
-/// The stake of a committee is below this: the BFT core multiplies stakes by three in 64 bits.
+/// Exclusive upper bound on a committee's total stake, in rao. The BFT core multiplies stakes by
+/// three in 64-bit arithmetic.
 pub const COMMITTEE_STAKE_MAX: u64 = 1 << 62;
 
-/// One seat of a committee.
+/// A committee member and its voting weight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// The key that votes.
+    /// The key that signs the member's votes.
     pub hotkey: Hotkey,
-    /// Its weight in rao, above zero.
+    /// The member's stake in rao, which is above zero.
     pub stake: u64,
 }
 
-/// Why participants make no committee.
+/// The reason why a set of members does not form a valid committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommitteeError {
-    /// Nobody has stake.
+    /// No member has stake.
     #[error("a committee needs at least one member with stake")]
     Empty,
-    /// More than [`limits::COMMITTEE`].
+    /// There are more than [`limits::COMMITTEE`] members.
     #[error("the committee has {members} members, over the limit of {}", limits::COMMITTEE)]
     TooLarge {
-        /// How many were given.
+        /// Number of members with stake.
         members: usize,
     },
-    /// One key twice.
+    /// A hotkey appears more than once.
     #[error("hotkey {hotkey} is in the committee twice")]
     Repeated {
-        /// The key.
+        /// The repeated hotkey.
         hotkey: Hotkey,
     },
-    /// The total reaches [`COMMITTEE_STAKE_MAX`].
+    /// The total stake is [`COMMITTEE_STAKE_MAX`] or more.
     #[error("the stake of a committee must stay below {COMMITTEE_STAKE_MAX} rao")]
     TooMuchStake,
 }
 
 /// The members that close one epoch, sorted by hotkey. Cheap to clone.
 ///
-/// Invariants: not empty, keys strictly rising, every stake above zero, the total below
-/// [`COMMITTEE_STAKE_MAX`].
+/// Invariants: there is at least one member, hotkeys are strictly ascending, every stake is above
+/// zero, and the total is below [`COMMITTEE_STAKE_MAX`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committee {
     members: Arc<[Member]>,
@@ -63,10 +64,11 @@ pub struct Committee {
 }
 
 impl Committee {
-    /// Sorts the members and leaves out those without stake.
+    /// Creates a committee, dropping members without stake and sorting the rest by hotkey.
     ///
     /// # Errors
-    /// See [`CommitteeError`].
+    /// Returns a [`CommitteeError`] if no member has stake, there are too many members, a hotkey is
+    /// repeated or the total stake is too large.
     pub fn new(members: impl IntoIterator<Item = Member>) -> Result<Self, CommitteeError> {
         let mut members: Vec<Member> =
             members.into_iter().filter(|member| member.stake > 0).collect();
@@ -89,7 +91,7 @@ impl Committee {
         Ok(Self { members: members.into(), total })
     }
 
-    /// The members, strictly rising by hotkey.
+    /// The members, in strictly ascending order of hotkey.
     #[must_use]
     pub fn members(&self) -> &[Member] {
         &self.members
@@ -101,14 +103,14 @@ impl Committee {
         self.total
     }
 
-    /// Stake of a member, `None` for anybody else.
+    /// Stake of `hotkey` in rao; `None` if it is not a member.
     #[must_use]
     pub fn stake_of(&self, hotkey: &Hotkey) -> Option<u64> {
         let at = self.members.binary_search_by(|member| member.hotkey.cmp(hotkey)).ok()?;
         self.members.get(at).map(|member| member.stake)
     }
 
-    /// Whether `held` rao are strictly more than 2/3.
+    /// Whether `held` rao are strictly more than 2/3 of the committee's stake.
     #[must_use]
     pub fn is_quorum(&self, held: u64) -> bool {
         if injected::is(Bug::SimpleMajority) {
@@ -120,20 +122,21 @@ impl Committee {
         u128::from(held).saturating_mul(3) > u128::from(self.total).saturating_mul(2)
     }
 
-    /// Whether `held` rao are strictly more than 1/3: at least one honest member is among them.
+    /// Whether `held` rao are strictly more than 1/3 of the committee's stake. Members with that
+    /// much stake include at least one honest member.
     #[must_use]
     pub fn exceeds_third(&self, held: u64) -> bool {
         u128::from(held).saturating_mul(3) > u128::from(self.total)
     }
 
-    /// The least stake in rao that certifies.
+    /// The minimum stake, in rao, that forms a quorum.
     #[must_use]
     pub fn stake_to_certify(&self) -> u64 {
         // total < 2^62, so nothing saturates here or below.
         (self.total.saturating_mul(2) / 3).saturating_add(1)
     }
 
-    /// The least stake in rao whose silence halts the subnet.
+    /// The minimum stake, in rao, whose absence halts the subnet.
     #[must_use]
     pub const fn stake_to_halt(&self) -> u64 {
         self.total.div_ceil(3)
@@ -146,7 +149,8 @@ impl Committee {
         distinct.into_iter().filter_map(|signer| self.stake_of(signer)).fold(0, u64::saturating_add)
     }
 
-    /// What a cut names the next committee by: a hash over `hotkey ‖ stake u64 BE` of each member.
+    /// The hash by which a cut commits to the next committee. It covers `hotkey ‖ stake u64 BE` of
+    /// each member.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let rows: Vec<[u8; 40]> = self
@@ -165,36 +169,36 @@ impl Committee {
     }
 }
 
-/// Why signatures certify nothing.
+/// The reason why a certificate is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CertificateError {
-    /// About another epoch.
+    /// The certificate is for another epoch.
     #[error("the certificate is for epoch {found}, not {expected}")]
     Epoch {
-        /// The epoch asked about.
+        /// The epoch that the caller expected.
         expected: Epoch,
-        /// The epoch it names.
+        /// The epoch in the certificate.
         found: Epoch,
     },
-    /// A signer outside the committee.
+    /// A signer is not a committee member.
     #[error("{signer} is not in the committee")]
     UnknownSigner {
-        /// The signer.
+        /// The unknown signer.
         signer: Hotkey,
     },
-    /// A signer that is named twice.
+    /// A signer appears more than once.
     #[error("signer {signer} appears twice")]
     RepeatedSigner {
-        /// The signer.
+        /// The repeated signer.
         signer: Hotkey,
     },
-    /// A signature that does not hold.
+    /// A signature is invalid.
     #[error("the signature of {signer} is invalid")]
     BadSignature {
-        /// The signer.
+        /// The signer whose signature is invalid.
         signer: Hotkey,
     },
-    /// Not enough stake signed.
+    /// The signers do not have enough stake.
     #[error("insufficient stake: {held} of {total} rao signed")]
     TooLittleStake {
         /// Stake that signed, in rao.
@@ -204,13 +208,14 @@ pub enum CertificateError {
     },
 }
 
-/// Whether precommits of more than 2/3 of `committee` stand behind the cut that `certificate`
-/// names for `epoch`. That the cut at hand has this id is for the caller to compare.
+/// Verifies that `certificate` is for `epoch` and contains precommits from more than 2/3 of
+/// `committee`'s stake. The caller must check that the certified cut id matches its cut.
 ///
-/// Everything that needs no curve arithmetic is checked first; then about 45 us per signature.
+/// All checks that need no curve arithmetic run first. Each signature then takes about 45 us.
 ///
 /// # Errors
-/// The first rule that is broken.
+/// Returns the first failure, in this order: wrong epoch, unknown or repeated signer, too little
+/// stake, invalid signature.
 pub fn verify_certificate(
     certificate: &Certificate,
     subnet: &SubnetId,
@@ -225,11 +230,11 @@ pub fn verify_certificate(
     verify_quorum(committee, &hash, &certificate.signatures)
 }
 
-/// The part of [`verify_certificate`] that needs the committee: the signers are distinct members
-/// with more than 2/3 of its stake.
+/// Runs only the part of [`verify_certificate`] that needs the committee: the signers must be
+/// distinct members with more than 2/3 of its stake.
 ///
 /// # Errors
-/// The first rule that is broken.
+/// Fails if a signer is unknown or repeated, or if the signers have too little stake.
 pub fn verify_signers(
     certificate: &Certificate,
     committee: &Committee,
@@ -237,10 +242,11 @@ pub fn verify_signers(
     check_quorum(committee, &certificate.signatures)
 }
 
-/// The other part of [`verify_certificate`]: every signature is valid.
+/// Runs only the part of [`verify_certificate`] that needs no committee: every signature must be
+/// valid.
 ///
 /// # Errors
-/// The first signature that is not.
+/// Returns `CertificateError::BadSignature` for the first invalid signature.
 pub fn verify_signatures(
     certificate: &Certificate,
     subnet: &SubnetId,
@@ -249,10 +255,11 @@ pub fn verify_signatures(
     check_signatures(&vote_hash(subnet, VoteType::Precommit, *epoch, *round, Some(cut)), signatures)
 }
 
-/// Whether prevotes of more than 2/3 of `committee` stand behind a polka.
+/// Verifies that a polka certificate contains prevotes from more than 2/3 of `committee`'s stake.
 ///
 /// # Errors
-/// The first rule that is broken.
+/// Returns the first failure, in this order: unknown or repeated signer, too little stake, invalid
+/// signature.
 pub fn verify_polka(
     polka: &PolkaCertificate,
     subnet: &SubnetId,
@@ -263,12 +270,13 @@ pub fn verify_polka(
     verify_quorum(committee, &hash, &polka.signatures)
 }
 
-/// Whether a round certificate has the stake and the signatures that it needs: votes of more than 1/3
-/// of `committee` to be in a round, precommits of more than 2/3 to leave it. That its votes are of its
-/// round is for the caller to ask ([`RoundCertificate::is_of_one_round`]).
+/// Verifies the stake and signatures of a round certificate. Skipping to a round needs votes from
+/// more than 1/3 of `committee`'s stake, and leaving a round needs precommits from more than 2/3.
+/// The caller must check the votes' round and type with [`RoundCertificate::is_of_one_round`].
 ///
 /// # Errors
-/// The first rule that is broken.
+/// Returns the first failure, in this order: unknown or repeated signer, too little stake, invalid
+/// signature.
 pub fn verify_round_certificate(
     certificate: &RoundCertificate,
     subnet: &SubnetId,
@@ -290,7 +298,7 @@ fn check_round_stake(
     Ok(())
 }
 
-/// Whether more than 2/3 of `committee` signed `hash`.
+/// Verifies that members with more than 2/3 of `committee`'s stake signed `hash`.
 pub(crate) fn verify_quorum(
     committee: &Committee,
     hash: &[u8; 32],
@@ -319,7 +327,7 @@ fn check_signatures(
     bad.map_or(Ok(()), |(signer, _)| Err(CertificateError::BadSignature { signer: *signer }))
 }
 
-/// Stake of signers that must all be members and different.
+/// Sums the stake of `signers`. Fails if one is not a member or is repeated.
 pub(crate) fn tally<'a>(
     committee: &Committee,
     signers: impl Iterator<Item = &'a Hotkey>,

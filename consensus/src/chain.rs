@@ -13,7 +13,7 @@ use ganglion_types::{Certificate, Cut, CutId, Digest, Epoch, SubnetId};
 
 use crate::certificate::{CertificateError, Committee, verify_certificate};
 
-/// A chain of certified cuts up to its last one.
+/// The head of a verified chain of certified cuts.
 #[derive(Clone, Debug)]
 pub struct CutChain {
     subnet: SubnetId,
@@ -24,10 +24,11 @@ pub struct CutChain {
     committee: Option<Committee>,
 }
 
-/// Why a cut does not continue a chain.
+/// The reason why a cut does not extend a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChainError {
-    /// Of another subnet or epoch, or not built on the last cut.
+    /// The cut belongs to another subnet, is not for the next epoch or does not link to the chain's
+    /// last cut.
     #[error("the cut of epoch {found} does not follow epoch {last}")]
     NotNext {
         /// The last epoch of the chain.
@@ -35,30 +36,31 @@ pub enum ChainError {
         /// The epoch of the cut.
         found: Epoch,
     },
-    /// The certificate names another cut.
+    /// The certificate is for a different cut.
     #[error("the certificate of epoch {epoch} is for another cut")]
     OtherCut {
-        /// The epoch.
+        /// The epoch of the rejected cut.
         epoch: Epoch,
     },
-    /// A committee that the cut before does not name, or none where it changes.
+    /// The committee does not match the previous cut's `next_committee_root`, or it was omitted
+    /// although it is new to this chain.
     #[error("the committee of epoch {epoch} does not match the previous cut")]
     Committee {
-        /// The epoch.
+        /// The epoch of the rejected cut.
         epoch: Epoch,
     },
-    /// The certificate does not hold.
+    /// The certificate fails verification.
     #[error("invalid certificate for epoch {epoch}: {source}")]
     Certificate {
-        /// The epoch.
+        /// The epoch of the rejected cut.
         epoch: Epoch,
-        /// Why.
+        /// The verification error.
         source: CertificateError,
     },
 }
 
 impl CutChain {
-    /// A chain that begins with a trusted cut.
+    /// Starts a chain at a trusted cut.
     #[must_use]
     pub fn new(cut: &Cut) -> Self {
         Self {
@@ -71,28 +73,30 @@ impl CutChain {
         }
     }
 
-    /// The last epoch.
+    /// The epoch of the chain's last cut.
     #[must_use]
     pub const fn epoch(&self) -> Epoch {
         self.epoch
     }
 
-    /// The last cut.
+    /// Id of the chain's last cut.
     #[must_use]
     pub const fn head(&self) -> CutId {
         self.head
     }
 
-    /// Its state root.
+    /// The state root of the chain's last cut.
     #[must_use]
     pub const fn state_root(&self) -> Digest {
         self.state_root
     }
 
-    /// Takes the next cut. `committee` closes its epoch; `None` if it is the one of the cut before.
+    /// Verifies the next cut and appends it. `committee` is the committee of the cut's epoch. It
+    /// may be `None` if it is the same as in the previous successful call.
     ///
     /// # Errors
-    /// The first rule that is broken; the chain stays as it was.
+    /// Fails if the cut does not follow the last one, the committee does not match, or the
+    /// certificate is invalid or for another cut. The chain is then unchanged.
     pub fn follow(
         &mut self,
         cut: &Cut,
@@ -140,7 +144,7 @@ mod tests {
         Committee::new(members).unwrap()
     }
 
-    /// A cut after `last` that hands over to the committee of the keys from `next` on.
+    /// Builds the cut after `last`, whose next committee is `committee(next)`.
     fn cut(last: Option<&Cut>, next: u8) -> Cut {
         Cut {
             subnet: SUBNET,
@@ -192,16 +196,16 @@ mod tests {
             chain.clone().follow(cut, certificate, committee).unwrap_err()
         };
         let good = certify(&next, &keys(1));
-        // A committee of the forger's own.
+        // The forger supplies its own committee.
         let forged = certify(&next, &keys(40));
         let error = follow(&next, &forged, Some(committee(40)));
         assert_eq!(error, ChainError::Committee { epoch });
-        // Signers outside the right one, and too few of it.
+        // The committee is correct, but the signers are not members, or are too few.
         let error = follow(&next, &forged, Some(committee(1)));
         assert!(matches!(error, ChainError::Certificate { .. }), "{error}");
         let error = follow(&next, &certify(&next, &keys(1)[..2]), Some(committee(1)));
         assert!(matches!(error, ChainError::Certificate { .. }), "{error}");
-        // Another cut, and one that does not follow.
+        // A certificate for a different cut, then cuts with the wrong predecessor or epoch.
         let other = Cut { time: 2, ..next.clone() };
         assert_eq!(follow(&other, &good, Some(committee(1))), ChainError::OtherCut { epoch });
         let loose = Cut { prev: CutId::new([9; 32]), ..next.clone() };

@@ -18,131 +18,134 @@ use ganglion_types::{
 
 use crate::certificate::{CertificateError, Committee, CommitteeError, Member, verify_certificate};
 
-/// What is believed before a proof is read: the cut of one epoch, by its id.
+/// The trusted starting point of a proof: the id of one epoch's cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// The epoch.
+    /// The epoch of the trusted cut.
     pub epoch: Epoch,
-    /// The id of its cut.
+    /// Id of the trusted cut.
     pub cut: CutId,
 }
 
-/// Why a proof proves nothing. Each has a code of its own, which every verifier shares.
+/// The reason why a proof is invalid. Each variant has its own error code, which is the same in
+/// every verifier.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProofError {
-    /// It starts from another cut than the one believed.
+    /// The proof starts from a cut other than the trusted checkpoint.
     #[error("the proof starts from epoch {epoch}, cut {cut}, which is not the checkpoint")]
     Checkpoint {
-        /// Where it starts.
+        /// The epoch that the proof starts from.
         epoch: Epoch,
-        /// The cut it starts from.
+        /// Id of the cut that the proof starts from.
         cut: CutId,
     },
-    /// A cut of another subnet.
+    /// A cut belongs to another subnet.
     #[error("the cut of epoch {epoch} belongs to another subnet")]
     Subnet {
-        /// The epoch the cut names.
+        /// The epoch of that cut.
         epoch: Epoch,
     },
-    /// A cut is missing, or they are out of order.
+    /// A cut is missing, or the cuts are out of order.
     #[error("epoch {before} is followed by a cut of epoch {found}")]
     Epoch {
-        /// The epoch before.
+        /// The epoch of the preceding cut.
         before: Epoch,
-        /// The epoch found.
+        /// The epoch of the cut that follows it.
         found: Epoch,
     },
-    /// A cut that does not follow on the one before.
+    /// A cut's `prev` is not the id of the preceding cut.
     #[error("the cut of epoch {epoch} does not link to the previous cut")]
     Prev {
-        /// Its epoch.
+        /// The epoch of the cut with the wrong `prev`.
         epoch: Epoch,
     },
-    /// Members other than the cut before says.
+    /// The given committee does not match the previous cut's `next_committee_root`.
     #[error("the committee of epoch {epoch} does not match the previous cut")]
     Committee {
-        /// The epoch it should close.
+        /// The epoch that the committee was given for.
         epoch: Epoch,
     },
-    /// A committee that nobody told.
+    /// The proof omits a committee that is not the same as in the previous link.
     #[error("the committee of epoch {epoch} is missing")]
     CommitteeMissing {
-        /// The epoch it should close.
+        /// The epoch whose committee is missing.
         epoch: Epoch,
     },
-    /// A certificate that may not be left out.
+    /// A required certificate is missing: that of the last cut, or of a cut that changes the
+    /// committee.
     #[error("the certificate of epoch {epoch} is missing")]
     CertificateMissing {
-        /// The epoch.
+        /// The epoch whose certificate is missing.
         epoch: Epoch,
     },
-    /// A certificate of another epoch.
+    /// A certificate is for a different epoch than its cut.
     #[error("the certificate of epoch {epoch} is for epoch {found}")]
     CertificateEpoch {
-        /// The epoch.
+        /// The epoch of the cut.
         epoch: Epoch,
-        /// The epoch it names.
+        /// The epoch in the certificate.
         found: Epoch,
     },
-    /// A certificate of another cut.
+    /// A certificate is for a different cut.
     #[error("the certificate of epoch {epoch} is for another cut")]
     CertificateCut {
-        /// The epoch.
+        /// The epoch of the certificate.
         epoch: Epoch,
     },
-    /// A signer outside the committee.
+    /// A certificate's signer is not a committee member.
     #[error("signer {signer} is not in the committee of epoch {epoch}")]
     Signer {
-        /// The epoch.
+        /// The epoch of the certificate.
         epoch: Epoch,
-        /// The signer.
+        /// The rejected signer.
         signer: Hotkey,
     },
-    /// Two thirds of stake or less.
+    /// A certificate's signers have 2/3 of the committee's stake or less.
     #[error("{held} of {total} rao signed for epoch {epoch}, which is not a quorum")]
     Quorum {
-        /// The epoch.
+        /// The epoch of the certificate.
         epoch: Epoch,
         /// Stake that signed, in rao.
         held: u64,
         /// Stake of the committee, in rao.
         total: u64,
     },
-    /// A signature that does not hold.
+    /// A certificate contains an invalid signature.
     #[error("the signature of {signer} for epoch {epoch} is invalid")]
     Signature {
-        /// The epoch.
+        /// The epoch of the certificate.
         epoch: Epoch,
-        /// The signer.
+        /// The signer whose signature is invalid.
         signer: Hotkey,
     },
-    /// The row is said to be of an epoch that the cuts do not reach.
+    /// The epoch claimed for the row is not the epoch of the last cut.
     #[error("the row is for epoch {epoch}, but the last cut is for epoch {found}")]
     Claim {
-        /// The epoch of the row.
+        /// The epoch claimed for the row.
         epoch: Epoch,
         /// The epoch of the last cut.
         found: Epoch,
     },
-    /// What should be a row is none.
+    /// The row's bytes are not a canonical result row.
     #[error("the row is not a valid result row")]
     Row,
-    /// Somebody else's row.
+    /// The row belongs to a different hotkey than the claimed one.
     #[error("the row belongs to another hotkey, {found}")]
     Hotkey {
-        /// Whose it is.
+        /// The hotkey in the row.
         found: Hotkey,
     },
-    /// The row does not stand where it is said to.
+    /// The Merkle path does not lead from the row to the result root, or it points at the result
+    /// header.
     #[error("the row's Merkle path does not lead to the result root of epoch {epoch}")]
     Merkle {
-        /// The epoch.
+        /// The epoch claimed for the row.
         epoch: Epoch,
     },
 }
 
 impl ProofError {
-    /// The code that every verifier gives for this reason.
+    /// The error code, which is the same in every verifier.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -166,29 +169,30 @@ impl ProofError {
     }
 }
 
-/// What a proof has proven.
+/// The facts established by a valid proof, and counts of the parts that were verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proven {
     /// The epoch of the row.
     pub epoch: Epoch,
-    /// Its cut.
+    /// Id of that epoch's cut.
     pub cut: CutId,
     /// The uid of the row.
     pub uid: Uid,
-    /// Cuts after the checkpoint.
+    /// Number of cuts after the checkpoint.
     pub cuts: usize,
-    /// Certificates among them.
+    /// Number of certificates verified.
     pub certificates: usize,
-    /// Signatures in those.
+    /// Total number of signatures in the verified certificates.
     pub signatures: usize,
-    /// Different committees one after the other.
+    /// Number of committees listed in the proof. A committee may be omitted while it is unchanged.
     pub committees: usize,
 }
 
-/// Checks a proof from the checkpoint on. That the checkpoint is right is for the caller to know.
+/// Verifies a proof, starting from `checkpoint`. The caller must obtain the checkpoint from a
+/// trusted source.
 ///
 /// # Errors
-/// The first rule that is broken, in the order of `docs/spec/proofs.md`.
+/// Returns the first check that fails, in the order given in `docs/spec/proofs.md`.
 pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, ProofError> {
     let start = Checkpoint { epoch: proof.checkpoint.epoch, cut: proof.checkpoint.id() };
     if start != checkpoint {
@@ -209,7 +213,7 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     if hotkey != proof.hotkey {
         return Err(ProofError::Hotkey { found: hotkey });
     }
-    // Leaf 0 is the header of the result, which is no row.
+    // Leaf 0 is the result header, not a row.
     let placed = proof.merkle.index > 0
         && merkle::verify_proof(&walk.cut.result_root, &proof.row, &proof.merkle);
     if !placed {
@@ -219,11 +223,11 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     Ok(Proven { epoch: proof.epoch, cut: id, uid, cuts, certificates, signatures, committees })
 }
 
-/// The way along the cuts.
+/// The verifier's state as it follows the cuts from the checkpoint.
 struct Walk<'a> {
     cut: &'a Cut,
     id: CutId,
-    /// The committee that was told last.
+    /// The committee that the proof listed most recently.
     committee: Option<Committee>,
     cuts: usize,
     certificates: usize,
@@ -270,8 +274,8 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// The committee of `epoch`: the one told, else the last one, if it is the one that the cut before
-    /// names.
+    /// Returns the committee of `epoch`: the members given in the link, or else the most recently
+    /// listed committee. Either must match the previous cut's `next_committee_root`.
     fn committee(
         &mut self,
         epoch: Epoch,
@@ -294,16 +298,16 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// The committee of these members.
+/// Builds a committee from the member list of a proof.
 ///
 /// # Errors
-/// See [`CommitteeError`].
+/// Returns a [`CommitteeError`] if the members do not form a valid committee.
 pub fn committee_of(members: &CommitteeMembers) -> Result<Committee, CommitteeError> {
     let members = members.0.iter().map(|(hotkey, stake)| Member { hotkey: *hotkey, stake: *stake });
     Committee::new(members)
 }
 
-/// The members of a committee as they are told.
+/// Converts a committee into the member list used in proofs.
 #[must_use]
 pub fn members_of(committee: &Committee) -> CommitteeMembers {
     let members = committee.members().iter();
@@ -325,7 +329,8 @@ fn check_certificate(
     }
     verify_certificate(certificate, subnet, epoch, committee).map_err(|error| match error {
         CertificateError::Epoch { found, .. } => ProofError::CertificateEpoch { epoch, found },
-        // A decoded certificate names nobody twice.
+        // `RepeatedSigner` cannot occur for a decoded certificate, because decoding rejects
+        // duplicates.
         CertificateError::UnknownSigner { signer }
         | CertificateError::RepeatedSigner { signer } => ProofError::Signer { epoch, signer },
         CertificateError::BadSignature { signer } => ProofError::Signature { epoch, signer },
@@ -335,8 +340,9 @@ fn check_certificate(
     })
 }
 
-/// Uid and hotkey of a row, which are its fields 1 and 2, whatever fields follow; `None` unless the
-/// bytes are one canonical message of numbers and byte strings.
+/// Extracts the uid and hotkey, fields 1 and 2, from an encoded result row. Later fields may be
+/// unknown. Returns `None` unless the bytes are one canonical protobuf message of varints and byte
+/// strings.
 #[must_use]
 pub fn row_owner(row: &[u8]) -> Option<(Uid, Hotkey)> {
     if row.len() > ROW_BYTES_MAX {
@@ -352,7 +358,7 @@ pub fn row_owner(row: &[u8]) -> Option<(Uid, Hotkey)> {
         }
         before = field;
         match (field, wire) {
-            // A zero is left out, and fields 1 and 2 are what they are.
+            // Canonical encoding omits zeros. Field 1 must be a varint, and field 2 a byte string.
             (1, 0) => uid = varint(&mut rest).filter(|value| *value > 0)?,
             (2, 0) | (1, 2) => return None,
             (_, 0) => drop(varint(&mut rest).filter(|value| *value > 0)?),
@@ -373,7 +379,8 @@ pub fn row_owner(row: &[u8]) -> Option<(Uid, Hotkey)> {
     Some((Uid::new(u16::try_from(uid).ok()?), hotkey?))
 }
 
-/// A number in as few bytes as it takes.
+/// Reads a varint and advances `rest`. Returns `None` unless it is minimally encoded and fits in 64
+/// bits.
 fn varint(rest: &mut &[u8]) -> Option<u64> {
     let (mut value, mut shift) = (0_u64, 0_u32);
     loop {
@@ -410,7 +417,7 @@ mod tests {
             let mut bytes = row(uid, vec![7; 32], 1 << 40);
             let owner = Some((Uid::new(u16::try_from(uid).unwrap()), hotkey));
             assert_eq!(row_owner(&bytes), owner);
-            // Field 200, a number, and field 201, bytes.
+            // Append two unknown fields: 200, a varint, and 201, a byte string.
             bytes.extend([0xc0, 0x0c, 5, 0xca, 0x0c, 2, 1, 2]);
             assert_eq!(row_owner(&bytes), owner);
         }
@@ -426,7 +433,7 @@ mod tests {
         refused(&row(65_536, vec![7; 32], 9));
         refused(&row(3, vec![7; 31], 9));
         refused(&row(3, Vec::new(), 9));
-        // The header of a result: its second field is a number.
+        // A result header is rejected, because its second field is a varint.
         let header = proto::ResultHeader {
             epoch: 3,
             budget: 5,
@@ -435,7 +442,7 @@ mod tests {
             ..Default::default()
         };
         refused(&header.encode_to_vec());
-        // A zero that is written, a number that is longer than it must be, another wire type.
+        // An explicit zero, an overlong varint, an unsupported wire type and an empty byte string.
         refused(&[good.as_slice(), &[0xc0, 0x0c, 0]].concat());
         refused(&[good.as_slice(), &[0xc0, 0x0c, 0x85, 0]].concat());
         refused(&[good.as_slice(), &[0xc1, 0x0c, 1, 2, 3, 4, 5, 6, 7, 8]].concat());

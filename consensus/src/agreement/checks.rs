@@ -14,13 +14,16 @@ use super::output::Ignored;
 use super::running::Running;
 use crate::certificate::{CertificateError, tally};
 
-/// Votes and proposals this many rounds ahead of the engine's are still looked at.
+/// Maximum number of rounds that a vote or proposal may be ahead of the engine's current round.
+/// Later ones are ignored.
 pub const ROUNDS_AHEAD: u32 = 10;
-/// Different proposals of one round whose signatures are verified. Two prove an equivocation.
+/// Maximum number of distinct proposals (polka round and cut) per round whose signatures are
+/// verified. Two are enough to prove an equivocation.
 const PROPOSALS_PER_ROUND: usize = 4;
 
 impl Running {
-    /// The core's input for a message, if it may be news. `own` is this node's hotkey.
+    /// Converts a message into an input for the BFT core, unless it is invalid, irrelevant or
+    /// already known. `own` is this node's hotkey.
     pub(super) fn check(
         &mut self,
         message: AgreementMessage,
@@ -45,7 +48,7 @@ impl Running {
         self.check_open(message.epoch())
     }
 
-    /// Whether something about `epoch` may still matter.
+    /// Succeeds only if `epoch` is the engine's current epoch and is still undecided.
     pub(super) fn check_open(&self, epoch: Epoch) -> Result<(), Ignored> {
         let mine = self.handler.epoch;
         if epoch < mine {
@@ -124,7 +127,8 @@ impl Running {
         Ok(Input::Proposal(convert::proposal_in(&proposal, cut)))
     }
 
-    /// A message in this node's own name that this engine did not make.
+    /// Classifies a message that names this node as its signer but that this engine did not create,
+    /// depending on whether its signature is valid.
     fn own_key(&mut self, signer: Hotkey, holds: bool) -> Ignored {
         self.handler.verified.count = self.handler.verified.count.saturating_add(1);
         if holds { Ignored::OwnKey } else { Ignored::BadSignature(signer) }
@@ -143,8 +147,9 @@ impl Running {
         Ok(Input::PolkaCertificate(convert::polka_in(polka)))
     }
 
-    /// Whether a polka is older than the own lock and of another cut: it frees nobody here, and the core has
-    /// forgotten those that it had.
+    /// Whether a polka is for a different cut than this node's lock and from an earlier round. Such
+    /// a polka cannot release the lock, and the core has already pruned those it had stored, so it
+    /// would not recognise a duplicate.
     fn is_below_lock(&self, round: bft::Round, cut: &CutId) -> bool {
         let lock = self.state.driver.round_state().locked.as_ref();
         lock.is_some_and(|lock| round < lock.round && lock.value.cut_id() != *cut)

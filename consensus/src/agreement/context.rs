@@ -10,7 +10,7 @@ use ganglion_types::{Cut, CutId, DecodeError, Epoch, Hotkey, Signature, SubnetId
 use super::proposer::proposer_order;
 use crate::certificate::Committee;
 
-/// A committee member's address is its hotkey: no second hash to keep track of.
+/// The core's validator address. It is the member's hotkey itself, so no separate hash is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Address(pub(super) Hotkey);
 
@@ -22,7 +22,7 @@ impl fmt::Display for Address {
 
 impl bft::Address for Address {}
 
-/// The core's height is our epoch.
+/// The core's height, which is the epoch number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Height(pub(super) Epoch);
 
@@ -49,7 +49,8 @@ impl bft::Height for Height {
     }
 }
 
-/// A cut beside its id: the core clones values and asks for their ids all the time.
+/// A reference-counted cut with its cached id, because the core frequently clones values and
+/// requests their ids.
 #[derive(Clone, Debug)]
 pub(super) struct SharedCut {
     id: CutId,
@@ -70,7 +71,7 @@ impl SharedCut {
     }
 }
 
-// The id is a hash of the whole cut, so it may stand for it in comparisons.
+// The id is a hash of the entire cut, so comparing ids is equivalent to comparing cuts.
 impl PartialEq for SharedCut {
     fn eq(&self, other: &Self) -> bool {
         self.id == other.id
@@ -99,7 +100,7 @@ impl bft::Value for SharedCut {
     }
 }
 
-/// A signature with the order that the core asks for.
+/// A signature wrapper that implements `Ord`, as the core requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Mark(pub(super) Signature);
 
@@ -115,7 +116,8 @@ impl Ord for Mark {
     }
 }
 
-/// Names the types of a signature. The core never signs or verifies by itself: it asks.
+/// Declares the signature and key types for the core. The core never signs or verifies anything
+/// itself; it requests both through effects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Scheme;
 
@@ -143,7 +145,7 @@ impl bft::SigningScheme for Scheme {
     }
 }
 
-/// A committee member.
+/// A committee member, as the core's validator type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CommitteeSlot {
     address: Address,
@@ -164,8 +166,8 @@ impl bft::Validator<Ctx> for CommitteeSlot {
     }
 }
 
-/// The committee of one epoch and the order in which it proposes: the core asks for a proposer
-/// with nothing but set, height and round in hand.
+/// The core's validator set: one epoch's committee and its proposer order. The order is stored here
+/// because the core selects a proposer from only the set, the height and the round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CommitteeSlots(Arc<Table>);
 
@@ -191,7 +193,7 @@ impl CommitteeSlots {
         let order: Vec<CommitteeSlot> =
             proposer_order(subnet, epoch, previous, committee).iter().map(registered).collect();
         let sorted = committee.members().iter().map(|member| registered(&member.hotkey)).collect();
-        // A committee is never empty, so the zero key never proposes.
+        // A committee is never empty, so the fallback to the zero key is unreachable.
         let first = order.first().copied().unwrap_or_else(|| registered(&Hotkey::default()));
         Self(Arc::new(Table { sorted, total: committee.total_stake(), first, order }))
     }
@@ -319,7 +321,8 @@ impl bft::Vote<Ctx> for Ballot {
     }
 }
 
-/// A cut travels inside its proposal, so there are no parts.
+/// Placeholder for the core's proposal parts, which are unused because a proposal contains its
+/// entire cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct NoPart;
 
@@ -333,7 +336,7 @@ impl bft::ProposalPart<Ctx> for NoPart {
     }
 }
 
-/// Ties the types together.
+/// The core's context, which binds its associated types to those of this module.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Ctx;
 

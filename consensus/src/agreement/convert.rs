@@ -16,8 +16,8 @@ pub(super) fn round_in(round: Round) -> bft::Round {
     bft::Round::new(round.get())
 }
 
-/// Rounds of votes, proposals and certificates are always defined; the core's nil stands for
-/// "before the first".
+/// Converts a round of the core. Its nil round, which means "before the first round", becomes round
+/// 0; votes, proposals and certificates never have a nil round.
 pub(super) fn round_out(round: bft::Round) -> Round {
     Round::new(round.as_u32().unwrap_or(0))
 }
@@ -96,14 +96,14 @@ pub(super) fn proposal_out(proposal: &SignedProposal) -> Proposal {
     }
 }
 
-/// What a vote's signature covers: exactly `types::agreement`.
+/// The hash that a vote's signature covers, as defined in `types::agreement`.
 pub(super) fn ballot_hash(subnet: &SubnetId, ballot: &Ballot) -> [u8; 32] {
     let cut = cut_out(ballot.cut);
     let kind = vote_type_out(ballot.kind);
     vote_hash(subnet, kind, ballot.height.0, round_out(ballot.round), cut.as_ref())
 }
 
-/// What a proposal's signature covers: exactly `types::agreement`.
+/// The hash that a proposal's signature covers, as defined in `types::agreement`.
 pub(super) fn motion_hash(subnet: &SubnetId, motion: &Motion) -> [u8; 32] {
     let pol_round = pol_round_out(motion.pol_round);
     let (round, cut) = (round_out(motion.round), motion.cut.cut_id());
@@ -134,8 +134,8 @@ pub(super) fn polka_out(polka: &bft::PolkaCertificate<Ctx>) -> PolkaCertificate 
     }
 }
 
-/// The votes must be of the certificate's own epoch and round: the core takes those from the
-/// certificate.
+/// Converts a round certificate for the core. The caller must have checked that each vote has the
+/// certificate's epoch and round, because the core's type stores them only once.
 pub(super) fn round_certificate_in(certificate: &RoundCertificate) -> bft::RoundCertificate<Ctx> {
     let votes = certificate.votes.iter();
     bft::RoundCertificate {

@@ -23,18 +23,21 @@ use super::output::{Decision, EngineError, Equivocation, Ignored, Output, Timer,
 use super::wal;
 use crate::certificate::{CertificateError, Committee, Verified};
 
-/// Rounds after this one last a while, even if nothing can be decided in them.
+/// The last round without a minimum duration. Later rounds are slowed down even if they can no
+/// longer reach a decision.
 const QUICK_ROUNDS: u32 = 20;
-/// After so many more rounds that is the longest wait of others, after twice as many twice that.
+/// Number of rounds after `QUICK_ROUNDS` over which the minimum duration of a round grows by one
+/// maximum timeout. The growth is linear and has no cap.
 const SLOWER_BY_MAX: u32 = 50;
 
 /// A cut seen in this epoch.
 #[derive(Debug)]
 pub(super) struct KnownCut {
     pub(super) cut: SharedCut,
-    /// The first proposal that brought it, none for a cut that only this node built.
+    /// The first proposal that contained the cut. `None` if this node built the cut and no proposal
+    /// for it has been logged yet.
     pub(super) proposal: Option<SignedProposal>,
-    /// `None` until somebody judged it.
+    /// The verdict on the cut; `None` until there is one.
     pub(super) valid: Option<bool>,
 }
 
@@ -45,38 +48,41 @@ pub(super) struct Handler {
     pub(super) epoch: Epoch,
     pub(super) previous: CutId,
     pub(super) committee: Committee,
-    /// Present only if this node votes in this epoch.
+    /// The signing key, present only if this node votes in this epoch.
     pub(super) key: Option<SigningKey>,
     pub(super) timeouts: bft::LinearTimeouts,
-    /// While the log is read back: what is in it is not written again.
+    /// True while the agreement log is being replayed, so that its records are not written again.
     pub(super) replaying: bool,
 
     pub(super) records: Vec<Vec<u8>>,
     pub(super) outputs: Vec<Output>,
     pub(super) decision: Option<Decision>,
     pub(super) fault: Option<EngineError>,
-    /// Why the message of this step was not authentic.
+    /// The reason why this step's message failed verification, if it did.
     pub(super) refused: Option<Ignored>,
-    /// Whether a vote or proposal of this step was found authentic.
+    /// Whether a vote or proposal passed signature verification in this step.
     pub(super) vouched: bool,
-    /// The same of a certificate, whole.
+    /// Whether a complete polka or round certificate passed verification in this step.
     pub(super) vouched_whole: bool,
-    /// Cuts that no check could save, to be judged invalid after the step.
+    /// Proposed cuts with the wrong subnet, epoch or previous cut. They are marked invalid after
+    /// the step, without asking the caller.
     pub(super) hopeless: Vec<CutId>,
-    /// A cut was asked for during replay.
+    /// The round for which the core requested a cut during replay. The request is deferred until
+    /// replay ends.
     pub(super) build: Option<Round>,
-    /// The last lost round that is left only after a while.
+    /// The latest round with a quorum of nil precommits whose exit timer has been scheduled, so
+    /// that the timer is not restarted.
     leaving: bft::Round,
 
     /// Signatures made in this step, which need not be verified.
     signed: Vec<Signature>,
-    /// All own signatures of this epoch, those of the log included: the core forgets votes of rounds
-    /// that are over, and peers tell them again.
+    /// All of this node's signatures in this epoch, including those in the log. The core prunes the
+    /// votes of past rounds, so this set is needed to recognise them when peers send them back.
     pub(super) own: BTreeSet<Signature>,
     pub(super) cuts: BTreeMap<CutId, KnownCut>,
     /// The newest authentic proposal, sent again on the rebroadcast timer.
     pub(super) proposal: Option<SignedProposal>,
-    /// Proposals let in per round: polka round and cut.
+    /// The polka round and cut id of each authentic proposal, by round.
     pub(super) proposals: BTreeMap<Round, BTreeSet<(Option<Round>, CutId)>>,
     /// Members whose votes were seen in this epoch.
     pub(super) heard: BTreeSet<Hotkey>,
@@ -138,7 +144,8 @@ impl Handler {
             Effect::VerifyRoundCertificate(certificate, _, _, r) => {
                 r.resume_with(self.verify_round(&certificate).ok_or(REFUSED))
             }
-            // Checked by `decide` below: the core would panic on a refusal.
+            // `decide` verifies the certificate instead, because the core would panic on an error
+            // here.
             Effect::VerifyCommitCertificate(_, _, _, r) => r.resume_with(Ok(())),
             // Fetched certificates never go through the core, and vote extensions are off.
             Effect::VerifyExtendedCommitCertificate(.., r) => {
@@ -160,7 +167,7 @@ impl Handler {
         }
     }
 
-    /// Effects that want no answer.
+    /// Handles the effects that return no value to the core.
     fn told(&mut self, effect: Effect<Ctx>) {
         match effect {
             Effect::CancelAllTimeouts(_) => self.push(Output::CancelAll),
@@ -170,7 +177,7 @@ impl Handler {
                 self.round_started(convert::round_out(round), proposer.0);
             }
             Effect::GetValue(_, round, _, _) => self.wants_cut(round),
-            // The proposal message carries the whole cut: there is nothing to stream.
+            // The proposal message contains the entire cut, so there is nothing to stream.
             Effect::RestreamProposal(..) => {}
             Effect::PublishConsensusMsg(message, _) => {
                 self.push(Output::Send(consensus_message(&message)));
@@ -236,16 +243,17 @@ impl Handler {
         }
     }
 
-    /// What a round waits at least before it is left without a decision. Each leaves records in the log, so
-    /// it takes the longer the more there were.
+    /// The minimum precommit timeout of a round. Every round adds records to the log, so the
+    /// minimum grows with the round number to limit the log's growth.
     fn least_round(&self, round: bft::Round) -> Duration {
         let late = round.as_u32().unwrap_or(0).saturating_sub(QUICK_ROUNDS);
         let least = self.timeouts.max_timeout.saturating_mul(late).checked_div(SLOWER_BY_MAX);
         least.unwrap_or_default()
     }
 
-    /// Leaves a round in which nothing can be decided: at once, or, where there were many, when it lasted long
-    /// enough. True if at once.
+    /// Returns true if `round`, which can no longer reach a decision, may be left immediately.
+    /// After `QUICK_ROUNDS`, returns false and schedules the precommit timer, once, for the round's
+    /// minimum duration.
     pub(super) fn leave_lost(&mut self, round: bft::Round) -> bool {
         let wait = self.least_round(round);
         if !wait.is_zero() && self.leaving != round {
@@ -265,7 +273,7 @@ impl Handler {
     fn wants_cut(&mut self, round: bft::Round) {
         let round = convert::round_out(round);
         if self.replaying {
-            // The record of the cut may be further down the log.
+            // Defer the request, because a later record of the log may contain the cut.
             self.build = Some(round);
         } else {
             self.push(Output::Build { round });
@@ -274,7 +282,7 @@ impl Handler {
 
     fn sign(&mut self, hash: &[u8; 32]) -> Mark {
         let Some(key) = &self.key else {
-            // The core signs only for a member that votes.
+            // Unreachable: the core requests signatures only if this node votes.
             self.broken("signing");
             return Mark(Signature::new([0; 64]));
         };
@@ -343,7 +351,8 @@ impl Handler {
         checked.map_err(|reason| self.refused = Some(Ignored::BadCertificate(reason))).ok()
     }
 
-    /// What the core logs is authentic, new, and about to change its state.
+    /// Writes an input to the agreement log and tracks its voter, proposal or verdict. The core
+    /// logs only inputs that are authentic, new and about to change its state.
     fn log(&mut self, input: &Input<Ctx>) {
         let own = match input {
             Input::Vote(vote) => {
@@ -353,8 +362,9 @@ impl Handler {
             Input::Proposal(proposal) => self.signed.contains(&proposal.signature.0),
             _ => false,
         };
-        // Only a node that votes has promises to keep. During replay a signature without a record
-        // is the one that the crash cut off, so it was never sent: it is recorded now.
+        // Only a voting node needs a log. If the core requests a new signature during replay, the
+        // crash happened before that message was recorded, so it was never sent and is recorded
+        // now.
         let forgets = own && injected::is(Bug::OwnVoteNotLogged);
         if self.key.is_some() && (own || !self.replaying) && !forgets {
             let has_proposal =
@@ -374,7 +384,7 @@ impl Handler {
     fn note_proposal(&mut self, proposal: &SignedProposal) {
         let motion = &proposal.message;
         self.let_in(motion);
-        // A late one of an earlier round is not worth sending again.
+        // A late proposal from an earlier round does not replace the one to rebroadcast.
         if self.proposal.as_ref().is_none_or(|newest| newest.message.round <= motion.round) {
             self.proposal = Some(proposal.clone());
         }
@@ -395,13 +405,13 @@ impl Handler {
         }
     }
 
-    /// Counts a proposal whose signature holds.
+    /// Records an authentic proposal, for duplicate detection and the per-round limit.
     pub(super) fn let_in(&mut self, motion: &Motion) {
         let slot = (convert::pol_round_out(motion.pol_round), motion.cut.cut_id());
         self.proposals.entry(convert::round_out(motion.round)).or_default().insert(slot);
     }
 
-    /// Whether a cut is of this subnet and epoch and follows the previous cut.
+    /// Whether a cut belongs to this subnet and epoch and links to the previous cut.
     pub(super) fn extends(&self, cut: &Cut) -> bool {
         cut.subnet == self.subnet && cut.epoch == self.epoch && cut.prev == self.previous
     }
@@ -412,7 +422,7 @@ impl Handler {
             proposal: None,
             valid: None,
         });
-        // Invalid may become valid, never the other way round.
+        // A verdict may change from invalid to valid, but never from valid to invalid.
         if known.valid != Some(true) {
             known.valid = Some(value.validity.is_valid());
         }
@@ -420,7 +430,8 @@ impl Handler {
 
     fn decide(&mut self, certificate: &bft::CommitCertificate<Ctx>) {
         let certificate = convert::certificate_out(self.epoch, certificate);
-        // Every vote in it was verified on arrival, so this holds; it is what the node hands on.
+        // Every vote was verified on arrival, so this check should pass. It is repeated because the
+        // node forwards this certificate to others.
         let checked = self.verified.certificate(&certificate, &self.subnet, &self.committee);
         if let Err(error) = checked {
             let detail = format!("the locally built certificate is invalid: {error}");
@@ -443,10 +454,12 @@ impl Handler {
     }
 }
 
-/// Why is in `refused`.
+/// The error returned to the core for any invalid certificate. The actual reason is stored in
+/// `Handler::refused`.
 const REFUSED: bft::CertificateError<Ctx> = bft::CertificateError::VerificationError(None);
 
-/// Pairs by offender, votes before proposals.
+/// Converts the core's evidence into equivocations: first votes, then proposals, each grouped by
+/// offender.
 pub(super) fn equivocations(evidence: MisbehaviorEvidence<Ctx>) -> Vec<Equivocation> {
     let votes = evidence.votes.iter().flat_map(|(_, pairs)| pairs).map(|(first, second)| {
         Equivocation::Votes {

@@ -11,42 +11,44 @@ use super::output::{EngineError, Ignored, Output, Received, Step, Timeouts, Time
 use super::running::Running;
 use crate::certificate::Committee;
 
-/// What does not change from epoch to epoch.
+/// The engine's settings that stay the same in every epoch.
 #[derive(Clone, Debug)]
 pub struct EngineConfig {
-    /// The subnet, part of every signature.
+    /// The subnet id, which every signature covers.
     pub subnet: SubnetId,
-    /// The hotkey's signing key; `None` for an observer, who follows and never signs.
+    /// The hotkey's signing key; `None` for an observer, which follows agreement but never signs.
     pub key: Option<SigningKey>,
-    /// How long rounds wait.
+    /// The timeouts of each round.
     pub timeouts: Timeouts,
 }
 
-/// An epoch to be closed.
+/// The parameters for starting agreement on an epoch.
 #[derive(Clone, Debug)]
 pub struct EpochStart {
-    /// The epoch.
+    /// The epoch to decide.
     pub epoch: Epoch,
-    /// Id of the cut before.
+    /// Id of the previous epoch's cut.
     pub previous: CutId,
-    /// Its committee, from the state after the previous cut.
+    /// The epoch's committee, derived from the state after the previous cut.
     pub committee: Committee,
-    /// Follow without signing, although the key has a seat: the agreement log is not whole, or the
-    /// node still listens for its own key.
+    /// Follow agreement without signing, even if the key is in the committee. Set when the
+    /// agreement log is not intact, or while the node is still checking whether its key is in use
+    /// elsewhere.
     pub mute: bool,
 }
 
-/// Agreement on the cut of one epoch after the other.
+/// Runs Byzantine agreement on one cut per epoch, one epoch at a time.
 ///
-/// Sans-IO: no clock, no entropy, no disk, no network. Each call answers with what has to be done,
-/// in order. Answers to outputs of an earlier round or epoch are harmless, so a caller may be late.
+/// The engine is sans-IO: it uses no clock, entropy, disk or network. Each call returns the outputs
+/// that the caller must carry out, in order. A response to an output of an earlier round or epoch
+/// is harmless, so the caller may respond late.
 ///
 /// Invariants:
-/// - nothing signed leaves before an [`Output::Sync`] that covers its record;
-/// - across restarts with a whole log, one vote per (epoch, round, type) and one proposal per
-///   (epoch, round) is signed;
-/// - after an [`EngineError`] (other than [`EngineError::ForeignCut`]) nothing is signed at all;
-/// - a node that is no member, has no key or is mute signs, logs and sends nothing.
+/// - no signed message is sent before an [`Output::Sync`] that covers its record;
+/// - across restarts with an intact log, the engine signs at most one vote per (epoch, round, type)
+///   and one proposal per (epoch, round);
+/// - after an [`EngineError`] other than [`EngineError::ForeignCut`], the engine signs nothing;
+/// - a node that is not a member, has no key or is mute signs, logs and sends nothing.
 pub struct Engine {
     config: EngineConfig,
     hotkey: Option<Hotkey>,
@@ -66,21 +68,24 @@ impl fmt::Debug for Engine {
 }
 
 impl Engine {
-    /// An engine that waits for its first epoch.
+    /// Creates an engine that is idle until its first epoch is started.
     #[must_use]
     pub fn new(config: EngineConfig) -> Self {
         let hotkey = config.key.as_ref().map(sign::hotkey_of);
         Self { config, hotkey, running: None, failed: false, verified: 0 }
     }
 
-    /// Starts an epoch, dropping the one before. `log` holds the agreement-log records of this
-    /// epoch in order, none on a fresh start.
+    /// Starts an epoch and discards the state of the previous one. `log` contains this epoch's
+    /// agreement log records in order, and is empty on a fresh start.
     ///
-    /// With a log, recorded signatures are published again, proposals without a verdict are to be
-    /// judged again, and a cut is to be built only if this node's turn is still on.
+    /// After replaying a log, the engine publishes its recorded signatures again and repeats its
+    /// requests for missing verdicts. It requests a cut only if it is still this node's turn to
+    /// propose.
     ///
     /// # Errors
-    /// A log that cannot be read or leads to another signature than the recorded one.
+    /// Fails if a log record cannot be decoded or verified, if replay produces a different message
+    /// than the recorded one, if the BFT core violates an invariant, or if the engine has already
+    /// stopped.
     pub fn start(
         &mut self,
         start: EpochStart,
@@ -98,10 +103,12 @@ impl Engine {
         self.stop_on_error(outputs)
     }
 
-    /// Answers [`Output::Build`]. Too late for its round or epoch, it changes nothing.
+    /// Proposes `cut` in response to [`Output::Build`]. Has no effect if the round or epoch has
+    /// already ended.
     ///
     /// # Errors
-    /// [`EngineError::ForeignCut`] if the cut does not extend this epoch; else the engine stopped.
+    /// [`EngineError::ForeignCut`] if the cut has the wrong subnet or previous cut, or belongs to a
+    /// later epoch. Any other error means that the engine has stopped.
     pub fn propose(&mut self, round: Round, cut: Cut) -> Result<Vec<Output>, EngineError> {
         let Some(running) = self.current()? else { return Ok(Vec::new()) };
         if cut.epoch < running.handler.epoch {
@@ -114,32 +121,35 @@ impl Engine {
         self.stop_on_error(outputs)
     }
 
-    /// Answers [`Output::Judge`] by cut id, at any time in the epoch. Invalid may become valid
-    /// later, valid never invalid. A verdict on a cut that is unknown here changes nothing.
+    /// Reports the verdict on a cut in response to [`Output::Judge`], at any time in the epoch. An
+    /// invalid cut may later become valid, but a valid cut never becomes invalid. A verdict on an
+    /// unknown cut has no effect.
     ///
     /// # Errors
-    /// The engine stopped.
+    /// Fails if the engine stops during this call or has already stopped.
     pub fn judged(&mut self, cut: CutId, valid: bool) -> Result<Vec<Output>, EngineError> {
         let Some(running) = self.current()? else { return Ok(Vec::new()) };
         let outputs = running.judged(cut, valid);
         self.stop_on_error(outputs)
     }
 
-    /// A timer ran out. Timers of an earlier round or epoch change nothing.
+    /// Handles an expired timer. Timers of an earlier round or epoch have no effect.
     ///
     /// # Errors
-    /// The engine stopped.
+    /// Fails if the engine stops during this call or has already stopped.
     pub fn timeout(&mut self, timer: Timer) -> Result<Vec<Output>, EngineError> {
         let Some(running) = self.current()? else { return Ok(Vec::new()) };
         let outputs = running.timeout(timer);
         self.stop_on_error(outputs)
     }
 
-    /// A message from the network. What is not of this epoch is refused before anything is
-    /// verified; everything that needs no curve arithmetic is checked before a signature.
+    /// Handles a message from the network. Messages for other epochs are ignored without
+    /// verification, and all checks that need no curve arithmetic run before any signature is
+    /// verified.
     ///
     /// # Errors
-    /// The engine stopped. A bad message is never an error.
+    /// Fails if the engine stops during this call or has already stopped. An invalid message is
+    /// reported as `Received::Ignored`, never as an error.
     pub fn receive(&mut self, message: AgreementMessage) -> Result<Received, EngineError> {
         if self.failed {
             return Err(EngineError::Stopped);
@@ -162,7 +172,8 @@ impl Engine {
     /// Decides the epoch with a cut and certificate fetched from a peer.
     ///
     /// # Errors
-    /// The engine stopped. A bad certificate is never an error.
+    /// Fails if the engine has already stopped. An invalid certificate is reported as
+    /// `Received::Ignored`, never as an error.
     pub fn certified(
         &mut self,
         cut: Cut,
@@ -177,19 +188,20 @@ impl Engine {
         Ok(running.certified(cut, certificate))
     }
 
-    /// The epoch being closed, or closed last. Genesis before the first start.
+    /// The most recently started epoch, whether or not it is decided. Genesis before the first
+    /// start.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         self.running.as_ref().map_or(Epoch::GENESIS, |running| running.handler.epoch)
     }
 
-    /// The round.
+    /// The current round; 0 before the first start.
     #[must_use]
     pub fn round(&self) -> Round {
         self.running.as_ref().map_or(Round::default(), Running::round)
     }
 
-    /// The step; [`Step::Decided`] before the first start too.
+    /// The current step of the round. Before the first start, this is [`Step::Decided`].
     #[must_use]
     pub fn step(&self) -> Step {
         self.running.as_ref().map_or(Step::Decided, Running::step_name)
@@ -201,7 +213,7 @@ impl Engine {
         self.running.as_ref().is_some_and(|running| running.handler.key.is_some())
     }
 
-    /// Stake in rao of the members whose votes were seen in this epoch, own included.
+    /// Stake in rao of the members whose votes were seen in this epoch, including this node.
     #[must_use]
     pub fn stake_seen(&self) -> u64 {
         self.running
@@ -216,20 +228,20 @@ impl Engine {
         self.stake_seen()
     }
 
-    /// Who may propose in a round of this epoch.
+    /// The proposer of `round` in the current epoch; `None` before the first start.
     #[must_use]
     pub fn proposer(&self, round: Round) -> Option<Hotkey> {
         self.running.as_ref().map(|running| running.seats.proposer(round.get()))
     }
 
-    /// Signatures handed to verification since the engine was made.
+    /// Number of signature verifications since the engine was created.
     #[must_use]
     pub fn signatures_verified(&self) -> u64 {
         let now = self.running.as_ref().map_or(0, |running| running.handler.verified.count);
         self.verified.saturating_add(now)
     }
 
-    /// The undecided epoch, if there is one.
+    /// The state of the current epoch, if one has started and is still undecided.
     fn current(&mut self) -> Result<Option<&mut Running>, EngineError> {
         if self.failed {
             return Err(EngineError::Stopped);

@@ -8,60 +8,63 @@ use ganglion_types::{
 
 use crate::certificate::CertificateError;
 
-/// How long a round waits. All grow by a multiple of `delta` per round, up to `max`.
+/// The timeouts of a round. Each grows by a multiple of `delta` per round, up to `max`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For the proposal and its verdict: a build, a fetch and an execution must fit in.
+    /// Time to wait for a proposal and its verdict. It must be long enough to build a cut, fetch
+    /// its items and execute it.
     pub propose: Duration,
-    /// For the rest of the prevotes, and of the precommits, once more than 2/3 of any are there.
+    /// Time to wait for the remaining prevotes or precommits, once more than 2/3 of stake has cast
+    /// one for any value.
     pub vote: Duration,
-    /// Added per round to each wait.
+    /// Amount added to each timeout per round.
     pub delta: Duration,
-    /// Between two sendings of what the network may have lost; grows by three deltas per round.
+    /// Interval between rebroadcasts of messages that may have been lost. It grows by three times
+    /// `delta` per round.
     pub rebroadcast: Duration,
-    /// No wait is longer, but for the one for precommits from round 71 on.
+    /// Upper bound on all timeouts, except the precommit timeout from round 71 on.
     pub max: Duration,
 }
 
-/// What a timer is for.
+/// The purpose of a timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TimerKind {
-    /// No proposal: prevote nil.
+    /// Waits for a proposal. On expiry, the node prevotes nil.
     Propose,
-    /// No common prevote: precommit nil.
+    /// Waits for a quorum of matching prevotes. On expiry, the node precommits nil.
     Prevote,
-    /// No common precommit: next round.
+    /// Waits for a quorum of matching precommits. On expiry, the node starts the next round.
     Precommit,
-    /// Send again what the network may have lost.
+    /// On expiry, the node resends messages that may have been lost.
     Rebroadcast,
 }
 
-/// Names a timer. There is at most one of each name: scheduling it again replaces it.
+/// Identifies a timer. Scheduling a timer that is already pending replaces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Timer {
-    /// The epoch.
+    /// The epoch that the timer belongs to.
     pub epoch: Epoch,
-    /// The round.
+    /// The round that the timer belongs to.
     pub round: Round,
-    /// What for.
+    /// The purpose of the timer.
     pub kind: TimerKind,
 }
 
-/// Where a round stands. Rises within a round.
+/// The step that a round has reached. It only advances within a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Step {
     /// Waiting for the proposal and the verdict on it.
     Propose,
-    /// Prevoted.
+    /// The node has prevoted and is waiting for other prevotes.
     Prevote,
-    /// Precommitted.
+    /// The node has precommitted and is waiting for other precommits.
     Precommit,
     /// The epoch is decided.
     Decided,
 }
 
 impl Step {
-    /// The number in the watermark file.
+    /// The step's encoding in the watermark file.
     #[must_use]
     pub const fn number(self) -> u8 {
         match self {
@@ -84,14 +87,14 @@ impl Step {
     }
 }
 
-/// How far this node has signed, as the watermark file keeps it.
+/// This node's signing progress and lock, as stored in the watermark file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Watermark {
     /// The epoch being closed.
     pub epoch: Epoch,
-    /// The round.
+    /// The current round.
     pub round: Round,
-    /// The step.
+    /// The current step of the round.
     pub step: Step,
     /// The cut this node is locked on, and the round of the lock.
     pub locked: Option<(Round, CutId)>,
@@ -99,16 +102,17 @@ pub struct Watermark {
     pub valid: Option<(Round, CutId)>,
 }
 
-/// A decided epoch.
+/// The outcome of agreement on an epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
-    /// The cut.
+    /// The decided cut.
     pub cut: Cut,
-    /// Precommits of more than 2/3 of stake for it.
+    /// Precommits for the cut from more than 2/3 of stake.
     pub certificate: Certificate,
 }
 
-/// Two statements of one key for one slot, both with a signature that holds.
+/// Two conflicting messages, both validly signed by one key, for the same epoch, round and message
+/// type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "`first` and `second` are said above")]
 pub enum Equivocation {
@@ -119,7 +123,7 @@ pub enum Equivocation {
 }
 
 impl Equivocation {
-    /// Who said both.
+    /// The hotkey that signed both messages.
     #[must_use]
     pub const fn offender(&self) -> &Hotkey {
         match self {
@@ -129,109 +133,118 @@ impl Equivocation {
     }
 }
 
-/// What the caller has to do. The order within one answer, and between answers, binds.
+/// An action that the caller must carry out. Outputs must be carried out in order, both within one
+/// call's result and across calls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "dropping an output breaks safety or liveness"]
 pub enum Output {
-    /// Append these bytes to the agreement log of this epoch. Need not be durable yet.
+    /// Append this record to the current epoch's agreement log. It need not be durable yet.
     Log(Vec<u8>),
-    /// Make everything logged so far durable, then this watermark, before anything that follows.
+    /// Make all log records durable, and then this watermark, before carrying out any later output.
     ///
-    /// If either fails the process must stop: what follows would be a promise without a record.
+    /// If either write fails, the process must stop. Otherwise it would send a signed message of
+    /// which it has no record.
     Sync(Watermark),
-    /// Publish to everybody.
+    /// Broadcast this message to all peers.
     Send(AgreementMessage),
-    /// Publish again, past whatever suppresses duplicates.
+    /// Broadcast this message again, bypassing duplicate suppression.
     Resend(AgreementMessage),
-    /// Call [`Engine::timeout`](super::Engine::timeout) after this long.
+    /// Call [`Engine::timeout`](super::Engine::timeout) with this timer after this duration.
     Schedule(Timer, Duration),
-    /// Forget this timer.
+    /// Cancel this timer.
     Cancel(Timer),
-    /// Forget every timer.
+    /// Cancel all timers.
     CancelAll,
-    /// A round began.
+    /// A new round has started.
     RoundStarted {
-        /// The round.
+        /// The round that started.
         round: Round,
-        /// Who may propose.
+        /// The round's proposer.
         proposer: Hotkey,
-        /// Whether that is this node, and it votes.
+        /// Whether this node is the proposer and votes in this epoch.
         mine: bool,
     },
-    /// Build a cut and answer with [`Engine::propose`](super::Engine::propose) for this round.
+    /// Build a cut and pass it to [`Engine::propose`](super::Engine::propose) for this round.
     Build {
-        /// The round.
+        /// The round to propose in.
         round: Round,
     },
-    /// The signature and the proposer hold, and subnet, epoch and previous cut are right: fetch
-    /// what the cut names, check it, answer with [`Engine::judged`](super::Engine::judged).
-    /// Comes again when a cut judged invalid is proposed again.
+    /// Validate the proposed cut: fetch its lists and items, check them, and report the verdict to
+    /// [`Engine::judged`](super::Engine::judged). The engine has already checked the signature,
+    /// proposer, subnet, epoch and previous cut. The request is repeated if a cut that was judged
+    /// invalid is proposed again.
     Judge(Box<Proposal>),
-    /// Keys that contradicted themselves in this epoch. Comes just before the decision.
+    /// The equivocations seen in this epoch. Emitted just before the decision.
     Misbehaviour(Vec<Equivocation>),
-    /// The epoch is closed. Nothing follows until the next [`Engine::start`](super::Engine::start).
+    /// The epoch is decided. There are no more outputs until the next
+    /// [`Engine::start`](super::Engine::start).
     Decided(Box<Decision>),
 }
 
-/// Why a message changed nothing.
+/// The reason why the engine ignored a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ignored {
     /// No epoch has been started.
     #[error("agreement has not started for any epoch")]
     NotStarted,
-    /// The epoch of the engine is decided.
+    /// The engine's current epoch is already decided.
     #[error("the epoch is decided")]
     Decided,
-    /// Of an epoch that is closed: its sender lags and is helped by the certificate.
+    /// The message is for an earlier epoch. Its sender is behind and needs that epoch's
+    /// certificate.
     #[error("the message is for closed epoch {0}")]
     PastEpoch(Epoch),
-    /// Of the very next epoch: keep it until then.
+    /// The message is for the next epoch. The caller should buffer it until that epoch starts.
     #[error("the message is for the next epoch, {0}")]
     NextEpoch(Epoch),
-    /// Of a later epoch: this node lags, or the sender makes numbers up.
+    /// The message is more than one epoch ahead. Either this node is behind, or the sender invented
+    /// the epoch number.
     #[error("the message is for epoch {0}, which is too far ahead")]
     FarEpoch(Epoch),
-    /// An inclusion list, which is not for the engine.
+    /// The message is an inclusion list, which the engine does not handle.
     #[error("inclusion lists are not part of the votes")]
     List,
-    /// More than [`ROUNDS_AHEAD`](super::ROUNDS_AHEAD) rounds ahead.
+    /// The message is more than [`ROUNDS_AHEAD`](super::ROUNDS_AHEAD) rounds ahead of the engine.
     #[error("round {0} is too far ahead")]
     FarRound(Round),
-    /// Said before.
+    /// The message is a duplicate, or a certificate that is outdated or adds nothing new.
     #[error("the message is a duplicate")]
     Repeated,
-    /// The signer has contradicted itself so often that more proves nothing.
+    /// The signer has already equivocated so often that further conflicting messages add no
+    /// evidence.
     #[error("the signer has equivocated too often")]
     Saturated,
-    /// The signature of this node's own key holds, but this engine did not make it: the key is in
-    /// use elsewhere, or the log of an earlier run is lost.
+    /// The message is validly signed with this node's key, but this engine did not create it.
+    /// Either the key is in use elsewhere, or the log of an earlier run was lost.
     #[error("the message is signed with this node's key, but not by this node")]
     OwnKey,
-    /// The signer has no seat.
+    /// The signer is not a committee member.
     #[error("{0} is not in the committee")]
     NotMember(Hotkey),
-    /// It was another member's turn to propose.
+    /// The proposal's signer is not the proposer of its round.
     #[error("{0} is not the proposer of that round")]
     NotProposer(Hotkey),
     /// The polka round of a proposal is not before its round.
     #[error("the polka round is not before the round")]
     PolRound,
-    /// Votes of a round certificate that are not of its epoch, round or type.
+    /// A round certificate contains votes of the wrong epoch, round or type.
     #[error("votes in the certificate are of another round or type")]
     MixedVotes,
-    /// The signature does not hold.
+    /// The message's signature is invalid.
     #[error("the signature of {0} is invalid")]
     BadSignature(Hotkey),
-    /// A certificate that proves nothing.
+    /// The certificate has an invalid signer or signature, or too little stake.
     #[error("the certificate is invalid")]
     BadCertificate(#[source] CertificateError),
-    /// The certificate names another cut, or the cut is of another subnet.
+    /// The certificate is for a different cut, or the cut has the wrong subnet, epoch or previous
+    /// cut.
     #[error("the certificate does not match the cut")]
     OtherCut,
 }
 
 impl Ignored {
-    /// Whether an honest node may have sent it, so that no score should fall.
+    /// Whether an honest node could have sent the message, in which case the peer's score should
+    /// not be lowered.
     #[must_use]
     pub const fn is_innocent(&self) -> bool {
         !matches!(
@@ -247,69 +260,71 @@ impl Ignored {
     }
 }
 
-/// What became of a message.
+/// The result of passing a message to the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "dropping an output breaks safety or liveness"]
 pub enum Received {
-    /// It was new and authentic: forward it, and carry these out.
+    /// The message is new and authentic. The caller must forward it and carry out these outputs.
     Accepted(Vec<Output>),
-    /// It changed nothing.
+    /// The message was ignored and changed nothing.
     Ignored(Ignored),
 }
 
-/// Why the engine stopped. After any of these it signs nothing more: stop the process.
+/// An engine failure. After any of these except `ForeignCut`, the engine signs nothing more and the
+/// process must stop.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EngineError {
-    /// A record of the agreement log is no record.
+    /// A record of the agreement log cannot be decoded.
     #[error("record {index} of the agreement log of epoch {epoch} cannot be read")]
     Record {
-        /// The epoch.
+        /// The epoch of the log.
         epoch: Epoch,
-        /// Position from 0.
+        /// Zero-based position of the record in the log.
         index: usize,
-        /// What is wrong with it.
+        /// The decoding error.
         #[source]
         source: DecodeError,
     },
-    /// A record of the agreement log is not what this node could have accepted.
+    /// A record of the agreement log fails verification, so this node cannot have accepted it.
     #[error("record {index} of the agreement log of epoch {epoch} does not verify: {reason}")]
     Unverified {
-        /// The epoch.
+        /// The epoch of the log.
         epoch: Epoch,
-        /// Position from 0.
+        /// Zero-based position of the record in the log.
         index: usize,
-        /// Why it would be ignored.
+        /// The reason why the recorded message was rejected.
         reason: Ignored,
     },
-    /// Replay leads to another signature than the one on record: two processes use one key, the log
-    /// belongs to another state, or the software is at fault. Signing on would be equivocation.
+    /// Replaying the log produced a different message than the one this node signed before. Two
+    /// processes use one key, the log belongs to another state, or the software has a bug.
+    /// Continuing to sign would be equivocation.
     #[error(
         "replaying the agreement log of epoch {epoch}, round {round} leads to another {what} than \
          the one signed before; is the same key in use by another process?"
     )]
     ReplayDivergence {
-        /// The epoch.
+        /// The epoch of the log.
         epoch: Epoch,
-        /// The round.
+        /// The round in which the messages differ.
         round: Round,
-        /// `prevote`, `precommit` or `proposal`.
+        /// The type of message: `prevote`, `precommit` or `proposal`.
         what: &'static str,
     },
-    /// A proposed cut that is not of this subnet and epoch or does not follow the previous cut.
+    /// The cut passed to `Engine::propose` has the wrong subnet, epoch or previous cut.
     #[error("the built cut {found} does not extend epoch {epoch} of this subnet")]
     ForeignCut {
         /// The epoch being closed.
         epoch: Epoch,
-        /// Id of the cut.
+        /// Id of the rejected cut.
         found: CutId,
     },
-    /// The BFT core reported a broken invariant.
+    /// An invariant of the BFT core or of its adapter was violated.
     #[error("agreement invariant violated: {detail}")]
     Broken {
-        /// Its words.
+        /// Description of the violation.
         detail: String,
     },
-    /// The engine failed before.
+    /// The engine has already stopped because of an earlier failure.
     #[error("agreement stopped after an earlier failure")]
     Stopped,
 }

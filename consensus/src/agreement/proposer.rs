@@ -20,8 +20,7 @@ use ganglion_types::{CutId, Epoch, Hotkey, SubnetId};
 
 use crate::certificate::{Committee, Member};
 
-/// Every member once, in the order in which they propose; round r belongs to entry
-/// `r % members`.
+/// Returns every member once, in proposer order. The proposer of round `r` is entry `r % members`.
 #[must_use]
 pub fn proposer_order(
     subnet: &SubnetId,
@@ -52,7 +51,7 @@ fn point(subnet: &SubnetId, epoch: Epoch, previous: &CutId, draw: u32, stake_lef
     u64::try_from(wide).unwrap_or(0)
 }
 
-/// Position of the member whose share covers `point`, `None` once nobody is left.
+/// Index of the member whose stake interval contains `point`; `None` if no members are left.
 fn covering(left: &[Member], point: u64) -> Option<usize> {
     let mut end = 0_u64;
     left.iter().position(|member| {
@@ -69,7 +68,7 @@ mod tests {
 
     const SUBNET: SubnetId = SubnetId::new([1; 32]);
 
-    /// Hotkeys rise with the position.
+    /// A committee with these stakes, whose hotkeys ascend in the same order.
     fn committee(stakes: &[u64]) -> Committee {
         Committee::new(stakes.iter().enumerate().map(|(number, stake)| {
             let mut hotkey = [0; 32];
@@ -91,7 +90,7 @@ mod tests {
         assert_ne!(order, proposer_order(&SUBNET, epoch, &CutId::new([3; 32]), &committee));
     }
 
-    /// Pins the bits: another order is another protocol.
+    /// Pins the exact order, because changing it would change the protocol.
     #[test]
     fn the_order_of_a_known_committee_is_known() {
         let committee = committee(&[28, 26, 24, 22]);

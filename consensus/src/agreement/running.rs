@@ -19,16 +19,17 @@ use super::output::{
 };
 use super::wal;
 
-/// Messages of later epochs are never given to the core, so its queue for them stays empty.
+/// Capacity of the core's queue for later epochs. The queue stays empty, because messages for later
+/// epochs are never passed to the core.
 const QUEUED_HEIGHTS: usize = 1;
 
-/// The core's state beside what answers it.
+/// The state of one epoch: the BFT core's state and the handler for its effects.
 pub(super) struct Running {
     pub(super) state: State<Ctx>,
     pub(super) seats: CommitteeSlots,
     pub(super) handler: Handler,
     pub(super) decided: bool,
-    /// Records were appended since the last sync.
+    /// Whether the log may contain records that have not been synced yet.
     dirty: bool,
     synced: Option<Watermark>,
 }
@@ -42,8 +43,8 @@ impl Running {
         let params = Params {
             address: Address(hotkey.unwrap_or_default()),
             threshold_params: bft::ThresholdParams::default(),
-            // The whole cut is in the proposal, but the other mode would take each signed proposal
-            // for valid without asking.
+            // The proposal contains the entire cut, but in proposal-only mode the core would treat
+            // every signed proposal as valid without waiting for a verdict.
             value_payload: bft::ValuePayload::ProposalAndParts,
             enabled: key.is_some(),
         };
@@ -90,13 +91,14 @@ impl Running {
         }
         self.state.reset_entries_index();
         self.handler.replaying = false;
-        // What was read back may not be on the platter yet.
+        // The replayed records may not have been synced to disk before the restart.
         self.dirty = self.handler.key.is_some();
         self.resume()?;
         self.finish()
     }
 
-    /// What the log holds of our own is nobody else's when it comes back.
+    /// Remembers this node's signatures in the log, so that they are not mistaken for another
+    /// process using the key when peers send them back.
     fn remember_own(&mut self, inputs: &[Input<Ctx>]) {
         let me = self.state.address().0;
         let signatures = inputs.iter().filter_map(|input| match input {
@@ -119,7 +121,8 @@ impl Running {
             .collect()
     }
 
-    /// Turns what replay said into what is still of use, and asks again what was left open.
+    /// Finishes a replay: drops the outputs that are obsolete, and repeats the requests for
+    /// verdicts and for a cut that are still unanswered.
     fn resume(&mut self) -> Result<(), EngineError> {
         let round = self.round();
         let said = std::mem::take(&mut self.handler.outputs);
@@ -127,7 +130,7 @@ impl Running {
         let (before, since) = said.split_at(last.unwrap_or(0));
         let outputs = &mut self.handler.outputs;
         outputs.push(Output::CancelAll);
-        // The round before may still lack this node's votes; older ones are of no use.
+        // Peers may still need this node's votes from the previous round, but not older ones.
         let recent = |output: &&Output| match output {
             Output::Send(message) => message.round().is_some_and(|at| at.next() >= round),
             _ => false,
@@ -156,7 +159,7 @@ impl Running {
         if let Some(round) = build.filter(|_| self.state.driver.step_is_propose()) {
             self.handler.outputs.push(Output::Build { round });
         }
-        // The core publishes recorded votes by itself, but not a recorded proposal.
+        // The core republishes recorded votes, but not a recorded proposal.
         if self.handler.key.is_some()
             && let Some(proposal) = self.proposal_of_round()
             && proposal.signer == self.state.address().0
@@ -167,7 +170,7 @@ impl Running {
         self.judge_hopeless()
     }
 
-    /// The newest proposal, if it is of this round.
+    /// The newest proposal, if it is for the current round.
     fn proposal_of_round(&self) -> Option<Proposal> {
         let proposal = self.handler.proposal.as_ref()?;
         let current = convert::round_out(proposal.message.round) == self.round();
@@ -178,8 +181,9 @@ impl Running {
         if !self.is_turn(round) {
             return Ok(Vec::new());
         }
-        // Another may have proposed the same cut for a later round. The core does not look for that when it
-        // proposes, but it does when it reads its log again.
+        // Another member may have proposed the same cut for a later round. The core does not check
+        // for that when it proposes, but does when it replays the log. Passing the verdict first
+        // makes both cases behave the same.
         if let Some(value) = self.verdict(cut.id(), true) {
             self.advance(value)?;
         }
@@ -191,7 +195,8 @@ impl Running {
         self.finish()
     }
 
-    /// Whether this node is to propose in a round, now.
+    /// Whether this node is the voting proposer of `round`, and that round is current and in its
+    /// propose step.
     fn is_turn(&self, round: Round) -> bool {
         let mine = self.seats.proposer(round.get()) == self.state.address().0;
         let on = round == self.round() && self.state.driver.step_is_propose();
@@ -205,7 +210,8 @@ impl Running {
         self.finish()
     }
 
-    /// The core's input for a verdict; `None` if it is no news.
+    /// Builds the core's input for a verdict. Returns `None` if the cut has not been proposed, is
+    /// already valid or already has this verdict.
     fn verdict(&self, cut: CutId, valid: bool) -> Option<Input<Ctx>> {
         let known = self.handler.cuts.get(&cut)?;
         if known.valid == Some(true) || known.valid == Some(valid) {
@@ -235,7 +241,7 @@ impl Running {
             TimerKind::Rebroadcast => bft::Timeout::rebroadcast(round),
         };
         self.advance(Input::TimeoutElapsed(timeout))?;
-        // The core sends its votes again, never the proposal.
+        // The core rebroadcasts its votes, but never the proposal.
         if timer.kind == TimerKind::Rebroadcast
             && self.handler.key.is_some()
             && let Some(proposal) = self.proposal_of_round()
@@ -264,8 +270,8 @@ impl Running {
         if let Some(reason) = self.handler.refused.take() {
             return Ok(Received::Ignored(reason));
         }
-        // The core passes over what tells it nothing new without a look at the signatures, or with one at
-        // some of them: such a message may be forged, so it must neither be kept nor handed on.
+        // The core skips a message that adds nothing new, after verifying none or only some of its
+        // signatures. Such a message may be forged, so it must be neither stored nor forwarded.
         if !(if whole { self.handler.vouched_whole } else { self.handler.vouched }) {
             return Ok(Received::Ignored(Ignored::Repeated));
         }
@@ -276,7 +282,8 @@ impl Running {
         self.finish().map(Received::Accepted)
     }
 
-    /// A certificate proves the decision by itself, so the core is not asked.
+    /// Decides the epoch from a fetched cut and certificate. The certificate alone proves the
+    /// decision, so the core is bypassed.
     pub(super) fn certified(&mut self, cut: Cut, certificate: Certificate) -> Received {
         if let Err(reason) = self.check_open(certificate.epoch) {
             return Received::Ignored(reason);
@@ -300,7 +307,8 @@ impl Running {
         Received::Accepted(self.collect())
     }
 
-    /// One input, and the verdicts that follow from it without asking anybody.
+    /// Passes one input to the core, and then marks as invalid any proposed cut that has the wrong
+    /// subnet, epoch or previous cut.
     fn advance(&mut self, input: Input<Ctx>) -> Result<(), EngineError> {
         self.step(input)?;
         self.judge_hopeless()
@@ -333,7 +341,8 @@ impl Running {
         self.handler.fault.take().map_or_else(|| Ok(self.collect()), Err)
     }
 
-    /// Waits for no more precommits of a round in which nothing can be decided.
+    /// Stops waiting for precommits in each round that can no longer reach a decision, unless the
+    /// round has a minimum duration.
     fn leave_lost_rounds(&mut self) -> Result<(), EngineError> {
         while self.handler.decision.is_none() && !self.decided && self.round_is_lost() {
             let round = self.state.round();
@@ -348,18 +357,18 @@ impl Running {
         Ok(())
     }
 
-    /// Whether more than 2/3 have precommitted nil: a quorum for a cut would share honest members with
-    /// them.
+    /// Whether more than 2/3 of stake has precommitted nil in the current round. The round then
+    /// cannot decide, because a quorum for a cut would have to share honest members with them.
     fn round_is_lost(&self) -> bool {
         let votes = self.state.driver.votes();
         let nil = bft::Threshold::Nil;
         votes.is_threshold_met(&self.state.round(), bft::VoteType::Precommit, nil)
     }
 
-    /// Orders one answer: records, sync, everything else, decision.
+    /// Returns the outputs of one call in order: log records, sync, all other outputs, decision.
     ///
-    /// All records of a call go first. Writing one earlier than needed is always safe, and one sync
-    /// then covers the call.
+    /// All records go first. Writing a record earlier than necessary is always safe, and a single
+    /// sync then covers the entire call.
     fn collect(&mut self) -> Vec<Output> {
         let records = std::mem::take(&mut self.handler.records);
         let mut rest = std::mem::take(&mut self.handler.outputs);
@@ -370,7 +379,8 @@ impl Running {
         }
         self.dirty = self.dirty || !records.is_empty();
         let mut outputs: Vec<Output> = records.into_iter().map(Output::Log).collect();
-        // A restart begins in round 0 anyway, and a decision becomes durable with its certificate.
+        // Starting round 0 needs no sync, because a restart begins there anyway. Neither does a
+        // decision, which becomes durable with its certificate.
         let promises = rest.iter().any(|output| match output {
             Output::Send(_) | Output::Resend(_) => true,
             Output::RoundStarted { round, .. } => round.get() > 0,

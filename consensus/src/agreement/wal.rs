@@ -42,7 +42,7 @@ enum Record {
 
 #[derive(Clone, PartialEq, Message)]
 struct TimeoutProto {
-    /// 1 propose, 2 prevote, 3 precommit.
+    /// The expired timer: 1 for propose, 2 for prevote, 3 for precommit.
     #[prost(uint32, tag = "1")]
     kind: u32,
     #[prost(uint32, tag = "2")]
@@ -53,7 +53,7 @@ struct TimeoutProto {
 struct VerdictProto {
     #[prost(uint32, tag = "1")]
     round: u32,
-    /// 0 for none, else round + 1.
+    /// The polka round plus 1, or 0 if there is none.
     #[prost(uint32, tag = "2")]
     pol_round: u32,
     #[prost(bytes = "vec", tag = "3")]
@@ -61,15 +61,15 @@ struct VerdictProto {
     /// Id of a cut in an earlier proposal record, or empty.
     #[prost(bytes = "vec", tag = "4")]
     cut: Vec<u8>,
-    /// The cut itself, where no proposal record holds it.
+    /// The cut itself, if no earlier proposal record contains it.
     #[prost(message, optional, tag = "5")]
     own_cut: Option<proto::Cut>,
     #[prost(bool, tag = "6")]
     valid: bool,
 }
 
-/// The record of an input; `None` for inputs that are never logged. `has_proposal` says whether a
-/// proposal with this cut was logged before.
+/// Encodes an input as a log record; `None` for inputs that are never logged. `has_proposal`
+/// returns whether a proposal for the given cut has already been logged.
 pub(super) fn encode(input: &Input<Ctx>, has_proposal: impl Fn(&CutId) -> bool) -> Option<Vec<u8>> {
     let record = match input {
         Input::Vote(vote) => Record::Vote(convert::vote_out(vote).to_proto()),
@@ -105,7 +105,7 @@ const fn timeout_number(kind: bft::TimeoutKind) -> Option<u32> {
     }
 }
 
-/// Reads the records of one epoch back.
+/// Decodes one epoch's records in order, remembering the cuts that later records refer to.
 #[derive(Debug)]
 pub(super) struct Reader {
     epoch: Epoch,
@@ -117,7 +117,7 @@ impl Reader {
         Self { epoch, cuts: BTreeMap::new() }
     }
 
-    /// The input behind the next record.
+    /// Decodes the next record into an input for the core.
     pub(super) fn next(&mut self, bytes: &[u8]) -> Result<Input<Ctx>, DecodeError> {
         if bytes.len() > limits::AGREEMENT_BYTES {
             let (size, limit) = (bytes.len(), limits::AGREEMENT_BYTES);

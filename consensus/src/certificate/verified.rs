@@ -1,6 +1,7 @@
-//! The signatures that were verified in one epoch.
+//! A cache of the signatures verified in one epoch.
 //!
-//! A vote arrives by itself, and again in polkas, round certificates and the final certificate.
+//! It avoids repeated verification: a vote arrives on its own, and again in polka certificates,
+//! round certificates and the final certificate.
 
 use std::collections::BTreeSet;
 
@@ -12,19 +13,19 @@ use ganglion_types::{
 
 use super::{CertificateError, Committee, check_quorum, check_round_stake};
 
-/// Signatures kept, which is two rounds of the largest committee. A full set is emptied.
+/// Capacity of the cache, enough for two rounds of the largest committee. A full cache is cleared.
 const KEPT: usize = 1_024;
 
 /// Valid signatures, each with its signer and the hash that it signs.
 #[derive(Debug, Default)]
 pub(crate) struct Verified {
     valid: BTreeSet<([u8; 32], [u8; 32], Signature)>,
-    /// Signatures that had to be verified.
+    /// Number of signature verifications performed, excluding cache hits.
     pub(crate) count: u64,
 }
 
 impl Verified {
-    /// Gives the same result as [`sign::verify`].
+    /// Cached version of [`sign::verify`], with the same result.
     pub(crate) fn verify(
         &mut self,
         signer: &[u8; 32],
@@ -42,7 +43,7 @@ impl Verified {
         is_valid
     }
 
-    /// [`super::verify_certificate`] for the certificate's own epoch.
+    /// Cached version of [`super::verify_certificate`], for the certificate's own epoch.
     pub(crate) fn certificate(
         &mut self,
         certificate: &Certificate,
@@ -54,7 +55,7 @@ impl Verified {
         self.quorum(committee, &hash, signatures)
     }
 
-    /// [`super::verify_polka`].
+    /// Cached version of [`super::verify_polka`].
     pub(crate) fn polka(
         &mut self,
         polka: &PolkaCertificate,
@@ -65,7 +66,7 @@ impl Verified {
         self.quorum(committee, &hash, &polka.signatures)
     }
 
-    /// [`super::verify_round_certificate`].
+    /// Implements [`super::verify_round_certificate`], using the cache.
     pub(crate) fn round_certificate(
         &mut self,
         certificate: &RoundCertificate,

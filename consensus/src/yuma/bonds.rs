@@ -74,7 +74,8 @@ pub(super) fn update(
     Ok(Bonds { stored, dividends })
 }
 
-/// Yuma2: bonds on a uid are shares of one, and the moving average is over such shares.
+/// Computes Yuma2 bonds and dividends. The bonds on each uid are normalised to sum to one, both
+/// before and after the moving average.
 #[inline(always)]
 fn yuma2(
     input: &EpochInput<'_>,
@@ -113,7 +114,7 @@ fn yuma2(
     }
 
     let sums = ColumnSums::new(sums)?;
-    // Division keeps the order, so the largest bond becomes the largest share.
+    // Division preserves order, so the largest bond becomes the largest share.
     sums.divide_in_place(Columns::All, &mut maxima);
     let by_maximum = divisors(&maxima);
     let (mut dividends, mut stored) = (vec![0; n], vec![SparseRow::new(); n]);
@@ -235,7 +236,8 @@ fn entries(row: &Row<'_>, scaled: &[Q]) -> SparseRow {
             entry.0 = *uid;
         }
     }
-    // Cells without a bond are usually rare or adjacent, so most groups are kept or dropped whole.
+    // Drop the cells without a bond. They are usually rare or adjacent, so most groups of 32 are
+    // kept or dropped entirely.
     let (mut start, mut length) = (0_usize, 0_usize);
     for bonds in row.values.chunks(32) {
         let end = start.wrapping_add(bonds.len());

@@ -2,7 +2,7 @@
 
 use super::fixed::{Divisor, ONE, Q, div, total};
 
-/// Amounts in rao by uid, and the share that stands for validating.
+/// Each uid's emission in rao, and the share that determines its validator emission.
 pub(super) struct Payment {
     pub(super) server: Vec<u64>,
     pub(super) validator: Vec<u64>,
@@ -10,10 +10,11 @@ pub(super) struct Payment {
     pub(super) validator_share: Vec<Q>,
 }
 
-/// Splits `rao` three times: by incentive, by what validators earned, and by both together. Each
-/// split is cut off on its own, so the third is not the sum of the others.
+/// Splits `rao` three ways: by incentive, by dividends, and by their sum. Each amount is truncated
+/// separately, so the third is not always the sum of the other two.
 ///
-/// Where nobody earned anything, active stake earns, or else all stake.
+/// If all incentives and dividends are zero, active stake replaces the dividends. If that is zero
+/// too, all stake is used.
 pub(super) fn pay(
     incentive: &[Q],
     dividends: &[Q],
@@ -26,12 +27,12 @@ pub(super) fn pay(
     let (validator_share, sum) = if earned != 0 {
         (dividends, earned)
     } else {
-        // Stake is a share of one already and is not divided again.
+        // Stake is already normalised and is not divided again.
         (if nonzero(active_stake) { active_stake } else { stake }, ONE)
     };
     let divisor = Divisor::new(sum);
     let amount = |share: Q| {
-        // Only the sum of both shares can exceed one.
+        // Only the sum of a uid's incentive and validator share can exceed one.
         let share = u128::from(if share <= ONE { divisor.divide(share) } else { div(share, sum) });
         u64::try_from(share.saturating_mul(u128::from(rao)) >> 32).unwrap_or(u64::MAX)
     };

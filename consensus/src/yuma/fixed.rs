@@ -4,7 +4,7 @@
 //! products and quotients need only 64-bit operations, which vectorise. No sum of up to 2^16
 //! fractions can overflow, so the wrapping additions in this module's callers are exact.
 
-/// A number that is not negative, in units of 2^-32.
+/// An unsigned fixed-point number, in units of 2^-32.
 pub(super) type Q = u64;
 
 pub(super) const ONE: Q = 1 << 32;
@@ -20,7 +20,7 @@ pub(super) fn proportion(x: u16) -> Q {
     (u64::from(x) << 16 | u64::from(x)).wrapping_add(u64::from(x == u16::MAX))
 }
 
-/// The share of 65535 at or below `value`, clamped to the range of `u16`.
+/// `value * 65535`, rounded down and clamped to the range of `u16`.
 #[inline(always)]
 pub(super) fn to_u16(value: Q) -> u16 {
     let scaled = value.min(ONE).wrapping_mul(65_535) >> 32;
@@ -36,7 +36,8 @@ pub(super) fn low(value: u64) -> u32 {
 /// The product of two fractions, rounded down.
 #[inline(always)]
 pub(super) fn mul(a: Q, b: Q) -> Q {
-    // Only one times one wraps, to zero.
+    // The product overflows only for `ONE * ONE`, where it wraps to zero. The second operand of the
+    // OR corrects that case.
     (a.wrapping_mul(b) >> 32) | (a & b & ONE)
 }
 
@@ -82,7 +83,7 @@ impl Divisor {
     /// `by` is at most [`MAX`].
     #[inline(always)]
     pub(super) fn new(by: Q) -> Self {
-        // Zero is only ever asked to divide zero, which must stay zero.
+        // A zero divisor only ever has a zero dividend, and the result must be zero.
         if by <= 1 {
             return Self { by: 1, reciprocal: u64::MAX };
         }
@@ -92,10 +93,10 @@ impl Divisor {
     /// Equals [`div`] for a fraction that does not exceed the divisor.
     #[inline(always)]
     pub(super) fn divide(self, part: Q) -> Q {
-        // `part <= by`, so the product fits. The reciprocal is at most one too small, and since
-        // `part <= 2^32`, so is the estimate.
+        // `part <= by`, so the product fits. The reciprocal is too small by at most one, and
+        // `part <= 2^32`, so the estimate is also too small by at most one.
         let estimate = part.wrapping_mul(self.reciprocal) >> 32;
-        // The true remainder lies in [0, 2 * by), so its low 64 bits are all of it.
+        // The true remainder lies in [0, 2 * by), so it fits in 64 bits and wrapping is exact.
         let remainder = (part << 32).wrapping_sub(estimate.wrapping_mul(self.by));
         let is_exact = remainder.wrapping_sub(self.by) >> 63;
         estimate.wrapping_add(1).wrapping_sub(is_exact)

@@ -10,32 +10,34 @@ pub type SparseRow = Vec<(u16, u16)>;
 /// A borrowed [`SparseRow`].
 pub(super) type Entries = [(u16, u16)];
 
-/// The parameters of a subnet that shape an epoch, by Bittensor's names.
+/// The subnet parameters that affect an epoch, named as in Bittensor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hyperparameters {
     /// Blocks per epoch. Only matters for the bonds of the first epoch.
     pub tempo: u16,
     /// Blocks after which a uid that has set no weights counts as inactive.
     pub activity_cutoff: u64,
-    /// Stake weight below which a uid counts as having none.
+    /// Stake weight below which a uid is treated as having no stake.
     pub stake_threshold: u64,
-    /// How many permits are given out, not counting the owner's.
+    /// Maximum number of validator permits, not counting the owner's.
     pub max_allowed_validators: u16,
-    /// Majority of stake that consensus needs, over 65535.
+    /// Share of stake that must support a consensus weight, as a fraction of 65535.
     pub kappa: u16,
-    /// How far bonds follow clipped instead of raw weights, over 65535.
+    /// How far bonds follow clipped instead of raw weights, as a fraction of 65535.
     pub bonds_penalty: u16,
-    /// Share of the old bonds that is kept, in millionths; above a million it is extrapolated.
+    /// Share of the old bonds that is kept, in millionths. Above one million, the moving average
+    /// extrapolates.
     pub bonds_moving_average: u64,
-    /// Yuma3 bonds instead of Yuma2.
+    /// Whether to use Yuma3 bonds instead of Yuma2.
     pub yuma3: bool,
-    /// Adapts the bond rate to consensus. Only has an effect with `yuma3`.
+    /// Whether the bonds' update rate depends on the distance from consensus. Only has an effect
+    /// with `yuma3`.
     pub liquid_alpha: bool,
-    /// Slowest liquid rate, over 65535.
+    /// Lowest update rate of bonds with liquid alpha, as a fraction of 65535.
     pub alpha_low: u16,
-    /// Fastest liquid rate, over 65535.
+    /// Highest update rate of bonds with liquid alpha, as a fraction of 65535.
     pub alpha_high: u16,
-    /// Steepness of the liquid rate, in hundredths.
+    /// Steepness of the liquid alpha sigmoid, in hundredths.
     pub alpha_sigmoid_steepness: i16,
 }
 
@@ -46,23 +48,24 @@ pub struct EpochInput<'a> {
     pub n: u16,
     /// Block at which the epoch runs.
     pub current_block: u64,
-    /// Block of the epoch before, zero if there was none.
+    /// Block at which the previous epoch ran; zero if there was none.
     pub last_mechanism_step_block: u64,
     /// Block at which each uid last set weights.
     pub last_update: &'a [u64],
     /// Block at which each uid was registered.
     pub block_at_registration: &'a [u64],
-    /// Whole part of each uid's stake weight. 2^63 and above counts as just below 2^63.
+    /// Integer part of each uid's stake weight. Values of 2^63 or more count as just below 2^63.
     pub stake: &'a [u64],
-    /// Fraction of each uid's stake weight in units of 2^-64; `None` is zero for all.
+    /// Fractional part of each uid's stake weight, in units of 2^-64. `None` means zero for all
+    /// uids.
     pub stake_frac: Option<&'a [u64]>,
-    /// Uid of the subnet's owner. One outside the subnet has no effect.
+    /// Uid of the subnet's owner. A uid of `n` or more is ignored.
     pub owner_uid: Option<u16>,
-    /// Permits decided by the epoch before.
+    /// Validator permits assigned by the previous epoch.
     pub validator_permit: &'a [bool],
     /// Weights set by each uid.
     pub weights: &'a [SparseRow],
-    /// Bonds stored by the epoch before.
+    /// Bonds stored by the previous epoch.
     pub bonds: &'a [SparseRow],
     /// With commit-reveal, the block of each uid's oldest open commit, `u64::MAX` for none;
     /// `None` turns the commit-reveal mask off.
@@ -73,7 +76,7 @@ pub struct EpochInput<'a> {
     pub parameters: Hyperparameters,
 }
 
-/// Why an epoch was refused. All of these are properties of the input alone.
+/// The reason why an epoch's input was rejected. Each error depends only on the input.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum YumaError {
     /// A vector does not have one element per uid.
@@ -81,31 +84,33 @@ pub enum YumaError {
     Length {
         /// Name of the field in [`EpochInput`].
         field: &'static str,
-        /// Its length.
+        /// The actual length of the vector.
         length: usize,
-        /// The length it must have.
+        /// The required length, which is the number of uids.
         n: u16,
     },
-    /// A row has two entries for one uid, so it has no single meaning.
+    /// A row has two entries for the same uid, which is ambiguous.
     #[error("row {row} of `{field}` has more than one entry for uid {uid}")]
     DuplicateUid {
-        /// `weights` or `bonds`.
+        /// Name of the matrix: `weights` or `bonds`.
         field: &'static str,
         /// Uid that owns the row.
         row: u16,
-        /// Uid named twice.
+        /// The uid that appears twice in the row.
         uid: u16,
     },
-    /// The stake weights above the threshold add up to 2^63 or more.
+    /// The stake weights at or above the threshold add up to 2^63 or more.
     #[error("the sum of `stake` is 2^63 or more, beyond the range of stake arithmetic")]
     StakeOverflow,
-    /// The moving average is beyond what a 32-bit whole part can hold.
+    /// `bonds_moving_average`, divided by one million, does not fit in a signed 32-bit integer
+    /// part.
     #[error("`bonds_moving_average` is {0}, but must be below 2147483648000000")]
     BondsMovingAverage(u64),
-    /// The bonds on one uid add up to 2^31 or more; takes a moving average far above a million.
+    /// The bonds on one uid add up to 2^31 or more. This requires a `bonds_moving_average` far
+    /// above one million.
     #[error("the new bonds on uid {uid} add up to 2^31 or more, beyond the range of bonds")]
     BondsOverflow {
-        /// The uid bonded to.
+        /// The uid whose bonds overflow.
         uid: u16,
     },
 }
@@ -163,7 +168,7 @@ pub(super) fn is_ascending(entries: &Entries) -> bool {
 fn refuse_duplicates(field: &'static str, n: u16, rows: &[SparseRow]) -> Result<(), YumaError> {
     let mut uids = Vec::new();
     for (row, entries) in (0..n).zip(rows) {
-        // Rising uids, the usual case, need no copy.
+        // Ascending uids, the usual case, cannot contain duplicates and need no sorted copy.
         if entries.is_empty() || is_ascending(entries) {
             continue;
         }

@@ -10,7 +10,8 @@ use super::mask::Mask;
 use super::matrix::Row;
 use super::sigmoid::{BATCH, Sigmoid};
 
-/// The stored consensus, padded or cut to the current uids, if `mode` selects it and there is one.
+/// The previous epoch's consensus, padded or truncated to `n` uids. `None` if `mode` does not
+/// select it or nothing is stored.
 pub(super) fn previous_consensus(
     input: &EpochInput<'_>,
     mode: ConsensusMode,
@@ -26,7 +27,7 @@ pub(super) struct Liquid<'a> {
     input: &'a EpochInput<'a>,
     consensus: &'a [Q],
     rates: Rates,
-    /// For each cell of the current row: its distance, and then its rate.
+    /// Scratch space for the current row: each cell's distance, later replaced by its rate.
     cells: Vec<Q>,
 }
 
@@ -132,18 +133,19 @@ fn search_forward<'e>(
     found
 }
 
-/// Buying is measured against consensus, and selling against the weight.
+/// The distance that determines a bond's rate. If the weight is at least the bond (buying), it is
+/// the weight's excess over consensus. Otherwise (selling) it is the bond's excess over the weight.
 #[inline(always)]
 fn distance(weight: Q, bond: Q, consensus: Q) -> Q {
     if weight >= bond { weight.saturating_sub(consensus) } else { bond.wrapping_sub(weight) }
 }
 
-/// The sigmoid between the two bounds of the rate.
+/// Maps distances to rates, along a sigmoid from `alpha_low` to `alpha_high`.
 struct Rates {
     low: Q,
-    /// Zero if the bounds are crossed, so that the lower one wins.
+    /// `alpha_high - alpha_low`, or zero if that is negative, so that the rate is then `alpha_low`.
     range: Q,
-    /// Negated steepness.
+    /// The sigmoid's steepness, negated.
     slope: i64,
     /// The rate at distance zero.
     at_consensus: Q,

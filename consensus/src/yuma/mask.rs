@@ -4,7 +4,8 @@ use ganglion_types::injected::{self, Bug};
 
 use super::input::EpochInput;
 
-/// An entry counts if its uid was registered early enough and is not excluded.
+/// A filter for stored entries. An entry is kept if its target uid was registered before
+/// `registered_before` and is not `excluded`.
 #[derive(Debug)]
 pub(super) struct Mask<'a> {
     /// Block of registration by uid.
@@ -14,9 +15,9 @@ pub(super) struct Mask<'a> {
 }
 
 impl<'a> Mask<'a> {
-    /// A weight counts if its target was registered before the weights were set, and not after
-    /// they were committed to. Only the owner may weigh itself or do without a permit, except
-    /// that `keeps_self` also allows the former.
+    /// The mask for the weights of `uid`. A weight is kept if its target was registered before the
+    /// weights were set, and no later than their commit. Only the owner needs no permit. A weight
+    /// on `uid` itself is kept only for the owner, or if `keeps_self` is set.
     pub(super) fn for_weights(input: &EpochInput<'a>, uid: u16, keeps_self: bool) -> Self {
         let at = usize::from(uid);
         let owner = input.is_owner(uid);
@@ -30,7 +31,8 @@ impl<'a> Mask<'a> {
         }
     }
 
-    /// A bond counts unless its target was registered since the previous epoch.
+    /// The mask for prior bonds. A bond is kept unless its target was registered since the previous
+    /// epoch.
     pub(super) fn for_bonds(input: &EpochInput<'a>) -> Self {
         let registered_before = match input.last_mechanism_step_block {
             _ if injected::is(Bug::BondsInherited) => u64::MAX,

@@ -108,16 +108,16 @@ impl Columns<'_> {
     }
 }
 
-/// One row that stores any weight or bond.
+/// The row of a uid that has at least one stored weight or bond.
 #[derive(Debug)]
 pub(super) struct Row<'a> {
     pub(super) uid: u16,
     pub(super) columns: Columns<'a>,
     /// The normalised weights at first. Later steps turn them into the new bonds, in place.
     pub(super) values: &'a mut [Q],
-    /// The stored bonds that count.
+    /// The stored bonds, with masked entries set to zero.
     pub(super) prior: &'a [u16],
-    /// Whether it is the row of the burn uid, whose weight on itself counts.
+    /// Whether this is the row of the burn uid, whose weight on itself is kept.
     pub(super) keeps_self: bool,
 }
 
@@ -137,7 +137,7 @@ impl Row<'_> {
     }
 }
 
-/// The memory of all rows, in a few allocations.
+/// Backing storage for all rows, in a few allocations.
 #[derive(Debug)]
 pub(super) struct Matrix {
     /// The uid of each row and its number of listed columns; `None` for a full row.
@@ -179,7 +179,7 @@ impl Matrix {
         Self { shapes, listed, values: vec![0; cells], prior: vec![0; cells] }
     }
 
-    /// Loads the weights and bonds that count, and normalises each row of weights.
+    /// Loads the weights and bonds that pass their masks, and normalises each row of weights.
     #[inline(always)]
     pub(super) fn load(&mut self, input: &EpochInput<'_>, burn_uid: Option<u16>) -> Vec<Row<'_>> {
         let bonds_mask = Mask::for_bonds(input);

@@ -14,15 +14,16 @@ use super::matrix::{Columns, Row};
 /// Columns searched together: two vectors of 16, which hide each other's latency.
 const LANES: usize = 32;
 
-/// Consensus of each uid.
+/// Computes the consensus weight of each uid.
 ///
-/// `active_stake` is normalised once already and is normalised again, as the specification demands.
+/// `active_stake` is already normalised, and is normalised again as the specification requires.
 #[inline(always)]
 pub(super) fn consensus(simd: impl Simd, rows: &[Row<'_>], active_stake: &[Q], kappa: Q) -> Vec<Q> {
     let n = active_stake.len();
     let mut stake = active_stake.to_vec();
     normalise(&mut stake);
-    // With any stake at all as the majority, the largest score wins; with all of it, the smallest.
+    // Clamp the threshold. At one unit of stake, the largest score wins; at the total stake, the
+    // smallest does.
     let majority = kappa.min(total(&stake)).max(1);
 
     let mut support = vec![0_u64; n];
@@ -36,7 +37,8 @@ pub(super) fn consensus(simd: impl Simd, rows: &[Row<'_>], active_stake: &[Q], k
             full_rows.push((&*row.values, low(stake)));
         }
     }
-    // Every other column has a consensus of zero.
+    // Only columns whose positive scores reach the majority need a search. All others have a
+    // consensus of zero.
     let supported: Vec<usize> =
         (0..n).zip(&support).filter(|(_, sum)| **sum >= majority).map(|(uid, _)| uid).collect();
 
@@ -63,8 +65,8 @@ type Key = i32;
 
 const ZERO_KEY: Key = Key::MIN;
 
-/// One is stored as 2^32 - 1. No weight has that value, because a row sums to less than 2^32 before
-/// it is normalised.
+/// Converts a score to its key. `ONE` is stored as 2^32 - 1. No normalised weight has that value,
+/// because a row sums to less than 2^32 before it is normalised.
 #[inline(always)]
 fn key(score: Q) -> Key {
     low(score.wrapping_sub(score >> 32)).cast_signed() ^ ZERO_KEY
@@ -160,7 +162,8 @@ fn search<S: Simd>(
     for bit in (0..bits).rev() {
         let trial = [found[0] ^ (1 << bit), found[1] ^ (1 << bit)];
         let under = [trial[0] - 1, trial[1] - 1];
-        // The stake lies in 1..=2^32 if any key is at or above the trial, so one less fits.
+        // If any key is at or above the trial, the stake sum lies in 1..=2^32. Starting at -1 makes
+        // it fit in 32 bits.
         let mut sums = [none - 1; 2];
         macro_rules! count {
             ($keys:expr, $stakes:expr) => {

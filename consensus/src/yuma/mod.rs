@@ -10,13 +10,13 @@
 //!                                       └► followed WB ► bonds ► dividends ┴► emission
 //! ```
 //!
-//! Shares in here do not add up to one: every quotient is truncated, and the specification says in
-//! which direction. Only sums are exact. So no step may be merged, reordered or skipped unless that
-//! provably changes no bit.
+//! Shares do not add up to exactly one: every quotient is rounded, in the direction that the
+//! specification gives, and only sums are exact. No step may therefore be merged, reordered or
+//! skipped unless that provably changes no bit of the result.
 //!
 //! # Deviations
-//! Inputs for which the reference wraps, panics or means nothing are refused with a [`YumaError`]
-//! or defined; `docs/spec/yuma.md`, "Deviations", lists them.
+//! Inputs for which the reference wraps, panics or is undefined are either rejected with a
+//! [`YumaError`] or given a defined result. `docs/spec/yuma.md` lists them under "Deviations".
 
 mod bonds;
 mod emission;
@@ -42,31 +42,33 @@ use fixed::{Q, proportion};
 use matrix::Matrix;
 use weights::Judgement;
 
-/// What one epoch decides. Vectors have one element per uid.
+/// The result of one epoch. Vectors have one element per uid.
 ///
-/// Fields of type `u16` are fractions of 65535, rounded down. Fields named `raw_` are the numbers
-/// they come from, in steps of 2^-32; none of them is negative.
+/// Fields of type `u16` are fractions of 65535, rounded down. Fields with the prefix `raw_` contain
+/// the values before that conversion, in units of 2^-32, and are never negative.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EpochOutput {
     /// Stake-weighted median weight of each uid.
     pub consensus: Vec<u16>,
-    /// Share of each uid as a miner.
+    /// Each uid's share of the miners' rewards.
     pub incentive: Vec<u16>,
-    /// Share of each uid as a validator.
+    /// Each uid's share of the validators' rewards.
     pub dividends: Vec<u16>,
-    /// How much of a validator's weight was left by clipping to consensus.
+    /// The share of each validator's weights that remains after clipping to consensus.
     pub validator_trust: Vec<u16>,
-    /// Share of the total stake weight.
+    /// Each uid's share of the total stake weight.
     pub stake_weight: Vec<u16>,
-    /// Who may set weights in the next epoch.
+    /// Whether each uid may set weights in the next epoch.
     pub new_validator_permit: Vec<bool>,
-    /// Who has set weights within the activity cutoff.
+    /// Whether each uid has set weights within the activity cutoff.
     pub active: Vec<bool>,
-    /// Rao for mining. Sums to a little less than the server part of `rao_emission`.
+    /// Each uid's emission as a miner, in rao. Because of rounding, the sum is slightly less than
+    /// the miners' part of `rao_emission`.
     pub server_emission: Vec<u64>,
-    /// Rao for validating.
+    /// Each uid's emission as a validator, in rao.
     pub validator_emission: Vec<u64>,
-    /// Rao for both, cut off on its own: not always the sum of the two parts.
+    /// Each uid's combined emission, in rao. It is truncated separately, so it is not always the
+    /// sum of the miner and validator parts.
     pub emission: Vec<u64>,
     /// New bonds of every uid, in the order and with the explicit zeros that the next epoch needs;
     /// empty for a uid without a new permit.
@@ -77,16 +79,16 @@ pub struct EpochOutput {
     pub raw_incentive: Vec<i64>,
     /// Dividends before conversion to `u16`.
     pub raw_dividends: Vec<i64>,
-    /// What validators are paid by: the dividends or, in an epoch without any incentive or
-    /// dividend, the stake that stands in for them. A uid is credited in proportion to
+    /// The share that determines each validator's pay: its dividends or, in an epoch without any
+    /// incentive or dividend, its share of stake. A uid is credited in proportion to
     /// `raw_incentive + raw_validator_share`.
     pub raw_validator_share: Vec<i64>,
 }
 
 /// Runs one epoch.
 ///
-/// Takes time and memory in proportion to `n` and the entries of `weights` and `bonds`, and never
-/// panics.
+/// Time and memory are proportional to `n` plus the number of entries in `weights` and `bonds`. The
+/// function never panics.
 ///
 /// # Errors
 /// [`YumaError`] when the input is malformed or leaves the range of the specified arithmetic.
@@ -99,7 +101,7 @@ pub fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
 /// `stored` is [`EpochOutput::consensus`] of the previous epoch, of any length; empty if there is none.
 ///
 /// # Errors
-/// As [`run`].
+/// Fails if the input is malformed or out of range, in the same cases as [`run`].
 pub fn run_with_mode(
     input: &EpochInput<'_>,
     mode: ConsensusMode,
@@ -108,7 +110,8 @@ pub fn run_with_mode(
     run_at(Level::new(), input, mode, stored, None)
 }
 
-/// As [`run_with_mode`], but the weight of `burn_uid` on itself counts, like the owner's.
+/// Runs one epoch like [`run_with_mode`], but keeps the weight of `burn_uid` on itself, as for the
+/// owner.
 pub(crate) fn run_with_burn_uid(
     input: &EpochInput<'_>,
     mode: ConsensusMode,
@@ -119,10 +122,10 @@ pub(crate) fn run_with_burn_uid(
 }
 
 impl InstructionSet {
-    /// [`run_with_mode`] using these instructions.
+    /// Runs one epoch like [`run_with_mode`], using this instruction set.
     ///
     /// # Errors
-    /// As [`run`].
+    /// Fails if the input is malformed or out of range, in the same cases as [`run`].
     pub fn run(
         self,
         input: &EpochInput<'_>,

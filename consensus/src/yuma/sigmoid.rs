@@ -5,8 +5,8 @@ use fearless_simd::{Simd, SimdBase};
 
 use super::fixed::{ONE, Q, low};
 
-/// The most arguments in one call. The series works through all of them term by term, and this
-/// many stay in the first-level cache.
+/// Maximum number of arguments per call. The series is evaluated for all of them one term at a
+/// time, and this many fit in the L1 cache.
 pub(super) const BATCH: usize = 256;
 
 /// The largest magnitude that the series is evaluated at, 20.
@@ -41,7 +41,8 @@ impl Sigmoid {
         results
     }
 
-    /// 31 terms of the series, each rounded down. A negative argument takes the reciprocal.
+    /// Computes `exp` of each argument from 31 terms of the Taylor series, each rounded down. For a
+    /// negative argument, the result is the reciprocal of the sum for its magnitude.
     #[inline(always)]
     fn exp(&mut self, arguments: &[i64]) -> &mut [Q] {
         let length = arguments.len();
@@ -56,8 +57,8 @@ impl Sigmoid {
             (*term, *sum) = (*a, ONE.wrapping_add(*a));
             largest = largest.max(*a);
         }
-        // Terms grow with the magnitude, so those of the largest bound all others. They decide how
-        // wide the arithmetic of each step must be.
+        // Terms grow with the argument's magnitude, so the terms of the largest magnitude bound all
+        // others. That bound selects the width of each step's arithmetic.
         let mut bound = largest;
         for step in &STEPS {
             let product = times(bound, largest);
@@ -120,7 +121,7 @@ const NARROW: u64 = 1 << 31;
 /// The bound on the dividends of [`Step::divide_wide`].
 const WIDE: u64 = 1 << 55;
 
-/// Constants for exact division by the index `k` of a term, through products.
+/// Constants for dividing exactly by a term's index `k`, using only multiplications and shifts.
 #[derive(Clone, Copy)]
 struct Step {
     /// 2^(shift + 32) / k, rounded up.
@@ -151,7 +152,8 @@ static STEPS: [Step; 30] = {
 };
 
 impl Step {
-    /// `term * a / k` for any term of the series. The other methods vectorise, and this does not.
+    /// `term * a / k` for any term of the series. Unlike the other division methods, this one does
+    /// not vectorise.
     #[inline(always)]
     fn next_term(&self, term: Q, a: Q) -> Q {
         let product = |x: u64, y: u64, shift: u32| {
@@ -167,7 +169,8 @@ impl Step {
         widening(low(value), self.multiplier).wrapping_shr(self.shift)
     }
 
-    /// Splits off the multiples of 2^30, which leaves a narrow dividend.
+    /// Divides a value below `WIDE` by `k`. Splitting off the multiples of 2^30 leaves a dividend
+    /// small enough for `divide_narrow`.
     #[inline(always)]
     fn divide_wide(&self, value: u64) -> u64 {
         let high = low(value >> 30);
@@ -225,7 +228,7 @@ mod tests {
         }
     }
 
-    /// The sigmoid as the specification writes it.
+    /// The sigmoid, implemented directly from the specification.
     fn plain(z: i64) -> Q {
         let a = i128::from(z).clamp(-(20 << 32), 20 << 32).abs();
         let (mut sum, mut term) = ((1 << 32) + a, a);

@@ -3,14 +3,15 @@
 use super::fixed::{Q, normalise};
 use super::input::{EpochInput, YumaError};
 
-/// Who has set weights recently enough.
+/// Whether each uid has set weights within the activity cutoff.
 pub(super) fn activity(input: &EpochInput<'_>) -> Vec<bool> {
     let cutoff = input.parameters.activity_cutoff;
     let active = |updated: &u64| updated.saturating_add(cutoff) >= input.current_block;
     input.last_update.iter().map(active).collect()
 }
 
-/// Share of each uid in the stake weight of those at or above the threshold.
+/// Each uid's share of the total stake weight. Stakes below the threshold count as zero, except the
+/// owner's.
 pub(super) fn normalised(input: &EpochInput<'_>) -> Result<Vec<Q>, YumaError> {
     let mut stake = Vec::with_capacity(input.stake.len());
     let mut fractions = input.stake_frac.unwrap_or_default().iter();
@@ -22,7 +23,8 @@ pub(super) fn normalised(input: &EpochInput<'_>) -> Result<Vec<Q>, YumaError> {
             input.is_owner(uid) || wide >> 64 >= u128::from(input.parameters.stake_threshold);
         let counted = if counts { wide } else { 0 };
         stake.push(counted);
-        // Each term is below 2^127, and the sum is refused as soon as it is not.
+        // Each term is below 2^127, and the loop fails as soon as the sum reaches 2^127, so the sum
+        // cannot overflow.
         sum = sum.saturating_add(counted);
         if sum > STAKE_MAX {
             return Err(YumaError::StakeOverflow);
@@ -34,10 +36,10 @@ pub(super) fn normalised(input: &EpochInput<'_>) -> Result<Vec<Q>, YumaError> {
 /// Largest I64F64, 2^63 - 2^-64.
 const STAKE_MAX: u128 = u128::MAX >> 1;
 
-/// `part / whole` in steps of 2^-32, rounded down; zero if both are.
+/// `part / whole` in units of 2^-32, rounded down; zero if both are zero.
 ///
-/// The shifted dividend needs up to 159 bits. Unless the divisor can be shifted instead, as it can
-/// for whole stakes, this takes a long division.
+/// The shifted dividend needs up to 159 bits, so this uses long division, unless the divisor can be
+/// shifted exactly instead, as it can for integer stakes.
 fn share(part: u128, whole: u128) -> Q {
     if part == 0 {
         return 0;
@@ -59,7 +61,8 @@ fn share(part: u128, whole: u128) -> Q {
     quotient
 }
 
-/// Permits for the next epoch: the largest stakes, higher uids first among equals, and the owner.
+/// Assigns the next epoch's permits to the uids with the most stake, and to the owner. On a tie,
+/// the higher uid wins.
 pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
     let mut permits: Vec<bool> = stake.iter().map(|stake| *stake != 0).collect();
     // Uids without stake rank lowest and have no permit to lose.
@@ -80,7 +83,8 @@ pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
     permits
 }
 
-/// Stake with a vote in this epoch, normalised.
+/// The normalised stake of the uids that are active and have a permit or are the owner. All others
+/// get zero.
 pub(super) fn active_stake(input: &EpochInput<'_>, stake: &[Q], active: &[bool]) -> Vec<Q> {
     let held = (0..input.n).zip(input.validator_permit);
     let votes = held.map(|(uid, permit)| *permit || input.is_owner(uid));

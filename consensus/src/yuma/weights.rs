@@ -12,8 +12,8 @@ pub(super) struct Judgement {
     pub(super) incentive: Vec<Q>,
 }
 
-/// Computes trust and incentive, and replaces the weights by those that bonds follow: between the
-/// raw and the clipped ones, as far as `penalty` says.
+/// Computes trust and incentive, and replaces the weights with those used for bonds: an
+/// interpolation from the raw weights (`penalty` of zero) to the clipped ones (`penalty` of one).
 #[inline(always)]
 pub(super) fn clip(
     rows: &mut [Row<'_>],

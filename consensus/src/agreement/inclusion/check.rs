@@ -8,106 +8,106 @@ use ganglion_types::{Cut, CutId, Epoch, Hotkey, InclusionList, ItemId, Kind, Sub
 use super::{List, mandatory, median_time, per_list};
 use crate::certificate::Committee;
 
-/// What the cut is checked against.
+/// The expected values and the committee that a cut is validated against.
 #[derive(Clone, Copy, Debug)]
 pub struct CutContext<'a> {
-    /// The subnet.
+    /// The id of this subnet.
     pub subnet: SubnetId,
     /// The epoch being closed.
     pub epoch: Epoch,
-    /// Id of the cut before.
+    /// Id of the previous cut.
     pub previous: CutId,
-    /// Time of the cut before.
+    /// Time of the previous cut, in Unix milliseconds.
     pub previous_time: u64,
     /// The committee of the epoch.
     pub committee: &'a Committee,
-    /// Ids that lists name of items which no cut may hold, or for which none has room: they need not
-    /// be in.
+    /// Ids of listed items that the cut may omit, because they are inadmissible or exceed the cut's
+    /// size limits.
     pub excused: &'a BTreeSet<ItemId>,
 }
 
-/// Why a cut is invalid.
+/// The reason why a cut is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CutError {
-    /// Of another subnet.
+    /// The cut belongs to another subnet.
     #[error("the cut belongs to subnet {0}")]
     Subnet(SubnetId),
-    /// Of another epoch.
+    /// The cut is for another epoch.
     #[error("the cut is for epoch {0}")]
     Epoch(Epoch),
-    /// It follows another cut.
+    /// The cut links to a different previous cut.
     #[error("the cut follows {0}")]
     Previous(CutId),
-    /// Cited lists or items out of order or twice.
+    /// The ids of the cited lists or of the items are not in strictly ascending order.
     #[error("the cut lists {0} out of order")]
     Unsorted(ItemId),
-    /// A cited list is not among those given.
+    /// A cited list is missing from the lists that the caller provided.
     #[error("cited list {0} has not been received")]
     NotHeld(ItemId),
-    /// A list of another epoch.
+    /// A cited list is for another epoch.
     #[error("cited list {list} is for epoch {epoch}")]
     ListEpoch {
-        /// The list.
+        /// Id of the cited list.
         list: ItemId,
-        /// Its epoch.
+        /// The epoch that the list is for.
         epoch: Epoch,
     },
-    /// A list by somebody without a seat.
+    /// The signer of a cited list is not a committee member.
     #[error("cited list {list} is signed by {signer}, which is not in the committee")]
     NotMember {
-        /// The list.
+        /// Id of the cited list.
         list: ItemId,
-        /// Its signer.
+        /// The hotkey that signed the list.
         signer: Hotkey,
     },
-    /// Two lists of one member.
+    /// Two cited lists are signed by the same member.
     #[error("two cited lists are signed by {0}")]
     TwoLists(Hotkey),
-    /// Lists of 2/3 of stake or less.
+    /// The signers of the cited lists have 2/3 of the committee's stake or less.
     #[error("the cited lists have {held} of {total} rao, which is not a quorum")]
     TooFewLists {
-        /// Stake of the lists, in rao.
+        /// Stake of the lists' signers, in rao.
         held: u64,
         /// Stake of the committee, in rao.
         total: u64,
     },
-    /// An admissible item that lists of more than 1/3 of stake name is left out.
+    /// The cut omits an admissible item that is listed by more than 1/3 of stake.
     #[error("the cut omits {0}, which is listed by more than 1/3 of stake")]
     Omits(ItemId),
-    /// The counts do not add up to the items of the cut.
+    /// The caller's counts by kind do not add up to the number of items in the cut.
     #[error("{counted} items were counted, the cut has {items}")]
     Miscounted {
-        /// Sum of the counts.
+        /// Sum of the counts by kind.
         counted: usize,
-        /// Items of the cut.
+        /// Number of items in the cut.
         items: usize,
     },
-    /// More than four lists may name of a kind.
+    /// The cut has more than four times as many items of one kind as a single list may name.
     #[error("{count} items of kind {}, at most {limit} fit", kind.name())]
     TooMany {
-        /// The kind.
+        /// The kind of item that exceeds its limit.
         kind: Kind,
-        /// How many there are.
+        /// Number of items of that kind in the cut.
         count: usize,
-        /// How many there may be.
+        /// Maximum number of items of that kind in a cut.
         limit: usize,
     },
-    /// Another time than the cited lists give.
+    /// The cut's time differs from the time derived from the cited lists.
     #[error("the time is {found}, the cited lists give {expected}")]
     Time {
-        /// Unix milliseconds.
+        /// The time derived from the cited lists, in Unix milliseconds.
         expected: u64,
-        /// Unix milliseconds.
+        /// The cut's time, in Unix milliseconds.
         found: u64,
     },
 }
 
-/// Checks everything about a cut that needs only its cited lists and the kinds of its items:
-/// `lists` holds at least the cited ones, in any order; `kinds` counts the items of the cut by kind.
+/// Checks all rules for a cut that depend only on its cited lists and the kinds of its items.
+/// `lists` must include the cited lists, in any order. `kinds` counts the cut's items by kind.
 ///
 /// # Errors
-/// The first rule that is broken. All but [`CutError::NotHeld`] and [`CutError::Miscounted`], which
-/// say that the caller has to fetch or count first, are for ever.
+/// Returns the first rule that the cut violates. [`CutError::NotHeld`] and [`CutError::Miscounted`]
+/// mean that the caller must first fetch a list or count the items. All other errors are permanent.
 pub fn check_cut(
     cut: &Cut,
     context: &CutContext<'_>,
@@ -147,7 +147,8 @@ fn check_sorted(ids: &[ItemId]) -> Result<(), CutError> {
     wrong.map_or(Ok(()), |(_, id)| Err(CutError::Unsorted(*id)))
 }
 
-/// The cited lists: all held, of this epoch, by different members, of more than 2/3 of stake.
+/// Looks up the cited lists. Each must be available and be for this epoch, and their signers must
+/// be distinct members with more than 2/3 of stake.
 fn cited<'a>(
     cut: &Cut,
     context: &CutContext<'_>,
@@ -236,7 +237,8 @@ mod tests {
     #[test]
     fn the_rule_counts_the_whole_committee_not_the_cited_part() {
         let committee = committee(&[10, 10, 10, 10]);
-        // Cited: 30 of 40. Item 1 is named by 10, which is 1/3 of the cited stake, 1/4 of all.
+        // The cited lists have 30 of 40 rao. Item 1 is listed by 10 rao, which is 1/3 of the cited
+        // stake and 1/4 of the total.
         let lists = [list(1, 100, &[1]), list(2, 100, &[]), list(3, 100, &[])];
         assert!(mandatory(&committee, &lists).is_empty());
         let two = [list(1, 100, &[1]), list(2, 100, &[1]), list(3, 100, &[])];
@@ -399,7 +401,8 @@ mod tests {
                 stake_received(&committee, EPOCH, &shuffled)
             );
 
-            // The cut of exactly the mandatory items is valid; without any one of them it is not.
+            // A cut with exactly the mandatory items is valid, and omitting any one of them makes
+            // it invalid.
             let items: Vec<u8> = must.iter().map(|id| id.as_bytes()[0]).collect();
             let context = CutContext {
                 subnet: SUBNET,

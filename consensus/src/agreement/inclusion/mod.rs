@@ -18,23 +18,24 @@ pub use check::{CutContext, CutError, check_cut};
 
 use crate::certificate::Committee;
 
-/// Why a header and a body are no list.
+/// The reason why a header and a body do not form an inclusion list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ListError {
-    /// The item is of another kind.
+    /// The item is not an inclusion list header.
     #[error("the item is not an inclusion list")]
     Kind,
-    /// The body is another one, or holds another number of ids.
+    /// The body's digest or number of ids does not match the header.
     #[error("the body does not match the inclusion list")]
     Body,
 }
 
-/// An inclusion list held whole: a header, signed and verified by the caller, and the body it names.
+/// A complete inclusion list: a signed header, which the caller has verified, and the matching
+/// body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct List {
     id: ItemId,
     header: InclusionList,
-    /// Most members hold the same items.
+    /// Shared between lists, because most members list the same items.
     body: Arc<ListBody>,
 }
 
@@ -42,7 +43,8 @@ impl List {
     /// Joins a header and its body.
     ///
     /// # Errors
-    /// They do not belong together.
+    /// `ListError::Kind` if `item` is not a list header, and `ListError::Body` if `body` does not
+    /// match it.
     pub fn new(item: &Item, body: impl Into<Arc<ListBody>>) -> Result<Self, ListError> {
         let body = body.into();
         let Body::InclusionList(header) = item.body() else { return Err(ListError::Kind) };
@@ -53,7 +55,7 @@ impl List {
         Ok(Self { id: item.id(), header: header.clone(), body })
     }
 
-    /// The id that cuts cite.
+    /// The item id of the list's header, by which cuts cite the list.
     #[must_use]
     pub const fn id(&self) -> ItemId {
         self.id
@@ -65,14 +67,15 @@ impl List {
         &self.header
     }
 
-    /// Ids its signer held, strictly rising.
+    /// Ids of the items that the signer listed, in strictly ascending order.
     #[must_use]
     pub fn items(&self) -> &[ItemId] {
         self.body.ids()
     }
 }
 
-/// The lists of `epoch` by members, one each: of two by one member, the lower id.
+/// Selects one list for `epoch` per committee member. If a member signed several, the list with the
+/// lowest id is selected.
 #[must_use]
 pub fn by_member<'a>(
     committee: &Committee,
@@ -93,8 +96,8 @@ pub fn by_member<'a>(
     chosen
 }
 
-/// Stake in rao of the members whose lists of `epoch` are held. Agreement starts once it is a
-/// quorum.
+/// Stake in rao of the members that have a list for `epoch` in `lists`. Agreement starts once this
+/// stake is a quorum.
 #[must_use]
 pub fn stake_received<'a>(
     committee: &Committee,
@@ -115,8 +118,8 @@ pub fn stake_held<'a>(
     stake_received(committee, epoch, lists)
 }
 
-/// Ids named by lists of more than 1/3 of the committee's stake: at least one honest member holds
-/// each, so each can be fetched. `lists` holds at most one list per member.
+/// Ids of the items listed by more than 1/3 of the committee's stake. At least one honest member
+/// has each such item, so it can be fetched. `lists` must contain at most one list per member.
 #[must_use]
 pub fn mandatory<'a>(
     committee: &Committee,
@@ -135,12 +138,12 @@ pub fn mandatory<'a>(
     named.map(|(id, _)| id).take(most).collect()
 }
 
-/// The time of a cut that cites `lists`, at most one per member: the lowest clock reading that
-/// members with at least half of the cited stake do not exceed, but at least `previous` + 1. Unix
-/// milliseconds.
+/// The time, in Unix milliseconds, of a cut that cites `lists`, which must contain at most one list
+/// per member. It is the stake-weighted median of the lists' clocks: the lowest reading such that
+/// readings up to it have at least half of the cited stake. The result is at least `previous + 1`.
 ///
-/// With more than 2/3 of stake cited and less than 1/3 of it faulty, less than half of what is
-/// cited is faulty, so the median lies between two honest clocks.
+/// More than 2/3 of the committee's stake is cited and less than 1/3 is faulty, so less than half
+/// of the cited stake is faulty. The median therefore lies between two honest clocks.
 #[must_use]
 pub fn median_time<'a>(
     committee: &Committee,
@@ -159,13 +162,13 @@ pub fn median_time<'a>(
     let mut passed = 0_u64;
     let median = readings.into_iter().find(|(_, stake)| {
         passed = passed.saturating_add(*stake);
-        // A committee's stake is below 2^62.
+        // The doubling cannot saturate, because a committee's stake is below 2^62.
         passed.saturating_mul(2) >= total
     });
     median.map_or(0, |(time, _)| time).max(previous.saturating_add(1))
 }
 
-/// How many items of a kind one list may name; 0 for kinds that lists and cuts never name.
+/// Maximum number of items of `kind` in one list; 0 for kinds that never appear in lists or cuts.
 #[must_use]
 pub const fn per_list(kind: Kind) -> usize {
     match kind {
@@ -243,7 +246,8 @@ mod tests {
             want_faulty in proptest::collection::vec(any::<bool>(), 8),
         ) {
             let committee = committee(&stakes);
-            // As many as wanted, in order, while the bounds allow.
+            // Apply the random choices in order, as long as a quorum stays cited and less than 1/3
+            // of stake is faulty.
             let (mut left_out, mut faulty) = (0, 0);
             let mut is_cited = [true; 8];
             let mut is_faulty = [false; 8];
