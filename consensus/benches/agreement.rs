@@ -1,7 +1,7 @@
-//! Time of one decided epoch for a whole committee in one thread, as a table: everything that a node
-//! does for agreement, with encoding and records, without network and disk.
+//! Prints the time that an entire committee takes to decide one epoch on a single thread. It covers
+//! all of a node's agreement work, including encoding and log records, but no network or disk IO.
 //!
-//! `cargo bench -p ganglion-consensus --bench agreement`. The cut names 128 items.
+//! Run with `cargo bench -p ganglion-consensus --bench agreement`. The cut has 128 items.
 
 use std::collections::VecDeque;
 use std::hint::black_box;
@@ -40,7 +40,8 @@ fn cut() -> Cut {
     }
 }
 
-/// Everybody hears everybody at once, in order. Gives the number of decisions.
+/// Runs one epoch, delivering every message to all members immediately and in order. Returns the
+/// number of members that decided.
 fn decide(members: u16) -> usize {
     let timeouts = Timeouts {
         propose: Duration::from_secs(1),

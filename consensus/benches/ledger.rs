@@ -19,12 +19,12 @@ use fixture::Subnet;
 use ganglion_consensus::ledger::{State, execute};
 use ganglion_types::{Canonical as _, CutId, Item, Rao, limits, splitmix};
 
-/// Uids, and validators among them.
+/// The subnet sizes to measure: number of uids, and number of validators among them.
 const SIZES: [(u16, u16); 7] =
     [(9, 4), (26, 8), (64, 16), (256, 16), (2_560, 16), (256, 64), (2_560, 64)];
-/// Epochs of a history.
+/// Number of epochs in each measured history.
 const EPOCHS: u64 = 12;
-/// Times that a history is replayed.
+/// Number of times that each history is replayed.
 const REPLAYS: usize = 20;
 
 #[derive(Clone, Copy)]

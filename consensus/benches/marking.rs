@@ -1,4 +1,5 @@
-//! What cross-marking adds to a cut, and to the time that the ledger takes to close an epoch.
+//! Measures how much cross-marking adds to the size of a cut and to the time that the ledger takes
+//! to close an epoch.
 //!
 //! `cargo bench -p ganglion-consensus --bench marking`. Every validator commits and reveals in every
 //! epoch, with 64 tasks and 16 marks. *Cut* is the size of all its items. *Close* is admission,
@@ -14,9 +15,10 @@ use std::io::{self, Write};
 use ganglion_types::{Canonical as _, Marking, WeightReveal, splitmix};
 use sheets::{Judge, MarkedSubnet, honest};
 
-/// Validators and miners.
+/// The subnet sizes to measure: number of validators and of miners.
 const SIZES: [(u16, u16); 2] = [(8, 32), (64, 192)];
-/// Epochs before the measured ones, so that nearly every pair has sums.
+/// Number of warm-up epochs, after which nearly every pair of validators has accumulated comparison
+/// sums.
 const SETTLING: u64 = 100;
 const EPOCHS: u64 = 21;
 
@@ -32,7 +34,7 @@ fn weights(run: &MarkedSubnet, validators: u16, miners: u16) -> Vec<WeightReveal
     (0..validators).map(reveal).collect()
 }
 
-/// Medians of cut kB, close ms and written kB.
+/// Returns the median cut size in kB, close time in ms and size of the written rows in kB.
 #[allow(clippy::disallowed_types, reason = "a benchmark is about time")]
 fn measure(validators: u16, miners: u16, is_marking: bool) -> [f64; 3] {
     let mut run = MarkedSubnet::new(&vec![100; validators.into()], miners.into(), |manifest| {

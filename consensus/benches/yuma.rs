@@ -1,4 +1,4 @@
-//! Time per epoch beside the plain reference, as a table.
+//! Prints the time per Yuma epoch, compared with the plain reference implementation.
 //!
 //! `cargo bench -p ganglion-consensus --bench yuma`. Inputs are made from a fixed seed: the first
 //! uids are validators with random stake, random weights on every other uid and random bonds.
@@ -14,10 +14,10 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::yuma::{self, EpochInput, EpochOutput, Hyperparameters, SparseRow};
 
-/// Uids, validators among them, and how often the reference is timed.
+/// The cases to measure: number of uids, of validators, and of timed runs of the reference.
 const SIZES: [(u16, u16, usize); 3] = [(256, 64, 5), (1_024, 128, 3), (4_096, 256, 1)];
 
-/// How often the fast version is timed.
+/// Number of timed runs of the optimised implementation.
 const RUNS: usize = 11;
 
 /// The generator `SplitMix64`.
@@ -33,7 +33,7 @@ impl Random {
     }
 }
 
-/// The state of a subnet whose validators all judge everyone.
+/// The state of a subnet in which every validator sets a weight on every other uid.
 struct Subnet {
     n: u16,
     last_update: Vec<u64>,
@@ -59,7 +59,7 @@ impl Subnet {
         let (weights, bonds) = (dense(false), dense(true));
         let validator_permit: Vec<bool> = (0..n).map(|uid| uid < validators).collect();
         let stake = validator_permit.iter().map(|permit| {
-            // Up to about a million units.
+            // Stakes are up to about a million units.
             if *permit { random.next() >> 14 } else { 0 }
         });
         Self {
@@ -106,13 +106,13 @@ impl Subnet {
     }
 }
 
-/// Median time of some runs, and what they computed.
+/// Runs `epoch` `runs` times, and returns the median time and the last result.
 #[allow(clippy::disallowed_types, reason = "a benchmark is about time")]
 fn time(runs: usize, epoch: impl Fn() -> EpochOutput) -> (Duration, EpochOutput) {
     let mut times = Vec::new();
     let mut last = None;
     for _ in 0..runs {
-        // Freeing the result of the run before is no part of this one.
+        // Free the previous result outside the timed section.
         drop(last.take());
         let start = Instant::now();
         last = Some(black_box(epoch()));
@@ -127,7 +127,7 @@ fn milliseconds(time: Duration) -> f64 {
 }
 
 fn main() -> io::Result<()> {
-    // Run as a test, without `--bench`, it only shows that it works.
+    // Without `--bench`, as under `cargo test`, run only the smallest size as a smoke test.
     let sizes = if std::env::args().any(|arg| arg == "--bench") { &SIZES } else { &SIZES[..1] };
     let mut out = io::stdout().lock();
     writeln!(out, "| n | validators | bonds | epoch, ms | plain reference, ms | ratio |")?;

@@ -1,4 +1,4 @@
-//! Hidden weights and evidence, for any items at all.
+//! Property tests of commit-reveal and evidence, with arbitrary items.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use proptest::prelude::*;
 use crate::fixture::{Subnet, element, hot};
 use crate::ledger::{Random, check, decide};
 
-/// What a test says, before it is signed.
+/// A description of a test item, before it is signed.
 #[derive(Clone, Debug)]
 enum Saying {
     Row { number: u16, seq: u64, choice: u16 },
@@ -48,7 +48,7 @@ fn sayings() -> impl Strategy<Value = Saying> {
     ]
 }
 
-/// One of three right rows of four validators and three miners.
+/// One of three valid weight vectors for a subnet with four validators and three miners.
 fn row(choice: u16) -> [(u16, u16); 2] {
     [[(4, 65_535), (5, 7)], [(5, 65_535), (6, 9)], [(4, 3), (6, 65_535)]][usize::from(choice)]
 }
@@ -97,7 +97,7 @@ fn soup(hidden: bool, grace: u16, fraction: u16) -> Subnet {
     })
 }
 
-/// What commits and rows must be after any cut, judged from the items alone.
+/// Asserts the invariants of stored commits and weights that apply after any cut.
 fn hidden_rows_hold(state: &State, grace: u16) {
     for (key, commit) in state.commits() {
         assert!(key.epoch <= state.epoch());
@@ -113,7 +113,8 @@ fn hidden_rows_hold(state: &State, grace: u16) {
     }
 }
 
-/// One epoch: what is admissible is executed alike in any order, and bounded by the list rules.
+/// Executes one epoch. Asserts that admissible items give the same result in any order, and that
+/// the selected items respect the list limits.
 fn close(state: &State, all: &[Item], random: &mut Random) -> Executed {
     let good: Vec<Item> =
         all.iter().filter(|item| admissible(state, item).is_ok()).cloned().collect();
@@ -127,12 +128,13 @@ fn close(state: &State, all: &[Item], random: &mut Random) -> Executed {
     assert_eq!(execute(state, time, &shuffled).as_ref(), Ok(&executed));
     let listed = select(state, &shuffled);
     assert!(listed.iter().all(|id| good.iter().any(|item| item.id() == *id)));
-    // The same item may have been said twice.
+    // The same item may have been generated twice.
     let once: BTreeMap<ItemId, &Item> = good.iter().map(|item| (item.id(), item)).collect();
     let listed = once.values().copied().filter(|item| listed.contains(&item.id()));
     assert_eq!(KindCounts::of(listed).check(), Ok(()));
     let (proposed, all) = (propose_items(state, &good, &[]).len(), executed.receipts.len());
-    // A cut has room for so many of one signer only, however many were executed here.
+    // A proposed cut limits the items per signer, so it may have fewer items than were executed
+    // here.
     let fits = KindCounts::of(once.values().copied()).check().is_ok();
     assert!(
         if fits { proposed == all } else { proposed < all },
@@ -173,7 +175,8 @@ proptest! {
     }
 }
 
-/// So the test above is awake: over many epochs everything that can become of an item does.
+/// Shows that the property test above is not vacuous: over many epochs, every expected outcome of
+/// an item occurs.
 #[test]
 fn every_outcome_comes_up_in_a_long_run() {
     let mut seen: BTreeMap<&str, u32> = BTreeMap::new();
@@ -220,7 +223,7 @@ fn random_sayings(random: &mut Random) -> Vec<Saying> {
             let choice = random.number(3);
             all.push(Saying::Commit { number, seq: random.below(2), choice });
         }
-        // The hidden row is one of six, so one guess in three epochs or so is right.
+        // The commit is one of six possibilities, so a guess matches in about one of three epochs.
         for back in 1..4 {
             for _ in 0..4 {
                 let (seq, choice) = (random.below(2), random.number(3));
@@ -248,7 +251,8 @@ fn a_commit_says_nothing_about_its_row() {
         _ => panic!(),
     });
     assert_ne!(one, other);
-    // Equal rows of two validators, or of one in two epochs, look nothing alike.
+    // The same weights give different commitments for two validators, or for one validator in two
+    // epochs.
     let again = [subnet.commit(1, 1, 1, &row(0)), subnet.commit(0, 2, 1, &row(0))];
     for item in again {
         let Body::WeightCommit(commit) = item.body() else { panic!() };

@@ -1,4 +1,4 @@
-//! The ledger over many epochs, and for any items at all.
+//! Tests of the ledger over many epochs and with arbitrary items.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ impl Random {
         ganglion_types::splitmix::next(&mut self.0)
     }
 
-    /// Below `end`.
+    /// A random number below `end`.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
@@ -38,7 +38,8 @@ impl Random {
     }
 }
 
-/// Balances, stakes and what is between them, read from the rows without the ledger's help.
+/// The sum of all balances, stakes and amounts in transit, decoded from the rows independently of
+/// the ledger.
 pub(crate) fn supply(state: &State) -> u128 {
     let mut sum = 0;
     for ((table, _), value) in state.rows() {
@@ -57,7 +58,7 @@ pub(crate) fn decide(executed: Executed) -> State {
     executed.into_state(CutId::new(*id.as_bytes()))
 }
 
-/// What must hold of every execution, whatever went in.
+/// Asserts the invariants of every execution, whatever its items.
 pub(crate) fn check(before: &State, executed: &Executed, items: &[Item]) {
     let after = executed.state();
     let header = &executed.result.header;
@@ -89,7 +90,7 @@ fn random_items(subnet: &Subnet, state: &State, random: &mut Random) -> Vec<Item
     let epoch = state.next_epoch().get();
     let mut items = Vec::new();
     for validator in 0..4 {
-        // Each is away in one epoch of eight.
+        // Each validator is absent in one of eight epochs on average.
         if random.below(8) > 0 {
             let row = random_row(random, validator, state.uid_count());
             items.push(subnet.weights(validator, epoch, epoch, &row));
@@ -156,7 +157,7 @@ fn two_hundred_epochs_give_one_state_in_any_order_and_conserve_to_the_rao() {
     }
 }
 
-/// What a test says, before it is signed.
+/// A description of a test item, before it is signed.
 #[derive(Clone, Debug)]
 enum Saying {
     Row { number: u16, ahead: u64, seq: u64, row: Vec<(u16, u16)>, preimage: bool },
@@ -215,7 +216,7 @@ fn sign(subnet: &Subnet, state: &State, saying: &Saying) -> Item {
     }
 }
 
-/// Three validators and two miners, with room for three more.
+/// Three validators and two miners, with capacity for three more uids.
 fn soup_subnet(owner: bool, yuma3: bool, liquid: bool) -> Subnet {
     Subnet::with(&[30, 20, 7], 2, |manifest| {
         manifest.owner = owner.then(|| coldkey(13));
@@ -321,7 +322,8 @@ proptest! {
             two += executed.result.row(Uid::new(2)).unwrap().paid.get();
             states[1] = decide(executed);
         }
-        // Yuma cuts off bonds in steps of 1/65535, and quotients in finer ones.
+        // Allow for rounding: Yuma truncates bonds to units of 1/65535, and quotients to finer
+        // units.
         let slack = EMISSION / 100_000 * rows.len() as u64;
         prop_assert!(two <= one + slack, "{two} instead of {one}");
     }
@@ -338,7 +340,8 @@ fn a_registered_validator_with_stake_joins_the_committee_two_epochs_later() {
     assert_eq!(state.committee().len(), 1);
     state = decide(execute(&state, 3, &[]).unwrap());
     assert_eq!(state.committee().len(), 2);
-    // Its tail belongs to epoch 1, so in epoch 4 it shows the element three before the tail.
+    // The validator's seed tail belongs to epoch 1, so in epoch 4 it reveals the element three
+    // before the tail.
     let row = Weights { task_preimage: element(7, 3), ..subnet.row(7, 4, 1, &[(1, 65_535)]) };
     let row = subnet.item(Body::Weights(row), &hot(7));
     let executed = execute(&state, 4, std::slice::from_ref(&row)).unwrap();

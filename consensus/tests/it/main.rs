@@ -1,4 +1,4 @@
-//! Everything the crate promises, through its public API only.
+//! Integration tests that use only the crate's public API.
 
 mod agreement;
 mod commit_reveal;

@@ -1,4 +1,4 @@
-//! Cross-marking in the ledger: who is paid, and what a bad sheet costs.
+//! Cross-marking in the ledger: its effect on pay, and the cost of a bad sheet.
 
 use ganglion_consensus::ledger::{
     Assessment, EpochResult, Executed, Inadmissible, MarkingStatus, State, admissible, stages,
@@ -134,7 +134,7 @@ fn a_copier_gains_nothing_by_avoiding_comparisons() {
     }
 }
 
-/// Ways to spoil the reveal of validator 4.
+/// Invalid reveals of validator 4, each with a name.
 fn bad_reveals(run: &MarkedSubnet) -> Vec<(&'static str, WeightReveal)> {
     let good = run.reveal(4, run.sheet(4, honest).to_bytes());
     let changed = |change: fn(&mut Sheet)| {
@@ -235,7 +235,8 @@ fn the_table_is_in_the_root_only_while_it_has_rows() {
     assert!(has_table(&run.state));
 }
 
-/// Honest sheets with random damage, other bytes, or nothing; and operations that change the members.
+/// Random items for one epoch: sheets that may be altered, corrupted or missing, and operations
+/// that change the membership.
 fn random_epoch(run: &mut MarkedSubnet, random: &mut Random) -> Vec<Item> {
     let mut below = |bound: usize| random.below(bound as u64) as usize;
     let mut reveals = Vec::new();

@@ -1,5 +1,5 @@
-//! Open participation under any mix of operations: what must hold after every epoch, read from the
-//! rows where the ledger could be wrong about itself.
+//! Invariants that must be true after every epoch, under any mix of operations. They are read from
+//! the rows wherever the ledger's own accounting could be wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,11 +15,11 @@ use proptest::prelude::*;
 use crate::fixture::{Subnet, coldkey, hotkey, model};
 use crate::ledger::{Random, check, decide};
 
-/// Hotkeys and coldkeys that a run is about.
+/// Number of hotkeys, and of coldkeys, that a run uses.
 const KEYS: u16 = 12;
 const UNIT: u64 = Rao::PER_UNIT;
 
-/// Three validators and three miners in a subnet of eight, where everything happens soon.
+/// Configures a subnet of eight uids with short delays, for three validators and three miners.
 fn lively(manifest: &mut Manifest) {
     manifest.owner = Some(coldkey(0));
     manifest.task.params = Some(model("first"));
@@ -34,7 +34,8 @@ fn lively(manifest: &mut Manifest) {
     rules.min_balance = Rao::new(1_000);
 }
 
-/// Operations as clients would send them: nonces in order, most amounts within reach.
+/// Generates operations as clients would send them: with consecutive nonces and mostly affordable
+/// amounts.
 struct Clients<'a> {
     subnet: &'a Subnet,
     state: &'a State,
@@ -51,7 +52,7 @@ impl Clients<'_> {
         *nonce - 1
     }
 
-    /// A hotkey that a coldkey delegates to, and how much.
+    /// A hotkey that coldkey `number` delegates to, and the delegated amount.
     fn delegated_to(&self, number: u16) -> Option<(Hotkey, Rao)> {
         let coldkey = coldkey(number);
         let staying = |(uid, one): (Uid, &Participant)| {
@@ -101,7 +102,7 @@ impl Clients<'_> {
         });
     }
 
-    /// Two votes of one hotkey for one place, lately.
+    /// Adds evidence that hotkey `by` voted twice in a recent epoch.
     fn offend(&mut self, by: u16) {
         let epoch = self.state.next_epoch().get();
         let epoch = epoch.saturating_sub(self.random.below(6)).max(1);
@@ -124,7 +125,7 @@ impl Clients<'_> {
     }
 }
 
-/// What every client says before one epoch, as far as a cut may hold it.
+/// Generates `many` random items for one epoch, and returns the admissible ones.
 fn sayings(subnet: &Subnet, state: &State, random: &mut Random, many: u64) -> Vec<Item> {
     let mut clients = Clients { subnet, state, random, nonces: BTreeMap::new(), items: Vec::new() };
     for _ in 0..many {
@@ -135,7 +136,8 @@ fn sayings(subnet: &Subnet, state: &State, random: &mut Random, many: u64) -> Ve
     items
 }
 
-/// The bounds of every table, and that what is part of a stake is in it.
+/// Asserts the size limit of every table, and that delegated and leaving amounts are covered by the
+/// stake.
 fn check_bounds(state: &State) {
     assert!(!state.committee().is_empty());
     assert!(state.uid_count() <= state.hyperparameters().max_allowed_uids);
@@ -146,7 +148,8 @@ fn check_bounds(state: &State) {
         assert!(state.delegations(uid).count() <= DELEGATORS_MAX);
         assert!(state.delegated(uid) <= one.stake);
         assert!(state.delegations(uid).all(|(coldkey, _)| coldkey != one.coldkey));
-        // Nobody sits there under a former name, but who was slashed when nobody else sat there.
+        // A rotated-out hotkey is never registered. A slashed one, which has no successor, may
+        // remain if the committee cannot spare it.
         let former = state.former().get(&one.hotkey);
         assert!(former.is_none_or(|one| one.successor.is_none()));
     }
@@ -167,8 +170,9 @@ fn check_bounds(state: &State) {
     assert!(state.unbonding().keys().all(|key| key.0 > state.epoch() && key.0.get() <= last));
 }
 
-/// No more than a tenth of the committee, or one unit, became stake or left it by operations. What
-/// falls with a tenancy is outside this bound, so only uids that stayed are looked at.
+/// Asserts that the stake that entered or left through operations is at most a tenth of the
+/// committee's stake, or one unit if that is more. Stake released when a membership ends is exempt,
+/// so only uids that stayed registered are checked.
 fn check_churn(before: &State, after: &State) {
     let staying = |uid: &Uid| {
         let [old, new] =
@@ -192,7 +196,7 @@ fn check_churn(before: &State, after: &State) {
             left += old.saturating_sub(new);
         }
     }
-    // The bound is by the committee just before the amounts moved.
+    // The limit is based on the committee's stake just before the amounts moved.
     let committee = after.committee_stake().get() + left;
     let capacity = (committee / 10).max(UNIT);
     let slashed = after.chain().slashed.get() - before.chain().slashed.get();
@@ -210,7 +214,7 @@ fn check_task_params(before: &State, after: &State) {
     assert_eq!(after.task_params(), expected);
 }
 
-/// One operation in each epoch does alone what it was told to do.
+/// Asserts that executing an operation on its own has the outcome that `preflight` predicts.
 fn check_preflight(state: &State, item: &Item) {
     let Body::RegistryOp(op) = item.body() else { return };
     let told = preflight(state, op);
@@ -233,7 +237,7 @@ fn names(applied: &mut BTreeMap<&'static str, u32>, items: &[Item], done: impl F
     }
 }
 
-/// Runs a subnet and counts what took effect, evidence under `slash`.
+/// Runs a subnet and counts the applied operations by name. Evidence is counted as `slash`.
 fn run(subnet: &Subnet, seed: u64, epochs: u64, many: u64) -> BTreeMap<&'static str, u32> {
     let mut random = Random(seed);
     let mut applied = BTreeMap::new();
@@ -276,7 +280,8 @@ proptest! {
     }
 }
 
-/// The runs above mean something: in a few of them every operation takes effect.
+/// Shows that the property test above is not vacuous: every operation takes effect in at least one
+/// of a few runs.
 #[test]
 fn every_operation_takes_effect_in_some_run() {
     let subnet = Subnet::with(&[40 * UNIT, 30 * UNIT, 20 * UNIT], 3, lively);
@@ -286,6 +291,6 @@ fn every_operation_takes_effect_in_some_run() {
             *applied.entry(name).or_default() += count;
         }
     }
-    // All fourteen, and slashing.
+    // All fourteen operations took effect, as did slashing.
     assert_eq!(applied.len(), 15, "{applied:?}");
 }

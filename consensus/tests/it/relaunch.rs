@@ -1,4 +1,5 @@
-//! The relaunch: a successor keeps the books, runs, and is checked against its parent.
+//! Relaunching a subnet: the successor preserves all funds, can run, and can be verified against
+//! its parent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -87,13 +88,14 @@ impl Run {
     }
 }
 
-/// What a validator's node sends in a successor's first epoch.
+/// The operation that a validator's node sends in a successor's first epoch to renew its task-seed
+/// chain.
 pub(crate) fn renewal(subnet: &Subnet, number: u16) -> Item {
     let seed_tail = Some(element(number, 1));
     subnet.of_hotkey(number, 0, Operation::Serve { role: Role::Validator, seed_tail })
 }
 
-/// What each coldkey owns, read from the rows without the ledger's help.
+/// The total funds of each coldkey, decoded from the rows independently of the ledger.
 fn totals(state: &State) -> BTreeMap<Coldkey, i128> {
     let (mut totals, mut owners) = (BTreeMap::new(), BTreeMap::new());
     let mut add = |key: &[u8], amount: i128| {
@@ -158,7 +160,7 @@ fn any_history_is_relaunched_with_its_books_and_goes_on() {
     for seed in 0..16 {
         let mut random = Random(seed);
         let mut run = Run::new(|manifest| manifest.hyperparameters.unbonding_epochs = seed % 4 * 4);
-        // The second generation is a successor's successor.
+        // The second iteration relaunches a subnet that is itself a successor.
         for _ in 0..2 {
             run.random_epochs(2 + random.below(10), &mut random);
             let members = run.state.committee().into_iter().skip(1).map(|one| one.hotkey);

@@ -1,4 +1,4 @@
-//! Whose calls miners serve.
+//! The rules that determine which callers miners serve.
 
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD, State, execute, gateways_in};
 use ganglion_types::{CutId, ExtensionOp, Item, Operation, Rao, Uid};

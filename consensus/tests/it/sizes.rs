@@ -1,4 +1,4 @@
-//! The largest cuts there can be.
+//! Size limits of the largest possible cuts.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use ganglion_types::{
 
 use crate::fixture::{Subnet, hot};
 
-/// What an epoch has beside the items' own bytes, at most.
+/// Upper bound on the bytes of an encoded epoch, excluding its items.
 const AROUND_ITEMS: usize = 300 * 1024;
 const VALIDATORS: u16 = 256;
 
@@ -18,14 +18,14 @@ fn subnet() -> Subnet {
     Subnet::new(&[30, 20], 2)
 }
 
-/// The largest row there is: 4,096 entries with values of three bytes.
+/// The largest possible weight vector: 4,096 entries with three-byte values.
 fn widest_row() -> Vec<(u16, u16)> {
     (0..u16::try_from(limits::UIDS).unwrap()).map(|uid| (uid, 65_535 - uid)).collect()
 }
 
-/// A reveal of validator `number`; all of one commit show one row.
+/// A reveal of `row` by validator `number`. All reveals of one commit have the same weights.
 fn reveal(subnet: &Subnet, number: u16, epoch: u64, seq: u64, row: &[(u16, u16)]) -> Item {
-    // The chain of seeds has nothing to do with sizes, and takes long to walk.
+    // Use a dummy task preimage: the seed chain does not affect sizes and is slow to compute.
     let shown = WeightReveal {
         entries: row.to_vec(),
         task_preimage: Digest::new([9; 32]),
@@ -35,7 +35,8 @@ fn reveal(subnet: &Subnet, number: u16, epoch: u64, seq: u64, row: &[(u16, u16)]
     subnet.item(Body::WeightReveal(shown), &hot(number))
 }
 
-/// The epoch of these items as it is kept and sent, with every list cited and every seat's signature.
+/// The bundle in which an epoch with these items is stored and sent, with the maximum number of
+/// cited lists and signatures.
 fn epoch_of(items: Vec<Item>) -> EpochBundle {
     let ids = |many: usize| -> Vec<ItemId> {
         let id = |n: usize| {
@@ -76,7 +77,7 @@ fn the_largest_cut_is_an_epoch_that_can_be_kept_and_sent() {
     let reveals = (0..4_u16)
         .flat_map(|back| (0..VALIDATORS).map(move |number| (number, 10 + u64::from(back))));
     let reveals = reveals.map(|(number, epoch)| reveal(&subnet, number, epoch, 1, &row));
-    // Operations are the smallest items there are, so as many as may be are in.
+    // Operations are the smallest items, so include the maximum number of them.
     let operations = (0..1_024_u64).map(|n| subnet.transfer(1, n, 2, 1));
     let demanded: Vec<Item> = operations.chain(reveals).collect();
     let fitting = required(&demanded);
@@ -91,10 +92,12 @@ fn the_largest_cut_is_an_epoch_that_can_be_kept_and_sent() {
     assert!(own > limits::CUT_BYTES - 32 * 1024, "{own} bytes fill it");
     let bytes = epoch_of(items).to_bytes();
     assert!(bytes.len() <= limits::RPC_BYTES, "{} bytes", bytes.len());
-    // As many small items as a cut may name, and the rest of its bytes in large ones.
+    // The worst case is a cut with the maximum number of items, whose large items fill the byte
+    // limit.
     const { assert!(limits::CUT_BYTES + AROUND_ITEMS <= limits::RPC_BYTES) };
     let least = epoch_of(Vec::new()).encoded_len();
-    // An id in the cut, and what stands before an item: two tags, a length of one byte and one of three.
+    // Each item adds its 32-byte id to the cut, two tags, and two length prefixes of one and three
+    // bytes.
     assert!(least + limits::CUT_ITEMS * (34 + 4) <= AROUND_ITEMS, "{least} bytes without items");
 }
 
@@ -110,7 +113,7 @@ fn what_everybody_says_in_one_epoch_of_the_largest_subnet_has_room() {
     }
     items.extend((0..64).map(|number| subnet.double_proposal(number, 10, 3)));
     assert_eq!(required(&items).len(), items.len());
-    // And a quarter as much again, which is what clears a backlog.
+    // A quarter more reveals also fit, which allows a backlog to clear.
     let late = (0..64).map(|number| reveal(&subnet, number, 9, 1, &row));
     items.extend(late);
     assert_eq!(required(&items).len(), items.len());
@@ -130,7 +133,7 @@ fn whoever_lists_too_much_pushes_nobody_out_and_blocks_no_cut() {
     assert!(honest.iter().all(|item| fitting.contains(&item.id())));
     let items: Vec<&Item> = demanded.iter().filter(|item| fitting.contains(&item.id())).collect();
     assert_eq!(KindCounts::of(items).check(), Ok(()));
-    // Whatever the order in which they come.
+    // The selection does not depend on the order of the items.
     let reversed: BTreeSet<ItemId> = required(demanded.iter().rev());
     assert_eq!(reversed, fitting);
 }

@@ -32,7 +32,8 @@ fn blank(lines: &mut Lines, tasks: &[usize], is_blank: impl Fn(usize, usize) -> 
     }
 }
 
-/// The validators' rows in each epoch from the tenth. `edit` changes the victim's sheet last.
+/// Returns the validators' result rows of each epoch after the tenth. `edit` is applied to the
+/// victim's sheet last.
 fn run(is_excused: bool, (ignores, victim): (Ignores, Judge), edit: Edit) -> Vec<Vec<ResultRow>> {
     let mut run = MarkedSubnet::new(&[20; 5], 3, |manifest| {
         manifest.hyperparameters.extensions.excuse_unanswered = is_excused;
@@ -67,7 +68,8 @@ fn lowest_factor(epochs: &[Vec<ResultRow>]) -> u16 {
     epochs.iter().flatten().map(|row| row.marking.unwrap().factor).min().unwrap()
 }
 
-/// As both author and marker, the victim has no score of the best miner.
+/// Removes the best miner's scores from the victim's sheet, both from its own lines and from its
+/// marks.
 fn withheld(sheet: &mut Sheet) {
     let marks = sheet.marks.iter_mut().map(|marks| &mut marks.lines);
     let all = sheet.own.iter_mut().chain(marks);
@@ -109,7 +111,7 @@ fn pay(epochs: &[Vec<ResultRow>]) -> u64 {
 #[test]
 fn a_validator_that_rarely_asks_is_not_excused() {
     let pay_if = |ignores: Ignores| pay(&run(true, (ignores, judge), |_| ()));
-    // Without any answer its completion falls, which takes longer.
+    // If no miner answers, the victim is penalised through its completion, which falls more slowly.
     assert!(pay_if(|epoch, _, _| epoch % 10 != 0) < 20);
     assert_eq!(pay_if(|epoch, _, column| column != PUPPET && epoch % 10 != 0), 0);
 }

@@ -18,13 +18,14 @@ impl Random {
         choices[self.below(choices.len() as u64) as usize]
     }
 
-    /// Often at an end of the range.
+    /// A random value, biased toward the ends of the range.
     fn value(&mut self) -> u16 {
         let any = self.below(65_536) as u16;
         self.pick(&[0, 1, 65_535, any, any, any, any, any])
     }
 
-    /// Some of the `shared` uids, or uids of its own, which may lie past the end of the subnet.
+    /// A random row over some of the `shared` uids, or over independently chosen uids, which may be
+    /// `n` or more.
     fn row(&mut self, n: u16, shared: &[u16]) -> SparseRow {
         let percent = self.pick(&[0, 3, 15, 25, 60, 100, 100]);
         let uids: Vec<u16> = if self.below(3) == 0 {
@@ -51,7 +52,7 @@ impl Random {
             (0..n).map(row).collect()
         };
         let (weights, bonds) = (rows(), rows());
-        // Equal stakes of a power of two sum to exactly one.
+        // A power-of-two number of equal stakes sums to exactly one after normalisation.
         let spread = self.pick(&[1, 3, 1 << 40]);
         let mut stake = |uid| if uid < validators { 1 + self.below(spread) } else { 0 };
         let stake = (0..n).map(&mut stake).collect();

@@ -1,4 +1,5 @@
-//! The epoch against its plain reference, on inputs made to hit every edge.
+//! Compares the epoch function with the plain reference, on inputs designed to reach every edge
+//! case.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use proptest::test_runner::TestRunner;
 use crate::reference;
 use crate::yuma_state::State;
 
-/// Uids named in rows go up to this, and so past the end of every subnet made here.
+/// Exclusive upper bound on the uids in rows. It exceeds `n` for every subnet generated here.
 const UIDS: u16 = 14;
 
 fn value() -> impl Strategy<Value = u16> {
@@ -27,7 +28,7 @@ fn ratio() -> impl Strategy<Value = u16> {
     ]
 }
 
-/// A row of any order, with explicit zeros and foreign uids.
+/// A row in any order, with explicit zeros and out-of-range uids.
 fn row() -> impl Strategy<Value = SparseRow> {
     let uids = subsequence((0..UIDS).collect::<Vec<_>>(), 0..=usize::from(UIDS));
     let ordered = (any::<bool>(), uids.clone(), uids.prop_shuffle());
@@ -36,7 +37,7 @@ fn row() -> impl Strategy<Value = SparseRow> {
         .prop_map(|(uids, values)| uids.into_iter().zip(values).collect())
 }
 
-/// Blocks so close together that every comparison of blocks is an equality now and then.
+/// Block numbers from a narrow range, so that every comparison of blocks is sometimes an equality.
 fn block() -> impl Strategy<Value = u64> {
     prop_oneof![12 => 90..=101_u64, 1 => Just(0), 1 => Just(u64::MAX)]
 }
@@ -160,7 +161,7 @@ proptest! {
     #[test]
     fn the_epoch_equals_its_plain_reference(state in state()) {
         let mut state = state;
-        // A second epoch on the result of the first brings bonds of every shape.
+        // Run a second epoch on the first one's output, to cover bonds of every shape.
         for _ in 0..2 {
             let output = yuma::run(&state.input());
             prop_assert_eq!(&output, &reference::run(&state.input()));
@@ -202,7 +203,7 @@ proptest! {
     }
 }
 
-/// What an epoch shows of the paths it took.
+/// Names the code paths that an epoch took, judging by its input and result.
 fn traits(state: &State, result: &Result<EpochOutput, YumaError>) -> Vec<&'static str> {
     let output = match result {
         Ok(output) => output,
@@ -235,7 +236,7 @@ fn traits(state: &State, result: &Result<EpochOutput, YumaError>) -> Vec<&'stati
     .collect()
 }
 
-/// The comparison above means something only if its inputs get past the masks.
+/// The comparison with the reference is meaningful only if the random inputs survive the masks.
 #[test]
 fn the_random_inputs_reach_every_path() {
     let mut runner = TestRunner::deterministic();

@@ -1,4 +1,4 @@
-//! An epoch's input by value, as the vectors write it.
+//! An owned epoch input, in the format of the test vectors.
 
 use ganglion_consensus::yuma::{EpochInput, EpochOutput, Hyperparameters, SparseRow};
 use serde::{Deserialize, Deserializer};
@@ -67,7 +67,7 @@ impl State {
         }
     }
 
-    /// The state that the next epoch begins with.
+    /// Applies an epoch's bonds and permits, which gives the state for the next epoch.
     pub(crate) fn advance(&mut self, output: &EpochOutput) {
         self.bonds.clone_from(&output.bonds);
         self.validator_permit.clone_from(&output.new_validator_permit);
@@ -109,7 +109,7 @@ pub(crate) struct Overrides {
     rao_emission: Option<u64>,
 }
 
-/// Tells a null, which is a value, from a missing key.
+/// Distinguishes an explicit null, which is a value, from a missing key.
 fn given<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Option<u16>>, D::Error> {
     Option::deserialize(from).map(Some)
 }

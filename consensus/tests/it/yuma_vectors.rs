@@ -75,7 +75,7 @@ impl Expected {
     }
 }
 
-/// Reads one file and hands each epoch to `check`; returns its cases and epochs.
+/// Reads one file and passes each epoch to `check`. Returns the number of cases and of epochs.
 fn replay(path: &Path, mut check: impl FnMut(&str, usize, &State, &Expected)) -> (usize, usize) {
     let file = BufReader::new(GzDecoder::new(File::open(path).unwrap()));
     let (mut cases, mut epochs) = (0, 0);
@@ -94,7 +94,8 @@ fn replay(path: &Path, mut check: impl FnMut(&str, usize, &State, &Expected)) ->
     (cases, epochs)
 }
 
-/// All files of the folder, so that none can lie there unread.
+/// Replays every file in the vectors folder, so that none goes untested. Returns the number of
+/// files, cases and epochs.
 fn totals(mut check: impl FnMut(&str, usize, &State, &Expected)) -> (usize, usize, usize) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors");
     let (mut files, mut cases, mut epochs) = (0, 0, 0);
@@ -120,7 +121,7 @@ fn every_public_vector_is_exact() {
     assert_eq!(read, (6, 412, 982));
 }
 
-/// The second opinion deserves the name only if it is right itself.
+/// The plain reference is a useful oracle only if it matches the vectors itself.
 #[test]
 fn the_plain_reference_is_exact_on_every_small_vector() {
     let mut compared = 0;

@@ -1,8 +1,9 @@
-//! A second opinion on the epoch: the specification written down as plainly as possible.
+//! An independent reference for the Yuma epoch, which follows the specification as literally as
+//! possible.
 //!
-//! Dense n x n arrays, one product or quotient at a time in 128 bits, the pivot search and the
-//! cursor exactly as stated. It shares no code with the crate beyond the types it takes and gives,
-//! and it is no faster than it looks. The tests and the benchmark compare the two.
+//! It uses dense n x n arrays, computes each product and quotient in 128 bits, and implements the
+//! pivot search and the cursor exactly as specified. It shares only the input and output types with
+//! the crate, and is not optimised. The tests and the benchmark compare the two.
 #![allow(clippy::needless_range_loop, reason = "the indices are those of the specification")]
 
 use ganglion_consensus::yuma::{EpochInput, EpochOutput, SparseRow, YumaError};
@@ -160,7 +161,7 @@ fn stake(input: &EpochInput<'_>) -> Result<Vec<i128>, YumaError> {
     for t in &weight {
         total = total.checked_add(*t).filter(|t| *t < 1 << 127).ok_or(YumaError::StakeOverflow)?;
     }
-    // The quotient has 33 bits: find it from the top, so that nothing needs more than 128.
+    // The quotient has 33 bits. Long division keeps every intermediate value within 128 bits.
     let share = |t: u128| {
         let (mut quotient, mut rest) = (t / total, t % total);
         for _ in 0..32 {
@@ -324,7 +325,7 @@ fn moving_average(input: &EpochInput<'_>, new: &Matrix, old: &Matrix) -> Matrix 
     bonds
 }
 
-/// What a search that only moves forward finds for every uid.
+/// The value of row `i` at each uid, as found by a search that only moves forward through the row.
 fn cursor_view(matrix: &Matrix, i: usize) -> Vec<i128> {
     let order = &matrix.order[i];
     let mut cursor = 0;
@@ -366,7 +367,7 @@ fn refuse_overflow(bonds: &Matrix) -> Result<(), YumaError> {
     }
 }
 
-/// Stored bonds and dividends.
+/// Computes the bonds to store and the dividends.
 fn bonds_and_dividends(
     input: &EpochInput<'_>,
     weights: &Matrix,

@@ -1,4 +1,4 @@
-//! The same promises over many seeds and larger committees.
+//! Safety and liveness of agreement over many seeds and larger committees.
 
 use crate::cluster::{FOR_EVER, Plan, Role, safe_and_live};
 
@@ -6,7 +6,8 @@ use crate::cluster::{FOR_EVER, Plan, Role, safe_and_live};
 fn everything_at_once() {
     let (mut crashes, mut replayed) = (0, 0);
     for seed in 0..10 {
-        // 29.5 % of the stake lies, one member of 3.5 % is silent.
+        // 29.5 % of the stake equivocates, and one member with 3.5 % is silent for the first
+        // minute.
         let stakes = [150, 145, 120, 110, 105, 100, 90, 75, 70, 35];
         let plan = Plan {
             epochs: 10,

@@ -1,4 +1,4 @@
-//! What takes minutes: `cargo test --workspace --test slow`.
+//! Tests that take minutes. Run them with `cargo test --workspace --test slow`.
 
 mod agreement;
 #[path = "../it/agreement/chain.rs"]

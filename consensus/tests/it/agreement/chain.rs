@@ -1,4 +1,4 @@
-//! What the committee agrees about in these tests: fixed weights, lists of them, and a committee
+//! A minimal chain for the agreement tests: fixed weights, inclusion lists of them, and a committee
 //! whose stake changes with every cut.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use ganglion_types::{
 
 pub(super) const SUBNET: SubnetId = SubnetId::new([7; 32]);
 
-/// Small, seeded, with no more than tests need.
+/// A minimal seeded random number generator.
 #[derive(Clone, Debug)]
 pub(super) struct SplitMix(pub(super) u64);
 
@@ -23,7 +23,7 @@ impl SplitMix {
         ganglion_types::splitmix::next(&mut self.0)
     }
 
-    /// From `low` to `high`, both in.
+    /// A random number from `low` to `high`, inclusive.
     pub(super) fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.next() % (high - low + 1)
     }
@@ -38,13 +38,13 @@ pub(super) fn key(node: usize) -> SigningKey {
     SigningKey::from_bytes(tagged_hash("test/key", &[&number]).as_bytes())
 }
 
-/// The facts that every node can compute, and the items and lists that gossip has spread.
+/// The data that all nodes share: the stakes, and the items and lists that gossip has delivered.
 pub(super) struct Chain {
     stakes: Vec<u64>,
     hotkeys: Vec<Hotkey>,
-    /// Stakes that move from epoch to epoch.
+    /// Whether each node's stake changes from epoch to epoch.
     moving: Vec<bool>,
-    /// Two sets of one node's weights in each epoch, of which lists name the first.
+    /// Cache, by epoch, of the ids of all nodes' weights and of their inclusion lists.
     spread: BTreeMap<u64, (Vec<ItemId>, Vec<List>)>,
 }
 
@@ -69,7 +69,7 @@ impl Chain {
         }
     }
 
-    /// The committee that closes the epoch after one with this result.
+    /// The committee of the epoch that follows one with the result root `result`.
     pub(super) fn committee(&self, result: &Digest) -> Committee {
         let members = self.stakes.iter().enumerate().map(|(node, stake)| {
             let moved = u64::from(result.as_bytes()[node % 32] % 10);
@@ -92,7 +92,7 @@ impl Chain {
         cut
     }
 
-    /// All weights of an epoch, and a list by each member that lacks one of them.
+    /// The ids of all weights of an epoch, and each node's inclusion list, which omits one of them.
     fn spread(&mut self, epoch: u64) -> &(Vec<ItemId>, Vec<List>) {
         let nodes = self.stakes.len();
         self.spread.entry(epoch).or_insert_with(|| {
@@ -102,8 +102,8 @@ impl Chain {
         })
     }
 
-    /// A valid cut: a quorum of lists drawn by `rng`, what they make mandatory, and what the
-    /// proposer adds.
+    /// Builds a valid cut that cites a random quorum of lists. It contains their mandatory items
+    /// and, if `adds` is set, the proposer's own weights.
     pub(super) fn build(
         &mut self,
         node: usize,
@@ -135,7 +135,8 @@ impl Chain {
             lists: ids,
             items: named.into_iter().collect(),
             time: inclusion::median_time(&committee, &cited, previous.time),
-            // Nobody checks it here: no two proposers build one cut.
+            // These tests do not validate this field, so it serves to make each proposer's cut
+            // unique.
             registry: tagged_hash("test/by", &[self.hotkeys[node].as_bytes()]),
             result_root: Digest::ZERO,
             state_root: Digest::ZERO,
@@ -153,7 +154,7 @@ impl Chain {
         self.with_roots(other)
     }
 
-    /// The verdict of an honest node.
+    /// Validates a cut as an honest node would.
     pub(super) fn is_valid(&mut self, previous: &Cut, cut: &Cut) -> bool {
         let committee = self.committee(&previous.result_root);
         let epoch = previous.epoch.next();

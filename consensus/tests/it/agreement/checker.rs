@@ -1,4 +1,5 @@
-//! Watches the wire and the decisions. Knows nothing of the engine, counts stake by itself.
+//! Checks sent messages and decisions for safety violations. It is independent of the engine and
+//! counts stake itself.
 
 use std::collections::BTreeMap;
 
@@ -8,23 +9,24 @@ use ganglion_types::{AgreementMessage, CutId, Hotkey, Vote, VoteType};
 
 use super::chain::SUBNET;
 
-/// What may be said once: by whom, what (0 for a proposal), epoch, round.
+/// A slot in which only one message may be signed: signer, type (0 proposal, 1 prevote, 2
+/// precommit), epoch and round.
 type Slot = (Hotkey, u8, u64, u32);
 
 #[derive(Default)]
 pub(super) struct Checker {
     said: BTreeMap<Slot, Option<CutId>>,
     decided: BTreeMap<u64, CutId>,
-    /// Two statements of one honest key for one slot.
+    /// Conflicting messages that an honest key signed for one slot.
     pub(super) contradictions: Vec<String>,
-    /// Two cuts decided for one epoch.
+    /// Epochs in which two different cuts were decided.
     pub(super) forks: Vec<String>,
-    /// Certificates that an outsider would refuse, messages that do not verify.
+    /// Certificates and messages that fail independent verification.
     pub(super) invalid: Vec<String>,
 }
 
 impl Checker {
-    /// A message that an honest node put on the wire.
+    /// Checks a message that an honest node sent.
     pub(super) fn sent(&mut self, sender: &Hotkey, message: &AgreementMessage) {
         let (slot, cut) = match message {
             AgreementMessage::Vote(vote) => {
@@ -43,7 +45,7 @@ impl Checker {
             }
             _ => return,
         };
-        // Forwarded proposals of others are theirs.
+        // A forwarded proposal is not the sender's own, so it cannot be the sender's equivocation.
         if slot.0 != *sender {
             return;
         }
@@ -53,7 +55,7 @@ impl Checker {
         }
     }
 
-    /// A decision of an honest node.
+    /// Checks an honest node's decision and its certificate.
     pub(super) fn decided(&mut self, committee: &Committee, decision: &Decision) {
         let Decision { cut, certificate } = decision;
         let first = *self.decided.entry(cut.epoch.get()).or_insert(cut.id());

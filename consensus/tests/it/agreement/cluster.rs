@@ -22,13 +22,13 @@ use super::checker::Checker;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Honest,
-    /// Says nothing before this time.
+    /// Sends nothing before this time, in milliseconds.
     SilentUntil(u64),
-    /// Other proposals to half of the nodes, votes for everything, no respect for locks.
+    /// Sends a different proposal to half of the nodes, votes for every cut and ignores locks.
     Equivocator,
-    /// No key, no stake; hears everything.
+    /// Has no key or stake, and receives all messages.
     Observer,
-    /// No key, no stake; hears certificates only.
+    /// Has no key or stake, and receives only fetched certificates.
     Deaf,
 }
 
@@ -42,17 +42,18 @@ pub(super) struct Plan {
     pub(super) epochs: u64,
     pub(super) delay_ms: (u64, u64),
     pub(super) loss_per_mille: u64,
-    /// Before each output that is carried out.
+    /// Probability, per mille, that a node crashes before each output that it carries out.
     pub(super) crash_per_mille: u64,
-    /// A crash loses the whole log.
+    /// Whether a crash loses the entire agreement log.
     pub(super) forget_log: bool,
-    /// These nodes find every cut of others invalid, and valid so many milliseconds later.
+    /// Nodes that first judge every other node's cut invalid, and then valid after `doubt_ms`. If
+    /// `doubt_ms` is 0, they never change the verdict.
     pub(super) doubters: Vec<usize>,
     pub(super) doubt_ms: u64,
     pub(super) until_ms: u64,
-    /// From, until, and the number of nodes on the one side.
+    /// Network partitions: start time, end time, and the number of nodes on the first side.
     pub(super) partitions: Vec<(u64, u64, usize)>,
-    /// The stake of honest members changes with every cut.
+    /// Whether the stake of honest members changes with every cut.
     pub(super) stakes_move: bool,
 }
 
@@ -120,18 +121,18 @@ struct Node {
     timers: BTreeMap<Timer, u64>,
     decisions: Vec<Rc<Decision>>,
     kept: Vec<AgreementMessage>,
-    /// When the epoch now open was started.
+    /// The time at which the node started its current epoch.
     started: u64,
 }
 
-/// What a run came to.
+/// The results of a run.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// Ids of the decided cuts, by node and epoch.
     pub(super) cuts: Vec<Vec<CutId>>,
     /// Rounds of the certificates of node 0's decisions.
     pub(super) rounds: Vec<u32>,
-    /// First proposer of each of those epochs.
+    /// The round 0 proposer of each epoch that node 0 started.
     pub(super) first_proposers: Vec<Hotkey>,
     pub(super) latencies_ms: Vec<u64>,
     pub(super) contradictions: Vec<String>,
@@ -139,7 +140,7 @@ pub(super) struct Report {
     pub(super) invalid: Vec<String>,
     /// Failures of honest engines.
     pub(super) errors: Vec<String>,
-    /// Nodes that evidence names.
+    /// Nodes that were reported for equivocation.
     pub(super) offenders: BTreeSet<usize>,
     /// Messages sent before their record was durable.
     pub(super) unsynced: Vec<String>,
@@ -154,7 +155,7 @@ pub(super) struct Report {
 }
 
 impl Report {
-    /// Nothing that must never happen.
+    /// Asserts that no safety property was violated.
     pub(super) fn assert_safe(&self, what: &str) {
         for (kind, found) in [
             ("contradictions", &self.contradictions),
@@ -167,7 +168,7 @@ impl Report {
         }
     }
 
-    /// All honest nodes decided every epoch.
+    /// Asserts that all honest nodes decided every epoch.
     pub(super) fn assert_live(&self, what: &str) {
         let decided: Vec<usize> = self.cuts.iter().map(Vec::len).collect();
         assert!(self.finished_at.is_some(), "{what}: decided {decided:?}");
@@ -263,7 +264,8 @@ impl Cluster {
         self.report
     }
 
-    /// Only what does what it is told counts.
+    /// Whether all nodes have decided every epoch, except equivocators and permanently silent
+    /// nodes.
     fn is_done(&self) -> bool {
         let epochs = usize::try_from(self.plan.epochs).unwrap();
         self.nodes
@@ -347,7 +349,7 @@ impl Cluster {
 
     fn deliver(&mut self, to: usize, from: usize, bytes: &[u8]) {
         let message = AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES).unwrap();
-        // A sender that lags is handed the certificate.
+        // If the sender is behind, send it the certificate of its epoch.
         let epoch = message.epoch().get();
         if epoch <= self.previous(to).epoch.get() {
             self.help(to, from, epoch);
@@ -392,7 +394,8 @@ impl Cluster {
     }
 
     fn failed(&mut self, node: usize, error: &EngineError) {
-        // An equivocator's own second votes may come back to it in a certificate.
+        // An equivocator's engine may fail when its own conflicting votes come back in a
+        // certificate.
         if self.nodes[node].role != Role::Equivocator {
             self.report.errors.push(format!("node {node} at {}: {error}", self.now));
         }
@@ -475,7 +478,7 @@ impl Cluster {
         it.timers.clear();
         it.kept.clear();
         let (durable, written) = (it.durable, it.log.len());
-        // What was not synced may or may not have reached the disk.
+        // Records that were not synced may or may not have reached the disk.
         let low = u64::try_from(durable).unwrap();
         let high = u64::try_from(written).unwrap();
         let kept = usize::try_from(self.rng.between(low, high)).unwrap();
@@ -500,7 +503,7 @@ impl Cluster {
         self.call(node, |engine| engine.judged(id, valid));
     }
 
-    /// A peer lacks the certificate of `epoch`.
+    /// Sends the decision of `epoch` from node `me` to node `other`, which lacks it.
     fn help(&mut self, me: usize, other: usize, epoch: u64) {
         if !self.may_speak(me) || !self.linked(me, other) {
             return;
@@ -560,7 +563,7 @@ impl Cluster {
         }
     }
 
-    /// The record of what an honest node signs is on disk before it leaves.
+    /// Checks that an honest node's signature is in its durable log before the message is sent.
     fn check_durable(&mut self, node: usize, message: &AgreementMessage) {
         let it = &self.nodes[node];
         let (signer, signature) = match message {
@@ -596,13 +599,15 @@ impl Cluster {
         self.at(wait, Event::Deliver { to, from, bytes: Rc::clone(bytes) });
     }
 
-    /// Proposals: one to even nodes, another to odd ones. Votes: for every cut around.
+    /// Equivocates: sends one proposal to the even nodes and another to the odd ones, and votes for
+    /// every known cut of the round.
     fn say_twice(&mut self, node: usize, message: &AgreementMessage) {
         match message {
             AgreementMessage::Proposal(proposal) if proposal.signer == self.nodes[node].hotkey => {
                 let other = self.other_proposal(node, proposal);
                 let slot = (proposal.epoch.get(), proposal.round.get());
-                // In the order of the halves, so that each half finds votes for what it saw.
+                // Keep the cuts in the order of the two halves, so that each half receives votes
+                // for the proposal that it saw.
                 self.bait.insert(slot, vec![proposal.cut.id(), other.cut.id()]);
                 let messages = [(**proposal).clone(), other]
                     .map(|it| Rc::from(AgreementMessage::Proposal(Box::new(it)).to_bytes()));
@@ -648,7 +653,7 @@ impl Cluster {
                 .collect();
             for to in 0..self.nodes.len() {
                 self.send(node, to, &votes[to % votes.len()]);
-                // The other half hears of it too, later or never.
+                // Sometimes also send this node the conflicting vote.
                 if self.rng.per_mille(300) {
                     self.send(node, to, &votes[(to + 1) % votes.len()]);
                 }
@@ -657,7 +662,7 @@ impl Cluster {
     }
 }
 
-/// Runs a plan whose network must end with nothing forked and nobody left behind.
+/// Runs a plan, and asserts that it was safe and that all honest nodes decided every epoch.
 pub(super) fn safe_and_live(plan: Plan) -> Report {
     let what = format!("{plan:?}");
     let report = run(plan);

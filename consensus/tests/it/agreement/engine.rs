@@ -1,4 +1,4 @@
-//! One engine, message by message.
+//! Tests a single engine, one message at a time.
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::agreement::{
@@ -36,7 +36,7 @@ fn engine_of(key: Option<SigningKey>) -> Engine {
     Engine::new(EngineConfig { subnet: SUBNET, key, timeouts: timeouts() })
 }
 
-/// Places of the nodes in the order of proposers of epoch 1.
+/// The node numbers, in the proposer order of epoch 1.
 pub(super) fn order() -> Vec<usize> {
     let mut engine = engine_of(None);
     let _ = engine.start(start(false), &[]).unwrap();
@@ -48,7 +48,8 @@ pub(super) fn order() -> Vec<usize> {
         .collect()
 }
 
-/// A node that does not propose in the first rounds, started, and what it said.
+/// Starts the engine of a node that does not propose in rounds 0 to 2. Returns the node's number,
+/// its engine and the initial outputs.
 pub(super) fn follower() -> (usize, Engine, Vec<Output>) {
     let node = order()[3];
     let mut engine = engine_of(Some(key(node)));
@@ -250,7 +251,8 @@ fn an_invalid_cut_gets_a_nil_vote_and_may_become_valid_later() {
     let _ = accepted(&mut engine, proposed(proposal(order[0], 0, None, cut.clone())));
     let outputs = engine.judged(cut.id(), false).unwrap();
     assert_eq!(sent(&outputs), [&prevote(node, 0, None)]);
-    // The others all want it; the verdict changes; the epoch is decided without another fetch.
+    // All other members vote for the cut. Once the verdict changes, the epoch is decided without
+    // another fetch.
     for other in others(node) {
         let _ = accepted(&mut engine, prevote(other, 0, Some(cut.id())));
         let _ = accepted(&mut engine, precommit(other, 0, Some(cut.id())));
@@ -260,7 +262,7 @@ fn an_invalid_cut_gets_a_nil_vote_and_may_become_valid_later() {
     let Some(Output::Decided(decision)) = outputs.last() else { panic!("{outputs:?}") };
     assert_eq!(decision.cut, cut);
     assert_eq!(engine.step(), Step::Decided);
-    // Its own vote stays what it was.
+    // The node does not replace its nil prevote.
     assert!(!sent(&outputs).contains(&&prevote(node, 0, Some(cut.id()))));
 }
 
@@ -276,7 +278,7 @@ fn late_answers_change_nothing() {
     assert_eq!(engine.propose(ZERO, stale).unwrap(), []);
     let timer = Timer { epoch: Epoch::new(0), round: ZERO, kind: TimerKind::Propose };
     assert_eq!(engine.timeout(timer).unwrap(), []);
-    // A cut of elsewhere is the caller's fault, and harmless.
+    // Proposing a cut of another subnet is the caller's error, and does not stop the engine.
     let foreign = Cut { subnet: SubnetId::new([9; 32]), ..cut(1) };
     assert!(matches!(engine.propose(ZERO, foreign), Err(EngineError::ForeignCut { .. })));
     assert!(!engine.propose(ZERO, cut(1)).unwrap().is_empty());
@@ -290,7 +292,7 @@ fn the_own_key_seen_from_outside_is_told() {
     let AgreementMessage::Vote(own) = prevote(node, 0, None) else { unreachable!() };
     let forged = AgreementMessage::Vote(Vote { signature: Signature::new([1; 64]), ..own });
     assert_eq!(ignored(&mut engine, forged), Ignored::BadSignature(hotkey(node)));
-    // What the engine itself said is an echo.
+    // A vote that the engine itself signed is a duplicate when it comes back.
     let timer = Timer { epoch: EPOCH, round: ZERO, kind: TimerKind::Propose };
     assert_eq!(sent(&engine.timeout(timer).unwrap()), [&prevote(node, 0, None)]);
     assert_eq!(ignored(&mut engine, prevote(node, 0, None)), Ignored::Repeated);
@@ -363,7 +365,7 @@ fn a_fetched_certificate_decides_once() {
     let wrong = engine.certified(other, certificate(7, &cut, &[0, 1, 2])).unwrap();
     assert_eq!(wrong, Received::Ignored(Ignored::OtherCut));
 
-    // A peer that is ahead is not to blame.
+    // A certificate from a peer that is ahead is not treated as invalid.
     let ahead = Certificate { epoch: EPOCH.next(), ..certificate(7, &cut, &[0, 1, 2]) };
     let early = engine.certified(Cut { epoch: EPOCH.next(), ..cut.clone() }, ahead).unwrap();
     assert_eq!(early, Received::Ignored(Ignored::NextEpoch(EPOCH.next())));
@@ -417,7 +419,8 @@ fn certificates_of_votes_are_checked_before_they_count() {
     assert_eq!(ignored(&mut engine, message(prevotes)), Ignored::MixedVotes);
     let weak = ignored(&mut engine, message(round(5, true, VoteType::Prevote, &signers[..1])));
     assert!(matches!(weak, Ignored::BadCertificate(CertificateError::TooLittleStake { .. })));
-    // Two of four members in a round far ahead: at least one honest one is there.
+    // Two of four members have voted in a much later round, so at least one honest member is in
+    // that round.
     let skip = round(50, true, VoteType::Prevote, &signers[..2]);
     let outputs = accepted(&mut engine, message(skip));
     assert_eq!(engine.round(), Round::new(50));
@@ -505,7 +508,7 @@ fn a_proposer_builds_after_the_crash_only_if_it_had_not() {
     assert!(messages.contains(&&prevote(proposer, 0, Some(built.id()))));
     assert_eq!(restarted.propose(ZERO, cut(2)).unwrap(), []);
 
-    // Only the cut was recorded: nothing was signed yet, any cut will do.
+    // Only the cut was recorded and nothing was signed, so the node may build any cut.
     let mut restarted = engine_of(Some(key(proposer)));
     let outputs = restarted.start(start(false), &log[..1]).unwrap();
     assert!(outputs.contains(&Output::Build { round: ZERO }), "{outputs:?}");
@@ -514,7 +517,7 @@ fn a_proposer_builds_after_the_crash_only_if_it_had_not() {
 #[test]
 fn a_log_that_leads_elsewhere_stops_the_engine() {
     let (node, _, log) = prevoted_log();
-    // Another life of the key prevoted nil when its timer ran out.
+    // Another run with the same key prevoted nil when its timer expired.
     let (_, mut engine, _) = follower();
     let timer = Timer { epoch: EPOCH, round: ZERO, kind: TimerKind::Propose };
     let other = logged(&engine.timeout(timer).unwrap());
@@ -524,7 +527,7 @@ fn a_log_that_leads_elsewhere_stops_the_engine() {
     let error = engine.start(start(false), &mixed).unwrap_err();
     let what = "prevote";
     assert_eq!(error, EngineError::ReplayDivergence { epoch: EPOCH, round: ZERO, what });
-    // And it says nothing ever after.
+    // The engine then stays stopped.
     assert_eq!(engine.start(start(false), &[]), Err(EngineError::Stopped));
     assert_eq!(engine.timeout(timer), Err(EngineError::Stopped));
     assert_eq!(engine.receive(prevote(0, 0, None)), Err(EngineError::Stopped));
@@ -538,14 +541,14 @@ fn a_damaged_record_stops_the_engine() {
     let error = engine_of(Some(key(node))).start(start(false), &garbled).unwrap_err();
     assert!(matches!(error, EngineError::Record { index: 1, .. }), "{error}");
 
-    // A flipped bit in a signature of the proposal.
+    // Flip a bit in the proposal's signature.
     let mut forged = log.clone();
     let last = forged[0].len() - 1;
     forged[0][last] ^= 1;
     let error = engine_of(Some(key(node))).start(start(false), &forged).unwrap_err();
     assert!(matches!(error, EngineError::Unverified { index: 0, .. }), "{error}");
 
-    // A verdict on a cut that no record holds.
+    // The log starts with a verdict on a cut that no record contains.
     let error = engine_of(Some(key(node))).start(start(false), &log[1..]).unwrap_err();
     assert!(matches!(error, EngineError::Record { index: 0, .. }), "{error}");
 }
@@ -558,7 +561,7 @@ fn the_log_of_another_epoch_is_refused() {
     assert!(matches!(error, EngineError::Record { index: 0, .. }), "{error}");
 }
 
-/// The driver may own it on a thread of its own.
+/// The driver may run the engine on a separate thread.
 #[test]
 fn the_engine_can_move_between_threads() {
     fn is_send<T: Send>() {}
@@ -583,7 +586,7 @@ fn a_round_that_is_lost_is_left_at_once_and_one_that_may_be_won_is_not() {
     assert_eq!(engine.round(), ZERO);
     let (mut engine, _, node) = rounds(None);
     assert_eq!(engine.round(), Round::new(1));
-    // The rule holds again in the next round, and what was left stays left.
+    // The next round is also left immediately, and a late timer of an earlier round has no effect.
     for other in others(node) {
         accepted(&mut engine, precommit(other, 1, None));
     }
@@ -603,7 +606,7 @@ fn a_restart_comes_back_to_the_round_after_a_lost_one() {
     let mut again = engine_of(Some(key(node)));
     let _ = again.start(start(false), &log).unwrap();
     assert_eq!((again.round(), again.step()), (Round::new(1), Step::Propose));
-    // The crash may cut off the record of leaving: then the wait does it.
+    // If the crash loses the record of leaving the round, the engine leaves it again after replay.
     let mut again = engine_of(Some(key(node)));
     log.pop();
     let outputs = again.start(start(false), &log).unwrap();

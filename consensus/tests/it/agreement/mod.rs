@@ -1,4 +1,4 @@
-//! Whole committees in one process, from a seed.
+//! Agreement tests that run entire committees in one process, deterministically from a seed.
 
 mod chain;
 mod checker;

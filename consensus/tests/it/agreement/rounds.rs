@@ -1,4 +1,4 @@
-//! What one engine does at a height that takes many rounds.
+//! Tests a single engine in an epoch that takes many rounds.
 
 use std::time::Duration;
 
@@ -27,7 +27,8 @@ fn wait_for_precommits(outputs: &[Output]) -> Option<(Timer, Duration)> {
     })
 }
 
-/// Everybody votes nil at once, round after round, as two releases do that compute different roots.
+/// All members immediately vote nil in every round, as happens when two releases compute different
+/// roots.
 #[test]
 fn a_day_of_lost_rounds_leaves_a_log_that_can_be_read_again() {
     let step = Duration::from_millis(10);
@@ -62,7 +63,7 @@ fn a_day_of_lost_rounds_leaves_a_log_that_can_be_read_again() {
         }
         assert_eq!(engine.round(), round.next());
     }
-    // A log of 1 GiB lasts for days, however large the committee.
+    // Scaled to the largest committee, a log of 1 GiB must last for several days.
     let largest = bytes / 4 * 256;
     assert!(largest < 250 << 20, "{largest} bytes a day");
 }
@@ -80,7 +81,7 @@ fn polka(round: u32, cut: CutId, signers: &[usize]) -> AgreementMessage {
     })
 }
 
-/// Goes on to a round by votes of the others in it.
+/// Moves the engine to `round` by delivering two other members' prevotes for that round.
 fn skip_to(engine: &mut Engine, node: usize, round: u32) {
     for other in &others(node)[..2] {
         accepted(engine, prevote(*other, round, None));
@@ -112,7 +113,7 @@ fn a_polka_older_than_the_own_lock_is_not_looked_at() {
     let other = polka(3, CutId::new([7; 32]), &others(node));
     assert_eq!(ignored(&mut engine, other), Ignored::Repeated);
     assert_eq!(engine.signatures_verified(), before);
-    // One of the same cut may be what a proposal names.
+    // An older polka for the locked cut is still accepted, because a proposal may refer to it.
     accepted(&mut engine, polka(3, cut.id(), &others(node)));
 }
 
@@ -141,7 +142,7 @@ fn a_cut_built_here_is_voted_for_when_another_proposes_it_in_a_later_round() {
         .collect();
     assert_eq!(running.round(), Round::new(2));
     assert!(sent(&last).contains(&&prevote(node, 2, Some(cut.id()))), "{last:?}");
-    // A restart finds the same votes.
+    // Replaying the log reaches the same round and step.
     let mut again = engine();
     let _ = again.start(start(false), &log).unwrap();
     assert_eq!((again.round(), again.step()), (running.round(), running.step()));

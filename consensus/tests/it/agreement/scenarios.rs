@@ -1,4 +1,4 @@
-//! What must hold in every run.
+//! Safety and liveness of a simulated committee under various faults.
 
 use super::cluster::{FOR_EVER, Plan, Role, run, safe_and_live};
 
@@ -16,9 +16,11 @@ fn four_participants_certify_fixed_weights_epoch_after_epoch() {
     assert!(report.cuts.iter().all(|cuts| *cuts == report.cuts[0] && cuts.len() == 50));
     // With a timely network the first proposal is decided.
     assert!(report.rounds.iter().all(|round| *round == 0), "{:?}", report.rounds);
-    // Proposal, prevote, precommit at 20-120 ms each, build and check at 5-60 ms each.
+    // The proposal, prevote and precommit take 20-120 ms each; building and checking take 5-60 ms
+    // each.
     assert!(mean(&report.latencies_ms) < 400, "{}", mean(&report.latencies_ms));
-    // Prevotes and precommits of three others, one proposal, the own precommit: at most 8 per node.
+    // Each node verifies at most 8 signatures per epoch: the prevotes and precommits of three
+    // others, one proposal and its own precommit.
     assert!(report.verified <= 50 * 4 * 8, "{}", report.verified);
 }
 
@@ -51,7 +53,7 @@ fn a_silent_proposer_costs_one_round() {
 #[test]
 fn thirty_percent_silent_decides() {
     let plan = Plan::new(&[30, 35, 35], 5).role(0, Role::SilentUntil(FOR_EVER));
-    // Stakes of honest members grow from epoch to epoch, so the silent share stays below.
+    // Only the stakes of honest members can grow, so the silent share stays below 1/3.
     let report = run(plan);
     report.assert_safe("30 %");
     report.assert_live("30 %");
@@ -78,7 +80,8 @@ fn half_silent_decides_nothing_and_resumes() {
 
     let resumed = plan.role(0, Role::SilentUntil(600_000)).role(1, Role::SilentUntil(600_000));
     let report = safe_and_live(resumed);
-    // Waits are capped at 20 s, so the first decision comes within a few rounds of it.
+    // Timeouts are capped at 20 s, so the first decision comes within a few rounds after the
+    // silence ends.
     assert!(report.finished_at < Some(760_000), "{:?}", report.finished_at);
 }
 
@@ -106,7 +109,7 @@ fn nodes_that_crash_never_contradict_themselves() {
     assert!(crashes > 100 && replayed > 300, "{crashes} crashes, {replayed} records replayed");
 }
 
-/// Past the bound the checker speaks, so the test above is awake.
+/// Shows that the checker detects contradictions, so the crash test above is not vacuous.
 #[test]
 fn nodes_that_lose_their_log_contradict_themselves() {
     let contradicts = |seed: u64| {
@@ -133,12 +136,12 @@ fn a_partition_without_a_quorum_waits_and_heals() {
     let plan = Plan { epochs: 8, stakes_move: false, ..Plan::new(&[25; 4], 12) };
     let report = safe_and_live(Plan { partitions: vec![(3_000, 63_000, 2)], ..plan.clone() });
     assert!(report.finished_at > Some(63_000));
-    // A side with a quorum goes on, the other catches up by certificate.
+    // The side with a quorum continues, and the other side catches up from certificates.
     let report = safe_and_live(Plan { partitions: vec![(3_000, 10_000, 1)], ..plan });
     assert!(report.fetched > 0);
 }
 
-/// With half of the stake signing twice some seed forks, so the fork check is awake.
+/// Shows that the fork check is not vacuous: if half of the stake equivocates, some seed forks.
 #[test]
 fn the_fault_bound_is_tight() {
     let forks = |seed: u64| {
@@ -162,10 +165,10 @@ fn a_late_change_of_mind_lets_the_cut_pass() {
         stakes_move: false,
         ..Plan::new(&[16, 16, 34, 34], 8)
     };
-    // Two members with 34 % each doubt every cut of others.
+    // Two members with 34 % each first judge every other member's cut invalid.
     let report = safe_and_live(doubting(300, 3_600_000));
     assert!(report.rounds.iter().any(|round| *round > 0), "{:?}", report.rounds);
-    // If they never come round, nothing is decided.
+    // If they never change their verdicts, nothing is decided.
     let report = run(doubting(0, 300_000));
     report.assert_safe("stubborn");
     assert!(report.cuts.iter().all(Vec::is_empty), "{:?}", report.cuts);

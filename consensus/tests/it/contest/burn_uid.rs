@@ -9,7 +9,8 @@ fn burning(uid: u16) -> impl Fn(&mut Manifest) {
     move |manifest| payout(manifest).burn_uid = Some(Uid::new(uid))
 }
 
-/// An epoch in which all validators publish `row`, and those in `new` have evaluated it anew.
+/// Closes an epoch in which all validators publish `row`. Those in `new` mark it as a new
+/// evaluation.
 fn publish(contest: &mut Contest, row: &[(u16, u64)], new: &[u16]) {
     let (epoch, row) = (contest.state.next_epoch().get(), max_upscale(row));
     let mut items = std::mem::take(&mut contest.reveals);
@@ -82,7 +83,8 @@ fn external_vectors_count_once_each_although_they_come_in_different_epochs() {
     let mut contest =
         Contest::live(3, |manifest| manifest.hyperparameters.extensions.external_weights = true);
     let mut counted = Vec::new();
-    // The largest validator alone renews its vector in every epoch, which counts for nothing.
+    // The largest validator's repeated renewals do not make an epoch count, because its stake is
+    // counted only once.
     for new in [&[0][..], &[0], &[0], &[1], &[], &[2], &[3], &[1], &[]] {
         publish(&mut contest, &[(A, 1_000), (B, 900)], new);
         counted.push(contest.standings().counted);

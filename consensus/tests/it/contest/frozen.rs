@@ -3,7 +3,8 @@
 use super::{A, B, C, Contest, payout};
 use crate::vectors::Line;
 
-/// The headers and roots of each epoch in which B overtakes A, and the last rows.
+/// Runs a contest in which B overtakes A. Returns each epoch's result header and roots, and the
+/// final rows.
 fn run(name: &str, mut contest: Contest, ahead_from: u64) -> Vec<Line> {
     let mut lines = Vec::new();
     for epoch in 1..=8 {

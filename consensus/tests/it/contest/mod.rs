@@ -22,7 +22,7 @@ use crate::ledger::{check, decide};
 
 /// The stakes of validators 0 to 3. Validator 0 is a 30 % cartel where a test needs one.
 const STAKES: [u64; 4] = [30, 26, 24, 20];
-/// The miners, which follow the validators.
+/// The uids of the miners, which come after those of the validators.
 const A: u16 = 4;
 const B: u16 = 5;
 const C: u16 = 6;
@@ -107,14 +107,15 @@ impl Contest {
         self.last = Some(executed);
     }
 
-    /// Epochs in which all validators give these scores, and 0 to other uids.
+    /// Closes `epochs` epochs in which all validators give `scores`, and 0 to other uids.
     fn run(&mut self, epochs: u64, scores: &[(u16, u64)]) {
         for _ in 0..epochs {
             self.run_with(scores, &[]);
         }
     }
 
-    /// One such epoch with operations; returns their outcomes.
+    /// Closes one epoch in which all validators give `scores`, with `operations`. Returns the
+    /// operations' outcomes.
     fn run_with(&mut self, scores: &[(u16, u64)], operations: &[Item]) -> Vec<Outcome> {
         let scores: BTreeMap<u16, u64> = scores.iter().copied().collect();
         let mut items = self.weights(|_, uid| Some(scores.get(&uid).copied().unwrap_or(0)));
@@ -178,7 +179,7 @@ impl Contest {
         self.last.as_ref().unwrap().result.header.extensions.standings.unwrap()
     }
 
-    /// What a uid was paid in the last epoch, in percent of the emission.
+    /// The pay of `uid` in the last epoch, in percent of the emission.
     fn paid(&self, uid: u16) -> u64 {
         let result = &self.last.as_ref().unwrap().result;
         percent(result.row(Uid::new(uid)).map_or(Rao::ZERO, |row| row.paid), result.header.emitted)

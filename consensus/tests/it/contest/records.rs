@@ -1,4 +1,4 @@
-//! Records.
+//! The records that participants publish in the ledger.
 
 use ganglion_consensus::ledger::{ExtensionRefusal, Outcome, admissible};
 use ganglion_types::{ExtensionOp, Item, Operation, Uid};

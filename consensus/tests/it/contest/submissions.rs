@@ -10,7 +10,7 @@ use super::{A, B, C, Contest, D, competition, failed, payout};
 
 const SCORES: [(u16, u64); 4] = [(A, 1_000), (B, 1_050), (C, 1_050), (D, 1_050)];
 
-/// A leads, and nobody else has submitted.
+/// A competition in which A leads and no other miner has submitted.
 fn led_by_a(miners: usize, change: impl FnOnce(&mut Manifest)) -> Contest {
     let mut contest = Contest::of_submissions(miners, change);
     contest.run_with(&SCORES, &[contest.submit(A, 1)]);
@@ -22,7 +22,7 @@ fn led_by_a(miners: usize, change: impl FnOnce(&mut Manifest)) -> Contest {
 }
 
 impl Contest {
-    /// Submits for each miner in an epoch of its own.
+    /// Submits for each of `miners`, one per epoch.
     fn enter(&mut self, scores: &[(u16, u64)], miners: &[u16]) {
         for miner in miners {
             assert_eq!(self.run_with(scores, &[self.submit(*miner, 2)]), [Outcome::Applied]);
@@ -150,7 +150,7 @@ fn every_one_of_a_hundred_submissions_gets_its_trial_within_the_bound() {
     let entries: Vec<_> = (B..B + 100).map(|miner| contest.submit(miner, 2)).collect();
     contest.run_with(&SCORES, &entries);
     let (recorded, mut started) = (contest.state.epoch().get(), BTreeMap::new());
-    // All are as good as the leader, so none ends early.
+    // Every submission is as good as the leader's, so no trial ends early.
     while started.len() < 100 {
         contest.run_each(1, |_, _| Some(1));
         for uid in contest.state.contestants().into_iter().skip(1) {

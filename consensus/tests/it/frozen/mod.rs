@@ -1,5 +1,6 @@
-//! Frozen bytes of what the ledger stores, hashes and proves, and of one whole run of it: a change of
-//! the state machine's rules changes a stage of that run, and the first epoch and table are named.
+//! Golden vectors for the bytes that the ledger stores, hashes and proves, and for one complete
+//! run. A change to the state machine's rules changes a stage of that run, and the failure names
+//! the first epoch and table that differ.
 
 use ganglion_consensus::ledger::{ResultRow, State, Table, execute, stages};
 use ganglion_consensus::proof::{self, Checkpoint};
@@ -14,7 +15,8 @@ mod scenario;
 
 use scenario::Step;
 
-/// The leaf of the longest row of each table in the whole run: the one with the most fields in use.
+/// The Merkle leaf of each table's longest row in the run, which is the row that uses the most
+/// fields.
 fn rows(steps: &[Step]) -> Vec<Line> {
     let longest = |table: Table| {
         let rows = steps.iter().flat_map(|step| step.state.rows());
@@ -24,12 +26,12 @@ fn rows(steps: &[Step]) -> Vec<Line> {
         let digest = merkle::leaf(&leaf);
         Line::new(format!("row/{}", table.name()), leaf, digest.as_bytes())
     };
-    // The run is one of a subnet with its own registry.
+    // The run's subnet has its own registry, so skip the tables from `External` on.
     let tables = Table::ALL.into_iter().filter(|table| *table < Table::External);
     tables.map(longest).collect()
 }
 
-/// Header, longest row and the path of that row, of the result of one epoch.
+/// The header of one epoch's result, its longest row, and that row's Merkle path.
 fn result(step: &Step) -> Vec<Line> {
     let (at, row) = longest_row(step);
     let header = step.result.header.to_bytes();
@@ -47,13 +49,13 @@ fn leaves(step: &Step) -> Vec<Vec<u8>> {
     std::iter::once(step.result.header.to_bytes()).chain(rows).collect()
 }
 
-/// A row of a result and its place among the leaves.
+/// The longest row of a result, and its index among the Merkle leaves.
 fn longest_row(step: &Step) -> (usize, &ResultRow) {
     let rows = (1..).zip(&step.result.rows);
     rows.max_by_key(|(_, row)| row.to_bytes().len()).unwrap()
 }
 
-/// The proof of a row of the last of these epochs, from the cut before the first.
+/// A proof from `checkpoint` for the longest result row of the last of `steps`.
 fn epoch_proof(checkpoint: &Cut, steps: &[Step]) -> EpochProof {
     let last = steps.last().unwrap();
     let (at, row) = longest_row(last);
@@ -78,7 +80,7 @@ fn epoch_proof(checkpoint: &Cut, steps: &[Step]) -> EpochProof {
     }
 }
 
-/// The cut of each epoch, and every stage that its roots are made of.
+/// The cut of each epoch, and the digest of every stage that its roots are derived from.
 fn epochs(steps: &[Step]) -> Vec<Line> {
     let epoch = |step: &Step| {
         let name = format!("epoch/{:02}", step.cut.epoch.get());

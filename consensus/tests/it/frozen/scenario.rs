@@ -11,17 +11,17 @@ use ganglion_types::{
 use crate::fixture::{Subnet, coldkey, hot, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
-/// What every validator says of the miners 5 and 6.
+/// The weights that every validator sets on miners 5 and 6.
 const ROW: [(u16, u16); 2] = [(5, 65_535), (6, 20_000)];
 const EPOCHS: u64 = 12;
 
-/// One epoch of it.
+/// One epoch of the scenario.
 pub(super) struct Step {
     pub(super) cut: Cut,
-    /// The committee that closed it, and its certificate.
+    /// The committee that certified the epoch.
     pub(super) committee: Vec<Member>,
     pub(super) certificate: Certificate,
-    /// The state after it.
+    /// The state after the epoch.
     pub(super) state: State,
     pub(super) result: EpochResult,
 }
@@ -32,7 +32,7 @@ impl Step {
     }
 }
 
-/// Four validators, three miners, room for one uid more than the registrations below take.
+/// Four validators and three miners, with capacity for one more uid.
 fn subnet() -> Subnet {
     Subnet::with(&[40, 30, 20, 10].map(|units| units * UNIT), 3, |manifest: &mut Manifest| {
         manifest.owner = Some(coldkey(0));
@@ -68,7 +68,8 @@ fn said(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
             subnet.burn(6, 1, 11, 50 * UNIT),
             subnet.revise(0, 1, 5, &[(2, 30_000), (14, 2)]),
             subnet.set_take(1, 2, 9_100),
-            // Behind a gap, and more than there is.
+            // These transfers do not apply: the first skips a nonce, and the second exceeds the
+            // balance.
             subnet.transfer(4, 3, 12, 1),
             subnet.transfer(5, 1, 12, 900 * UNIT),
         ],
@@ -94,11 +95,12 @@ fn said(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
     }
 }
 
-/// What one epoch's cut holds: commits and reveals of validators 0 to 3, and what else is said.
+/// The items of one epoch's cut: commits and reveals of validators 0 to 3, operations and evidence.
 fn items(subnet: &Subnet, state: &State, epoch: u64) -> Vec<Item> {
     let mut items = said(subnet, state, epoch);
     let holds = |number: u16| state.uid_of(&hotkey(number)).is_some();
-    // The one that rotates sets no more weights, the last one never shows what it hid.
+    // Validator 1 sets no more weights after its rotation, and validator 3 never reveals its
+    // commits.
     items.extend((0..4).filter(|n| holds(*n)).map(|n| subnet.commit(n, epoch, epoch, &ROW)));
     for commit in state.commits().filter(|(key, _)| key.epoch.get() + 1 == epoch) {
         let (key, commit) = commit;
@@ -124,7 +126,7 @@ fn certify(committee: &[Member], cut: &Cut) -> Certificate {
     Certificate { epoch: cut.epoch, round, cut: id, signatures }
 }
 
-/// What an item was, if it did something.
+/// The name of an item's operation or kind, if the item was applied.
 fn effect(item: &Item, receipts: &[Receipt]) -> Option<&'static str> {
     let receipt = receipts.iter().find(|receipt| receipt.item == item.id())?;
     (receipt.outcome == Outcome::Applied).then(|| match item.body() {
@@ -133,7 +135,7 @@ fn effect(item: &Item, receipts: &[Receipt]) -> Option<&'static str> {
     })
 }
 
-/// Runs it: the cut of genesis, and every epoch.
+/// Runs the scenario, and returns the genesis cut and every epoch.
 pub(super) fn run() -> (Cut, Vec<Step>) {
     let subnet = subnet();
     let mut state = State::genesis(subnet.manifest.clone()).unwrap();
@@ -164,7 +166,7 @@ pub(super) fn run() -> (Cut, Vec<Step>) {
         state = executed.into_state(cut.id());
         steps.push(Step { cut, committee, certificate, state: state.clone(), result });
     }
-    // All thirteen operations, commits, reveals, evidence.
+    // All thirteen operations took effect, as did commits, reveals and evidence.
     assert_eq!(effects.len(), 16, "{effects:?}");
     (genesis, steps)
 }

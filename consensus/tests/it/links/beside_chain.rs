@@ -1,4 +1,4 @@
-//! Beside a chain, the linked key takes the hotkey's uid, stake and permit.
+//! Links with an external registry, where the linked key takes the hotkey's uid, stake and permit.
 
 use ganglion_types::{Body, Hotkey, Role, Uid, Weights};
 
@@ -7,7 +7,8 @@ use crate::fixture::{element, hot, hotkey};
 
 const CHAIN: [Hotkey; 5] = [wallet(3), wallet(0), wallet(1), wallet(2), wallet(4)];
 
-/// Validators 0 to 2 act for the wallets of these numbers, at the uids 1 to 3.
+/// A subnet that has adopted a snapshot in which validators 0 to 2 act for wallets 0 to 2, at uids
+/// 1 to 3.
 pub(super) fn adopted() -> Linked {
     let mut net = Linked::new(true);
     net.apply(&[net.link(0, 0), net.link(1, 1), net.link(2, 2)]);

@@ -1,4 +1,5 @@
-//! Links between sr25519 hotkeys and the keys of nodes. The ledger takes signatures as checked.
+//! Links between sr25519 hotkeys and the keys of nodes. The ledger assumes that signatures are
+//! already verified, so these tests use dummy ones.
 
 mod beside_chain;
 mod own_registry;
@@ -58,12 +59,13 @@ impl Linked {
         self.statement(of, key, false, LINK_EPOCHS)
     }
 
-    /// Carried by a key that has no part in the subnet.
+    /// Revokes the link of wallet `of`, in an operation signed by an unregistered key.
     fn revoke(&self, of: u8) -> Item {
         self.statement(of, 99, true, LINK_EPOCHS)
     }
 
-    /// A snapshot with these hotkeys at the uids from 0, which the whole committee attests to.
+    /// The items by which all members attest to a snapshot that has `hotkeys` at consecutive uids
+    /// from 0.
     fn snapshot(&self, hotkeys: &[Hotkey]) -> Vec<Item> {
         let member = |(uid, hotkey): (u16, &Hotkey)| ExternalMember {
             uid: Uid::new(uid),

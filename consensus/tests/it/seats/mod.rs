@@ -18,7 +18,8 @@ use crate::vectors::Line;
 const UNIT: u64 = Rao::PER_UNIT;
 const ABSENCE: u64 = 8;
 
-/// Validators, then two miners. Everybody has a balance of 100 units, and nothing is emitted.
+/// A subnet of validators followed by two miners. Every coldkey has a balance of 100 units, and the
+/// emission is zero by default.
 struct Net {
     subnet: Subnet,
     state: State,
@@ -51,7 +52,7 @@ impl Net {
         self.subnet.item(Body::RegistryOp(op), &hot(key))
     }
 
-    /// The heartbeats of those of these hotkeys from which one is due.
+    /// A heartbeat for each of `keys` that has one due.
     fn heartbeats(&self, keys: &[u16]) -> Vec<Item> {
         let all = keys.iter().map(|key| self.heartbeat_until(*key, 0));
         all.filter(|item| admissible(&self.state, item).is_ok()).collect()
@@ -85,7 +86,8 @@ impl Net {
         self.subnet.serve(key, self.state.participant(Uid::new(key)).unwrap().nonce, role)
     }
 
-    /// Has all of these members revise a parameter, and closes epochs until it is in force.
+    /// Has `members` propose and approve a revision of one parameter, and closes epochs until it is
+    /// in force.
     fn revise(&mut self, members: &[u16], name: &str, value: u64) {
         let change = Change { parameter: Parameter::named(name).unwrap().number, value };
         let revision = self.state.chain().next_revision;
@@ -115,7 +117,8 @@ impl Net {
         assert_eq!(self.close(items), vec![Outcome::Applied; items.len()]);
     }
 
-    /// The rule that refuses an item or makes it fail.
+    /// The name of the rule that rejects an item or makes it fail, or `none`. An admissible item is
+    /// executed, which closes an epoch.
     fn refusal(&mut self, item: &Item) -> &'static str {
         match admissible(&self.state, item).map(|()| self.close(std::slice::from_ref(item))[0]) {
             Err(reason) => reason.name(),
