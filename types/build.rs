@@ -1,6 +1,6 @@
 //! Compiles the published protobuf files into the wire types.
 
-/// Messages that may gain fields and variants without breaking a program.
+/// Messages marked `#[non_exhaustive]`, so that adding a field is not a breaking change.
 const OPEN_MESSAGES: &str = "
     ManifestExtensions Succession CarriedMember CarriedAmount CarriedRow
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
@@ -19,7 +19,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     let descriptors = protox::compile(files, [root])?;
     let mut config = prost_build::Config::new();
-    // prost leaves these two out wherever a message repeats another, and `Task` must keep them.
+    // prost does not derive `Eq` and `Hash` for messages with a repeated message field, but `Task`
+    // must keep them.
     for message in ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"] {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[derive(Eq, Hash)]");
     }

@@ -9,12 +9,12 @@ use crate::injected::{self, Bug};
 use crate::item::{Item, Kind};
 use crate::{limits, proto, sign};
 
-/// The two votes of a round.
+/// The two voting steps of an agreement round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VoteType {
-    /// "This cut is valid and I may vote for it."
+    /// The first step: the voter considers the cut valid and is allowed to vote for it.
     Prevote,
-    /// "More than 2/3 prevoted it."
+    /// The second step: the voter has seen prevotes for the cut from more than 2/3 of the stake.
     Precommit,
 }
 
@@ -44,15 +44,16 @@ pub struct Vote {
     pub epoch: Epoch,
     /// The round.
     pub round: Round,
-    /// The cut, or `None` for nil.
+    /// The cut voted for, or `None` for a nil vote.
     pub cut: Option<CutId>,
-    /// The voter. Not in what is signed: all precommits of a certificate sign the same bytes.
+    /// The voter. It is not part of the signed bytes, so all precommits in a certificate sign the
+    /// same message.
     pub signer: Hotkey,
-    /// Over [`vote_hash`].
+    /// The voter's signature of [`vote_hash`].
     pub signature: Signature,
 }
 
-/// What a vote's signature covers.
+/// Returns the hash that a voter signs.
 #[must_use]
 pub fn vote_hash(
     subnet: &SubnetId,
@@ -97,7 +98,7 @@ impl Vote {
         Self { vote_type, epoch, round, cut, signer: sign::hotkey_of(key), signature }
     }
 
-    /// Whether the named voter signed it.
+    /// Whether the signature is valid for `signer` in `subnet`.
     #[must_use]
     pub fn verify(&self, subnet: &SubnetId) -> bool {
         let hash = vote_hash(subnet, self.vote_type, self.epoch, self.round, self.cut.as_ref());
@@ -124,7 +125,7 @@ impl Canonical for Vote {
 }
 
 impl Vote {
-    /// Joins a body, its signer and its signature.
+    /// Decodes a vote from its protobuf body, signer and signature bytes.
     pub(crate) fn from_parts(
         body: &proto::VoteBody,
         signer: Hotkey,
@@ -145,30 +146,30 @@ impl Vote {
         })
     }
 
-    /// The part that is signed.
+    /// Returns the signed part of the vote.
     pub(crate) fn to_body(&self) -> proto::VoteBody {
         vote_body(self.vote_type, self.epoch, self.round, self.cut.as_ref())
     }
 }
 
-/// A signed proposal with its whole cut.
+/// A signed proposal, including the full cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
     /// The epoch being closed.
     pub epoch: Epoch,
     /// The round.
     pub round: Round,
-    /// Round in which the cut had a polka, if any.
+    /// The earlier round in which the cut had a polka (a quorum of prevotes), if any.
     pub pol_round: Option<Round>,
-    /// The cut.
+    /// The proposed cut.
     pub cut: Cut,
     /// The proposer.
     pub signer: Hotkey,
-    /// Over [`proposal_hash`].
+    /// The proposer's signature of [`proposal_hash`].
     pub signature: Signature,
 }
 
-/// What a proposal's signature covers: the cut by its id.
+/// Returns the hash that a proposer signs. It covers the cut through the cut's id.
 #[must_use]
 pub fn proposal_hash(
     subnet: &SubnetId,
@@ -196,7 +197,7 @@ pub(crate) fn proposal_body(
 }
 
 impl Proposal {
-    /// Whether the named proposer signed it.
+    /// Whether the signature is valid for `signer` in `subnet`.
     #[must_use]
     pub fn verify(&self, subnet: &SubnetId) -> bool {
         let hash = proposal_hash(subnet, self.epoch, self.round, self.pol_round, &self.cut.id());
@@ -222,7 +223,8 @@ impl Canonical for Proposal {
         if codec::hash32("cut", &body.cut, CutId::new)? != cut.id() {
             return Err(DecodeError::field("cut", "must be the id of the cut that follows"));
         }
-        // Refused here, so that the same bytes are refused whether agreement has begun or not.
+        // Checked while decoding, so that the result does not depend on whether agreement has
+        // started. On the wire, `pol_round` is the round plus 1, or 0 for none.
         if body.pol_round > body.round {
             return Err(DecodeError::field("pol_round", "must be of an earlier round"));
         }
@@ -237,7 +239,7 @@ impl Canonical for Proposal {
     }
 }
 
-/// More than 2/3 of stake prevoted one cut in one round.
+/// Proof that more than 2/3 of the stake prevoted for one cut in one round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolkaCertificate {
     /// The epoch.
@@ -246,7 +248,7 @@ pub struct PolkaCertificate {
     pub round: Round,
     /// The cut.
     pub cut: CutId,
-    /// Prevote signatures, strictly rising by signer.
+    /// The prevote signatures, strictly ascending by signer.
     pub signatures: Vec<(Hotkey, Signature)>,
 }
 
@@ -272,21 +274,23 @@ impl Canonical for PolkaCertificate {
     }
 }
 
-/// Enough votes to leave a round.
+/// A set of votes that allows a node to move to a later round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RoundCertificate {
     /// The epoch.
     pub epoch: Epoch,
     /// The round.
     pub round: Round,
-    /// Whether more than 1/3 of any votes of a later round (true) or more than 2/3 of precommits.
+    /// If `true`, the votes are of any type and have more than 1/3 of the stake, so a node in an
+    /// earlier round may skip to this one. If `false`, they are precommits with more than 2/3.
     pub skip: bool,
-    /// The votes, strictly rising by signer.
+    /// The votes, strictly ascending by signer.
     pub votes: Vec<Vote>,
 }
 
 impl RoundCertificate {
-    /// Whether its votes are of its epoch and round, and precommits unless it is one to skip by.
+    /// Whether all votes have the certificate's epoch and round and, unless `skip` is set, are
+    /// precommits.
     #[must_use]
     pub fn is_of_one_round(&self) -> bool {
         self.votes.iter().all(|vote| {
@@ -326,7 +330,7 @@ impl Canonical for RoundCertificate {
     }
 }
 
-/// What travels on the agreement topic and in pushes.
+/// A message that is gossiped on the agreement topic or pushed directly to a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each variant is named like the type it holds")]
 #[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
@@ -340,7 +344,7 @@ pub enum AgreementMessage {
 }
 
 impl AgreementMessage {
-    /// The epoch it is about.
+    /// The epoch that this message belongs to.
     #[must_use]
     pub fn epoch(&self) -> Epoch {
         match self {
@@ -352,7 +356,7 @@ impl AgreementMessage {
         }
     }
 
-    /// The round it is about; none for a list.
+    /// The round that this message belongs to; `None` for an inclusion list.
     #[must_use]
     pub const fn round(&self) -> Option<Round> {
         match self {
@@ -409,7 +413,7 @@ mod tests {
     use super::*;
     use crate::{Digest, ItemId};
 
-    /// Rising ids, as many as asked.
+    /// Returns `count` ids in ascending order.
     fn ids(count: usize) -> Vec<ItemId> {
         let id = |number: u32| {
             let mut bytes = [0xff; 32];

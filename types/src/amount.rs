@@ -2,58 +2,58 @@
 
 use std::fmt;
 
-/// An amount in rao: 10^9 rao are one unit. People see units, machines rao.
+/// An amount in rao; one unit is 10^9 rao. Amounts are displayed in units and stored in rao.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Rao(u64);
 
-/// Text that is no amount of units.
+/// The reason why text could not be parsed as an amount of units.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AmountError {
-    /// Not of the form `12` or `12.5`.
+    /// The text is not a decimal number such as `12` or `12.5`.
     #[error("not a decimal amount of units, such as 12 or 12.5")]
     Form,
-    /// More than nine digits after the point.
+    /// The number has more than nine decimal places.
     #[error("more than nine digits after the point: 1 unit is 10^9 rao")]
     TooFine,
-    /// Over 2^64 - 1 rao.
+    /// The amount exceeds 2^64 - 1 rao.
     #[error("more than 18446744073.709551615 units")]
     TooLarge,
 }
 
 impl Rao {
-    /// Nothing.
+    /// Zero rao.
     pub const ZERO: Self = Self(0);
-    /// Rao in one unit.
+    /// The number of rao in one unit.
     pub const PER_UNIT: u64 = 1_000_000_000;
     /// Total supply must stay below this, so that Yuma's stake sums and the quorum arithmetic of
     /// agreement cannot overflow (`docs/spec/ledger.md`).
     pub const SUPPLY_MAX: Self = Self(1 << 62);
 
-    /// Wraps a count of rao.
+    /// Creates an amount from a number of rao.
     #[must_use]
     pub const fn new(rao: u64) -> Self {
         Self(rao)
     }
 
-    /// The count of rao.
+    /// Returns the number of rao.
     #[must_use]
     pub const fn get(self) -> u64 {
         self.0
     }
 
-    /// The sum, or `None` past 2^64 - 1.
+    /// Returns the sum, or `None` on overflow.
     #[must_use]
     pub fn checked_add(self, other: Self) -> Option<Self> {
         self.0.checked_add(other.0).map(Self)
     }
 
-    /// The difference, or `None` below zero.
+    /// Returns the difference, or `None` if it would be negative.
     #[must_use]
     pub fn checked_sub(self, other: Self) -> Option<Self> {
         self.0.checked_sub(other.0).map(Self)
     }
 
-    /// Whether nothing.
+    /// Whether the amount is zero.
     #[must_use]
     pub const fn is_zero(self) -> bool {
         self.0 == 0
@@ -61,7 +61,7 @@ impl Rao {
 }
 
 impl fmt::Display for Rao {
-    /// Units with as many decimals as needed: `12.5`.
+    /// Formats the amount in units, without trailing zeros: `12.5`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (units, rest) = (
             self.0.checked_div(Self::PER_UNIT).unwrap_or(0),
@@ -78,7 +78,7 @@ impl fmt::Display for Rao {
 impl std::str::FromStr for Rao {
     type Err = AmountError;
 
-    /// Reads units: digits, at most one point, at most nine decimals.
+    /// Parses a decimal number of units with at most nine decimal places.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let (units, fraction) = text.split_once('.').unwrap_or((text, ""));
         let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());

@@ -1,13 +1,15 @@
-//! Moving averages of miners' scores, and the weight vector that follows from them
-//! (`docs/spec/tasks.md`, sections 4 and 5). Validators use this, and with cross-marking the ledger.
+//! Moving averages of miners' scores, and the weight vector derived from them
+//! (`docs/spec/tasks.md`, sections 4 and 5). Used by validators and, with cross-marking, by the
+//! ledger.
 
 use crate::weights::max_upscale;
 
-/// An average of 1; averages are in billionths.
+/// The value that represents an average of 1. Averages are in billionths.
 pub const ONE: u64 = 1_000_000_000;
 const MILLION: u64 = 1_000_000;
 
-/// The average after one more round. `score` and `alpha` are in millionths, and count as at most 1.
+/// Returns the exponential moving average after one more round. `score` and `alpha` are in
+/// millionths, and are clamped to 1.
 #[must_use]
 pub fn fold(average: u64, score: u64, alpha: u32) -> u64 {
     let alpha = u64::from(alpha).min(MILLION);
@@ -17,8 +19,9 @@ pub fn fold(average: u64, score: u64, alpha: u32) -> u64 {
     kept.saturating_add(added).min(ONE)
 }
 
-/// The weights for averages by uid: proportional to the average to the power `score_power`, and but
-/// for rounding no larger than `limit` / 65535 of their sum. The largest is 65535; zeros are left out.
+/// Converts `(uid, average)` pairs to a weight vector. Weights are proportional to the average
+/// raised to `score_power`. Apart from rounding, none exceeds `limit` / 65535 of their sum. The
+/// largest weight is 65535, and zero weights are omitted.
 #[must_use]
 pub fn weights(
     averages: impl Iterator<Item = (u16, u64)>,
@@ -45,9 +48,9 @@ fn power(average: u64, power: u32) -> u64 {
     })
 }
 
-/// Cuts weights down until none is over its share. Each pass lowers the sum, so the share falls with
-/// it; the number of passes is bounded, and a row that cannot be brought under the limit (too few
-/// entries) becomes even.
+/// Clips the weights until none exceeds `limit` / 65535 of their sum. Clipping lowers the sum and
+/// thus the cap, so it is repeated, for at most 64 passes. If the limit is still not met, for
+/// example because there are too few entries, all weights are made equal.
 fn cap(row: &mut [(u16, u64)], limit: u16) {
     if limit == u16::MAX {
         return;

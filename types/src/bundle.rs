@@ -1,8 +1,9 @@
 //! The index of a bundle: all inputs of one task batch, or one miner's answers to it.
 //!
-//! A bundle's body is its payloads back to back, in any order, so that answers can be appended as they
-//! are finished. The index says where each one is and holds the hash of each part of the body; the
-//! bundle is named by the digest of its index. A receiver can therefore verify every part on arrival.
+//! A bundle's body is the concatenation of its payloads in any order, so that answers can be
+//! appended as they are finished. The index contains the location of each payload and the hash of
+//! each part of the body, and the bundle is identified by the digest of its index. A receiver can
+//! therefore verify every part on arrival.
 //!
 //! ```text
 //! size u32 ‖ count u32 ‖ count × (offset u32 ‖ length u32) ‖ blake3 of each 512 KiB part     big-endian
@@ -17,11 +18,11 @@ use crate::limits;
 use crate::sign::tagged_hash;
 use crate::task::Payload;
 
-/// Where the payloads of a bundle are, and what its parts hash to.
+/// The locations of a bundle's payloads, and the hashes of its parts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BundleIndex {
     size: u32,
-    /// Offset and length by task; length 0 means no answer.
+    /// The offset and length of each task's payload; length 0 means no answer.
     entries: Vec<(u32, u32)>,
     parts: Vec<Digest>,
 }
@@ -31,7 +32,7 @@ fn wide(number: u32) -> usize {
 }
 
 impl BundleIndex {
-    /// Bytes of the body.
+    /// The size of the body in bytes.
     #[must_use]
     pub fn size(&self) -> usize {
         wide(self.size)
@@ -43,27 +44,27 @@ impl BundleIndex {
         self.entries.len()
     }
 
-    /// Where the payload of a task is in the body.
+    /// The byte range of a task's payload in the body; `None` if there is no such task.
     #[must_use]
     pub fn entry(&self, task: usize) -> Option<Range<usize>> {
         let (offset, length) = self.entries.get(task)?;
         Some(wide(*offset)..wide(offset.saturating_add(*length)))
     }
 
-    /// Bytes of the largest payload.
+    /// The size of the largest payload in bytes.
     #[must_use]
     pub fn largest(&self) -> usize {
         self.entries.iter().map(|entry| wide(entry.1)).max().unwrap_or(0)
     }
 
-    /// The part of the body that begins at `offset`; `None` if none does.
+    /// The byte range of the part that starts at `offset`; `None` if no part starts there.
     #[must_use]
     pub fn part(&self, offset: usize) -> Option<Range<usize>> {
         let end = offset.saturating_add(limits::BUNDLE_PART_BYTES).min(self.size());
         (offset < end && offset.is_multiple_of(limits::BUNDLE_PART_BYTES)).then_some(offset..end)
     }
 
-    /// Whether `bytes` are the part that begins at `offset`.
+    /// Whether `bytes` have the length and hash of the part that starts at `offset`.
     #[must_use]
     pub fn verifies(&self, offset: usize, bytes: &[u8]) -> bool {
         let hash = self.parts.get(offset / limits::BUNDLE_PART_BYTES);
@@ -72,19 +73,19 @@ impl BundleIndex {
                 || injected::has(RuleBug::BundleUnverified))
     }
 
-    /// The digest that names the bundle.
+    /// The digest that identifies the bundle.
     #[must_use]
     pub fn digest(&self) -> Digest {
         tagged_hash("ganglion/bundle", &[&self.to_bytes()])
     }
 
-    /// What stands for the bundle in an item.
+    /// The payload by which an item refers to this bundle.
     #[must_use]
     pub fn payload(&self) -> Payload {
         Payload::Bundle { digest: self.digest(), size: self.size.into() }
     }
 
-    /// The only encoding.
+    /// Returns the canonical encoding of the index.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let count = u32::try_from(self.entries.len()).unwrap_or(u32::MAX);
@@ -98,7 +99,8 @@ impl BundleIndex {
     /// Decodes an index.
     ///
     /// # Errors
-    /// A count or size out of range, an entry outside the body, or a wrong number of part hashes.
+    /// Fails if the index is truncated, the count or size is out of range, an entry lies outside
+    /// the body, or the number of part hashes is wrong.
     pub fn from_bytes(mut bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut number = || {
             let (head, rest) =
@@ -123,7 +125,7 @@ impl BundleIndex {
     }
 }
 
-/// Builds the index of a body while that is being written.
+/// Builds a bundle's index incrementally while its body is written.
 #[derive(Clone, Debug)]
 pub struct BundleIndexer {
     index: BundleIndex,
@@ -132,7 +134,7 @@ pub struct BundleIndexer {
 }
 
 impl BundleIndexer {
-    /// For a bundle of `count` payloads, all empty so far.
+    /// Creates an indexer for a bundle of `count` payloads, all initially empty.
     #[must_use]
     pub fn new(count: usize) -> Self {
         let index = BundleIndex { size: 0, entries: vec![(0, 0); count], parts: Vec::new() };
@@ -168,7 +170,7 @@ impl BundleIndexer {
         self.part_bytes = 0;
     }
 
-    /// The index of what was appended.
+    /// Returns the index of the appended payloads.
     #[must_use]
     pub fn finish(mut self) -> BundleIndex {
         if self.part_bytes > 0 {
@@ -184,7 +186,7 @@ mod tests {
 
     const PART: usize = limits::BUNDLE_PART_BYTES;
 
-    /// Task 2 first, then task 0; task 1 has no answer.
+    /// Builds a bundle with the answer to task 2, then the answer to task 0, and none to task 1.
     fn bundle() -> (BundleIndex, Vec<u8>) {
         let (first, second) = (vec![7; PART + 5], vec![9; PART]);
         let mut indexer = BundleIndexer::new(3);

@@ -1,14 +1,14 @@
-//! The canonical encoding: protobuf whose bytes equal the re-encoding of what they decode to.
+//! The canonical encoding: protobuf bytes that are unchanged by decoding and re-encoding.
 //!
 //! Typed values convert to and from the generated messages. An unknown, repeated, reordered or
 //! default-valued field does not survive the round trip, so the input is rejected.
 
 use prost::Message;
 
-/// Why bytes are no value.
+/// The reason why bytes could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// Longer than the caller's limit.
+    /// The input is longer than the caller's limit.
     #[error("{size} bytes, over the limit of {limit}")]
     TooLarge {
         /// Size in bytes.
@@ -16,50 +16,50 @@ pub enum DecodeError {
         /// The limit in bytes.
         limit: usize,
     },
-    /// Not the protobuf message expected.
+    /// The input is not a valid encoding of the expected protobuf message.
     #[error("not the protobuf message expected here")]
     Protobuf,
-    /// Decodes, but the bytes are not its canonical encoding.
+    /// The input decodes, but is not the canonical encoding of the decoded value.
     #[error("not in canonical form")]
     NonCanonical,
-    /// A field that is missing, out of range or out of order.
+    /// A field is missing, out of range or out of order.
     #[error("field {field} {rule}")]
     Field {
-        /// Name in the published protobuf file.
+        /// The field's name in the published protobuf file.
         field: &'static str,
-        /// The rule it breaks.
+        /// The violated rule, such as "must be 32 bytes".
         rule: &'static str,
     },
 }
 
 impl DecodeError {
-    /// A field that breaks a rule.
+    /// Creates the error for a `field` that violates `rule`.
     #[must_use]
     pub const fn field(field: &'static str, rule: &'static str) -> Self {
         Self::Field { field, rule }
     }
 }
 
-/// A value with one encoding.
+/// A type whose values each have exactly one valid encoding.
 pub trait Canonical: Sized {
-    /// The generated message.
+    /// The generated protobuf message for this type.
     type Proto: Message + Default;
 
-    /// The message of this value.
+    /// Converts this value to its protobuf message.
     fn to_proto(&self) -> Self::Proto;
 
-    /// Checks form and ranges.
+    /// Converts a protobuf message to a value, validating the form and range of its fields.
     ///
     /// # Errors
-    /// Names the field and the rule it breaks.
+    /// Returns a `DecodeError` that names the invalid field and the rule that it violates.
     fn from_proto(proto: Self::Proto) -> Result<Self, DecodeError>;
 
-    /// The canonical bytes.
+    /// Returns the canonical encoding.
     fn to_bytes(&self) -> Vec<u8> {
         self.to_proto().encode_to_vec()
     }
 
-    /// How many canonical bytes there are.
+    /// Returns the length of the canonical encoding in bytes.
     fn encoded_len(&self) -> usize {
         self.to_proto().encoded_len()
     }
@@ -67,13 +67,14 @@ pub trait Canonical: Sized {
     /// Decodes canonical bytes of at most `limit` bytes.
     ///
     /// # Errors
-    /// Size first, then protobuf, then fields, then canonical form.
+    /// Returns the first check that fails, in this order: the size limit, the protobuf syntax, the
+    /// field rules and the canonical form.
     fn from_bytes(bytes: &[u8], limit: usize) -> Result<Self, DecodeError> {
         from_bytes(bytes, limit)
     }
 }
 
-/// The default of [`Canonical::from_bytes`].
+/// The default implementation of [`Canonical::from_bytes`].
 pub(crate) fn from_bytes<T: Canonical>(bytes: &[u8], limit: usize) -> Result<T, DecodeError> {
     if bytes.len() > limit {
         return Err(DecodeError::TooLarge { size: bytes.len(), limit });
@@ -86,7 +87,7 @@ pub(crate) fn from_bytes<T: Canonical>(bytes: &[u8], limit: usize) -> Result<T, 
     Ok(value)
 }
 
-/// Takes a 32-byte field.
+/// Decodes a 32-byte field and converts it with `wrap`.
 pub(crate) fn hash32<T>(
     field: &'static str,
     bytes: &[u8],
@@ -95,17 +96,17 @@ pub(crate) fn hash32<T>(
     bytes.try_into().map(wrap).map_err(|_| DecodeError::field(field, "must be 32 bytes"))
 }
 
-/// Takes a 64-byte field.
+/// Decodes a 64-byte signature field.
 pub(crate) fn signature(bytes: &[u8]) -> Result<crate::Signature, DecodeError> {
     crate::Signature::from_slice(bytes).ok_or(DecodeError::field("signature", "must be 64 bytes"))
 }
 
-/// Takes a `u16` that travels as `u32`.
+/// Decodes a `u16` field, which protobuf encodes as `uint32`.
 pub(crate) fn u16_field(field: &'static str, value: u32) -> Result<u16, DecodeError> {
     u16::try_from(value).map_err(|_| DecodeError::field(field, "must be below 65536"))
 }
 
-/// Takes strictly rising 32-byte ids, at most `max` of them.
+/// Decodes a strictly ascending list of at most `max` 32-byte ids.
 pub(crate) fn rising_ids<T: Ord>(
     field: &'static str,
     ids: &[Vec<u8>],

@@ -8,26 +8,26 @@ use crate::item::Item;
 use crate::sign::tagged_hash;
 use crate::{limits, proto};
 
-/// The inputs of one epoch and the roots of what they mean.
+/// An epoch's block: the items that count, and the roots that result from executing them.
 ///
-/// Everything after a cut is a pure function of it and of the state before it, so the roots ride
-/// along and one certificate covers inputs and results.
+/// Execution is a pure function of the cut and the previous state, so the cut can include the
+/// resulting roots, and one certificate covers both inputs and results.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cut {
     /// The subnet.
     pub subnet: SubnetId,
-    /// The epoch it closes.
+    /// The epoch that this cut closes.
     pub epoch: Epoch,
-    /// The cut of the epoch before.
+    /// The id of the previous epoch's cut.
     pub prev: CutId,
-    /// Cited inclusion lists, strictly rising.
+    /// The ids of the cited inclusion lists, strictly ascending.
     pub lists: Vec<ItemId>,
-    /// Items that count, strictly rising.
+    /// The ids of the items to execute, strictly ascending.
     pub items: Vec<ItemId>,
-    /// Stake-weighted median of the cited lists' clocks, at least the previous + 1. Unix
-    /// milliseconds. Information: no rule reads it.
+    /// The stake-weighted median of the cited lists' timestamps in Unix milliseconds, and at least
+    /// the previous cut's time plus 1. Voters check it, but no ledger rule depends on it.
     pub time: u64,
-    /// Digest of an external registry snapshot, zero without one.
+    /// Digest of the external registry snapshot in force, or zero if there is none.
     pub registry: Digest,
     /// Merkle root of the epoch's result.
     pub result_root: Digest,
@@ -38,7 +38,8 @@ pub struct Cut {
 }
 
 impl Cut {
-    /// Hash of the canonical bytes. About a microsecond per ten items: keep it, do not recompute.
+    /// Hashes the canonical encoding. This takes about a microsecond per ten items, so callers
+    /// should cache the id.
     #[must_use]
     pub fn id(&self) -> CutId {
         CutId::new(*tagged_hash("ganglion/cut", &[&self.to_bytes()]).as_bytes())
@@ -83,17 +84,17 @@ impl Canonical for Cut {
 
 /// Precommits of more than 2/3 of the committee's stake for one cut.
 ///
-/// Any such set will do, so two honest nodes may hold different ones: nothing hashes, seeds or
-/// anchors a certificate.
+/// Any such set of precommits is valid, so two honest nodes may have different certificates for one
+/// cut. A certificate is therefore never hashed, used as a seed or anchored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
     /// The epoch.
     pub epoch: Epoch,
-    /// The round it was decided in.
+    /// The round in which the cut was decided.
     pub round: Round,
-    /// The cut.
+    /// The id of the certified cut.
     pub cut: CutId,
-    /// Signers and their precommit signatures, strictly rising by signer.
+    /// Signers and their precommit signatures, strictly ascending by signer.
     pub signatures: Vec<(Hotkey, Signature)>,
 }
 
@@ -154,9 +155,9 @@ impl Canonical for Certificate {
 pub struct EpochBundle {
     /// The cut.
     pub cut: Cut,
-    /// Its certificate.
+    /// The cut's certificate.
     pub certificate: Certificate,
-    /// The items the cut names, in its order.
+    /// The cut's items, in the order of their ids in the cut.
     pub items: Vec<Item>,
 }
 

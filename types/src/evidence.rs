@@ -17,20 +17,20 @@ use crate::item::{Body, Item, Kind};
 use crate::sign::{self, tagged_hash};
 use crate::{Proposal, Vote, proto};
 
-/// What a proposer signed, without the cut itself.
+/// The signed fields of a proposal, with the cut's id in place of the cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProposalHead {
     /// The epoch being closed.
     pub epoch: Epoch,
     /// The round.
     pub round: Round,
-    /// Round in which the cut had a polka, if any.
+    /// The earlier round in which the cut had a polka (a quorum of prevotes), if any.
     pub pol_round: Option<Round>,
-    /// The cut.
+    /// The id of the proposed cut.
     pub cut: CutId,
     /// The proposer.
     pub signer: Hotkey,
-    /// Over [`proposal_hash`].
+    /// The proposer's signature of [`proposal_hash`].
     pub signature: Signature,
 }
 
@@ -48,7 +48,7 @@ impl From<&Proposal> for ProposalHead {
 }
 
 impl ProposalHead {
-    /// Whether the named proposer signed it.
+    /// Whether the signature is valid for `signer` in `subnet`.
     #[must_use]
     pub fn verify(&self, subnet: &SubnetId) -> bool {
         let hash = proposal_hash(subnet, self.epoch, self.round, self.pol_round, &self.cut);
@@ -75,19 +75,20 @@ impl ProposalHead {
     }
 }
 
-/// The two statements.
+/// The two conflicting statements in a piece of evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// Two votes of one type, epoch and round for different cuts.
     Votes(Vote, Vote),
     /// Two proposals of one epoch and round that differ in the cut or in the round of its polka.
     Proposals(ProposalHead, ProposalHead),
-    /// Two rows of weights, or two commits, of one mechanism, epoch and number.
+    /// Two different weight vectors, or two different commits, with the same mechanism, epoch and
+    /// sequence number.
     Items(Box<Item>, Box<Item>),
 }
 
-/// Two statements of one signer that contradict each other. A value of this type is a pair in its
-/// one order; that the offender signed both is for [`Evidence::verify`].
+/// Two conflicting statements by one signer. The type guarantees that they conflict and are in
+/// canonical order, but only [`Evidence::verify`] checks their signatures.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Evidence {
     offender: Hotkey,
@@ -98,7 +99,7 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Evidence of two votes, in either order; `None` if they do not contradict each other.
+    /// Creates evidence from two votes, given in either order; `None` if they do not conflict.
     #[must_use]
     pub fn of_votes(one: &Vote, other: &Vote) -> Option<Self> {
         let slot = |vote: &Vote| (vote.signer, vote.vote_type, vote.epoch, vote.round);
@@ -116,7 +117,7 @@ impl Evidence {
         })
     }
 
-    /// Evidence of two proposals, in either order; `None` if they do not contradict each other.
+    /// Creates evidence from two proposals, given in either order; `None` if they do not conflict.
     #[must_use]
     pub fn of_proposals(one: &ProposalHead, other: &ProposalHead) -> Option<Self> {
         let slot = |head: &ProposalHead| (head.signer, head.epoch, head.round);
@@ -133,8 +134,8 @@ impl Evidence {
         })
     }
 
-    /// Evidence of two rows of weights or two commits, in either order; `None` if they do not
-    /// contradict each other.
+    /// Creates evidence from two weight vectors or two commits, given in either order; `None` if
+    /// they do not conflict.
     #[must_use]
     pub fn of_items(one: &Item, other: &Item) -> Option<Self> {
         let slot = statement(one)?;
@@ -151,7 +152,7 @@ impl Evidence {
         })
     }
 
-    /// Who signed both statements.
+    /// The hotkey that is accused of signing both statements.
     #[must_use]
     pub const fn offender(&self) -> &Hotkey {
         &self.offender
@@ -170,7 +171,7 @@ impl Evidence {
         self.epoch
     }
 
-    /// Round of both votes or proposals, mechanism of both rows or commits.
+    /// The round of both votes or proposals, or the `mechid` of both weight vectors or commits.
     #[must_use]
     pub const fn round(&self) -> u32 {
         self.round
@@ -182,13 +183,14 @@ impl Evidence {
         &self.proof
     }
 
-    /// Whether the offence is one of agreement and costs stake; else it costs weights.
+    /// Whether the offence is a conflicting vote or proposal, for which stake is slashed. Otherwise
+    /// the offender loses its weights.
     #[must_use]
     pub const fn slashes(&self) -> bool {
         matches!(self.kind, Kind::Vote | Kind::Proposal)
     }
 
-    /// Id of the offence in a subnet.
+    /// The id of the offence in `subnet`. All proofs of the same offence have the same id.
     #[must_use]
     pub fn id(&self, subnet: &SubnetId) -> ItemId {
         let parts: [&[u8]; 5] = [
@@ -201,7 +203,8 @@ impl Evidence {
         ItemId::new(*tagged_hash("ganglion/evidence", &parts).as_bytes())
     }
 
-    /// Whether the offender signed both statements, for `subnet`. About 90 us.
+    /// Whether both statements have valid signatures of the offender for `subnet`. Takes about 90
+    /// us.
     #[must_use]
     pub fn verify(&self, subnet: &SubnetId) -> bool {
         if injected::is(Bug::EvidenceUnverified) {
@@ -217,7 +220,7 @@ impl Evidence {
     }
 }
 
-/// The pair by rising key; `None` if the keys are equal.
+/// Returns the two values in ascending order of `key`; `None` if the keys are equal.
 fn in_order<'a, T, K: Ord>(
     one: &'a T,
     other: &'a T,
@@ -230,7 +233,7 @@ fn in_order<'a, T, K: Ord>(
     }
 }
 
-/// What a signer may say once.
+/// The slot for which a signer may sign only one weight vector or commit.
 #[derive(PartialEq, Eq)]
 struct Statement {
     kind: Kind,
@@ -250,7 +253,8 @@ fn statement(item: &Item) -> Option<Statement> {
     Some(Statement { kind: item.kind(), signer, mechid, epoch, seq })
 }
 
-/// Looks at the kind before the body: evidence inside evidence would nest as deep as bytes allow.
+/// Decodes an item inside evidence. The kind is checked before the body is decoded, because
+/// evidence could otherwise be nested as deeply as the size limit allows.
 fn inner_item(proto: Option<proto::Item>) -> Result<Item, DecodeError> {
     let proto = proto.ok_or(DecodeError::field("items", "must be two"))?;
     if ![Kind::Weights, Kind::WeightCommit].iter().any(|kind| kind.number() == proto.kind) {
@@ -316,7 +320,8 @@ impl Canonical for Evidence {
         }
     }
 
-    /// A pair in the wrong order comes back in the right one, and so is refused as not canonical.
+    /// Sorts the two statements. A pair in the wrong order therefore re-encodes differently, and
+    /// `from_bytes` rejects it as non-canonical.
     fn from_proto(proto: proto::Evidence) -> Result<Self, DecodeError> {
         let offender = codec::hash32("offender", &proto.offender, Hotkey::new)?;
         let proof = proto.proof.ok_or(DecodeError::field("proof", "is missing"))?;

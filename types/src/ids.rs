@@ -6,7 +6,8 @@ use std::fmt;
 
 use crate::ss58;
 
-/// The order of bytes, taken eight at a time: ids are the keys of most tables, and the first word nearly always decides.
+/// Compares two ids in lexicographic byte order, eight bytes at a time for speed: ids are the keys
+/// of most tables, and the first eight bytes nearly always differ.
 #[inline]
 fn compare(one: &[u8; 32], other: &[u8; 32]) -> Ordering {
     let word = |bytes: &[u8; 8]| u64::from_be_bytes(*bytes);
@@ -26,7 +27,7 @@ macro_rules! hash_type {
                 Self(bytes)
             }
 
-            /// Takes exactly 32 bytes, else `None`.
+            /// Converts a slice; `None` unless it has exactly 32 bytes.
             #[must_use]
             pub fn from_slice(bytes: &[u8]) -> Option<Self> {
                 bytes.try_into().ok().map(Self)
@@ -38,13 +39,13 @@ macro_rules! hash_type {
                 &self.0
             }
 
-            /// Lower-case hexadecimal, 64 characters.
+            /// Formats the bytes as 64 lowercase hexadecimal characters.
             #[must_use]
             pub fn to_hex(&self) -> String {
                 hex(&self.0)
             }
 
-            /// Reads 64 hexadecimal characters, with or without `0x`.
+            /// Parses 64 hexadecimal characters, with or without `0x`.
             #[must_use]
             pub fn from_hex(text: &str) -> Option<Self> {
                 unhex(text).map(Self)
@@ -86,7 +87,7 @@ macro_rules! shown_as_hex {
 macro_rules! shown_as_ss58 {
     ($($name:ident),*) => {$(
         impl fmt::Display for $name {
-            /// SS58 with prefix 42, as on any Substrate chain.
+            /// Formats the key as an SS58 address with the generic Substrate prefix 42.
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 f.write_str(&ss58::encode(&self.0))
             }
@@ -95,7 +96,8 @@ macro_rules! shown_as_ss58 {
         impl std::str::FromStr for $name {
             type Err = ss58::Ss58Error;
 
-            /// Reads SS58 with prefix 42, or 64 hexadecimal characters after `0x`.
+            /// Parses an SS58 address with prefix 42, or `0x` followed by 64 hexadecimal
+            /// characters.
             fn from_str(text: &str) -> Result<Self, Self::Err> {
                 match text.strip_prefix("0x") {
                     Some(hex) => Self::from_hex(hex).ok_or(ss58::Ss58Error::Alphabet),
@@ -107,38 +109,39 @@ macro_rules! shown_as_ss58 {
 }
 
 hash_type!(
-    /// Hash of the canonical manifest: who has the manifest has the subnet.
+    /// Identifies a subnet: the hash of its canonical manifest.
     SubnetId
 );
 hash_type!(
-    /// Ed25519 key that signs work. The libp2p `PeerId` derives from it.
+    /// The ed25519 public key that signs a node's work. The libp2p `PeerId` is derived from it.
     Hotkey
 );
 hash_type!(
-    /// Ed25519 key that owns stake and balance, and never lives on a running node.
+    /// The ed25519 public key that owns stake and balance. A running node does not need its secret.
     Coldkey
 );
 hash_type!(
-    /// Hash that an item's signature covers. The signature itself is not in it.
+    /// Identifies an item: the hash that its signature covers. It does not depend on the signature.
     ItemId
 );
 hash_type!(
-    /// Hash of a cut's canonical bytes. Certificates are never hashed.
+    /// Identifies a cut: the hash of its canonical bytes. It does not depend on the certificate.
     CutId
 );
 hash_type!(
-    /// Any other blake3 hash: a Merkle root, a list body, a blob.
+    /// A blake3 hash without a dedicated type, such as a Merkle root or a list body's or blob's
+    /// digest.
     Digest
 );
 shown_as_hex!(SubnetId, ItemId, CutId, Digest);
 shown_as_ss58!(Hotkey, Coldkey);
 
 impl Digest {
-    /// 32 zero bytes: "none" where a field must hold a digest.
+    /// 32 zero bytes, which mean "none" in a field that requires a digest.
     pub const ZERO: Self = Self::new([0; 32]);
 }
 
-/// An ed25519 signature, unchecked.
+/// An ed25519 signature that has not necessarily been verified.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Signature([u8; 64]);
 
@@ -149,7 +152,7 @@ impl Signature {
         Self(bytes)
     }
 
-    /// Takes exactly 64 bytes, else `None`.
+    /// Converts a slice; `None` unless it has exactly 64 bytes.
     #[must_use]
     pub fn from_slice(bytes: &[u8]) -> Option<Self> {
         bytes.try_into().ok().map(Self)
@@ -187,7 +190,7 @@ macro_rules! number_type {
                 self.0
             }
 
-            /// The next one, saturating.
+            /// Returns the number plus 1, saturating at the maximum.
             #[must_use]
             pub const fn next(self) -> Self {
                 Self(self.0.saturating_add(1))
@@ -203,26 +206,27 @@ macro_rules! number_type {
 }
 
 number_type!(
-    /// Count of cuts since genesis. Genesis is 0, the first epoch that is closed is 1.
+    /// An epoch number, which counts the cuts since genesis. Genesis is 0, and the first epoch to
+    /// be closed is 1.
     Epoch, u64
 );
 number_type!(
-    /// Attempt of agreement within one epoch, from 0.
+    /// The number of an agreement round within one epoch, starting at 0.
     Round, u32
 );
 number_type!(
-    /// Position of a participant in one subnet's metagraph, dense from zero.
+    /// A participant's index in a subnet's metagraph, starting at 0.
     ///
-    /// Reused when a participant is deregistered, while a hotkey never is. Store hotkeys; use uids
-    /// only beside the epoch they belong to.
+    /// A uid is reassigned after its participant is deregistered, so it identifies a participant
+    /// only together with an epoch. Store the hotkey to refer to a participant across epochs.
     Uid, u16
 );
 
 impl Epoch {
-    /// The synthetic epoch of the manifest.
+    /// Epoch 0, which is derived from the manifest instead of being agreed on.
     pub const GENESIS: Self = Self(0);
 
-    /// The epoch before; genesis stays genesis.
+    /// Returns the previous epoch, saturating at genesis.
     #[must_use]
     pub const fn previous(self) -> Self {
         Self(self.0.saturating_sub(1))
@@ -237,7 +241,7 @@ impl Uid {
     }
 }
 
-/// Lower-case hexadecimal of any bytes.
+/// Formats bytes as lowercase hexadecimal.
 #[must_use]
 pub fn hex(bytes: &[u8]) -> String {
     ::hex::encode(bytes)

@@ -16,10 +16,10 @@ macro_rules! bugs {
         }
 
         impl $kind {
-            /// All of them.
+            /// All bugs of this type.
             pub const ALL: &[Self] = &[$(Self::$bug,)+];
 
-            /// A word for it.
+            /// The bug's short name.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {
@@ -27,7 +27,7 @@ macro_rules! bugs {
                 }
             }
 
-            /// What is done wrong, in a sentence.
+            /// A one-sentence description of the faulty behaviour.
             #[must_use]
             pub fn what(self) -> &'static str {
                 match self {
@@ -171,32 +171,33 @@ mod chosen {
         static DRAWN: Cell<u64> = const { Cell::new(0) };
     }
 
-    /// From now on this thread makes this mistake, and no other.
+    /// Enables `bug` on this thread and disables all others. `None` disables every bug.
     pub fn choose(bug: Option<Bug>) {
         CHOSEN.set(bug);
         CHOSEN_RULE.set(None);
         DRAWN.set(0);
     }
 
-    /// As [`choose`], for a [`RuleBug`].
+    /// Enables a [`RuleBug`] on this thread and, like [`choose`], disables all other bugs.
     pub fn choose_rule(bug: RuleBug) {
         choose(None);
         CHOSEN_RULE.set(Some(bug));
     }
 
-    /// As [`is`], for a [`RuleBug`].
+    /// Whether this [`RuleBug`] is enabled on this thread. Use [`is`] for a `Bug`.
     #[must_use]
     pub fn has(bug: RuleBug) -> bool {
         CHOSEN_RULE.get() == Some(bug)
     }
 
-    /// Whether this thread makes a mistake.
+    /// Whether this bug is enabled on this thread.
     #[must_use]
     pub fn is(bug: Bug) -> bool {
         CHOSEN.get() == Some(bug)
     }
 
-    /// A number that is another one each time: what a hash map's order depends on.
+    /// Returns the next number of a per-thread pseudorandom sequence, which simulates the unstable
+    /// iteration order of a hash map.
     #[must_use]
     pub fn draw() -> u64 {
         let drawn = DRAWN.get().wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -208,7 +209,7 @@ mod chosen {
 #[cfg(feature = "planted-bugs")]
 pub use chosen::{choose, choose_rule, draw, has, is};
 
-/// No mistake is ever made.
+/// Whether a bug is enabled: always `false` without the `planted-bugs` feature.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline]
 #[must_use]
@@ -216,7 +217,8 @@ pub const fn is(_: Bug) -> bool {
     false
 }
 
-/// As [`is`], for a [`RuleBug`].
+/// Whether a [`RuleBug`] is enabled: like [`is`], always `false` without the `planted-bugs`
+/// feature.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline]
 #[must_use]
@@ -224,7 +226,7 @@ pub const fn has(_: RuleBug) -> bool {
     false
 }
 
-/// Without the feature nothing depends on it.
+/// Returns 0. Only injected bugs use this number, and they need the `planted-bugs` feature.
 #[cfg(not(feature = "planted-bugs"))]
 #[inline]
 #[must_use]

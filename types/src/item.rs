@@ -9,18 +9,18 @@ use crate::{
     RegistryOp, TaskBatch, TaskSeed, WeightCommit, WeightReveal, Weights, limits, proto, sign,
 };
 
-/// What an item is about. The numbers are the wire's.
+/// The type of a signed message. `Kind::number` gives its number on the wire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// A row of weights, plain.
+    /// A weight vector, published without commit-reveal.
     Weights,
-    /// A row of weights, hidden.
+    /// A commitment to a weight vector.
     WeightCommit,
-    /// What a commit of weights hid.
+    /// The weight vector that opens an earlier commitment.
     WeightReveal,
     /// An operation on the registry or on stake.
     RegistryOp,
-    /// Two statements of one signer where it may make one. Signed by nobody.
+    /// Two conflicting statements by one signer. The evidence item itself is unsigned.
     Evidence,
     /// A validator's tasks of one round.
     TaskBatch,
@@ -28,15 +28,15 @@ pub enum Kind {
     OutputCommit,
     /// A miner's answers.
     OutputBatch,
-    /// Where a peer can be reached.
+    /// A peer's network addresses.
     PeerRecord,
-    /// What a committee member holds at its deadline.
+    /// The items that a committee member has received by its deadline.
     InclusionList,
     /// A prevote or precommit; never an [`Item`].
     Vote,
     /// A proposed cut; never an [`Item`].
     Proposal,
-    /// A signed answer to a task from outside.
+    /// A miner's signed answer to an external task.
     Receipt,
     /// The seed of a validator's tasks, for cross-marking.
     TaskSeed,
@@ -82,7 +82,7 @@ impl Kind {
         }
     }
 
-    /// The kind of a number.
+    /// The kind with this wire number; `None` if the number is unknown.
     #[must_use]
     pub fn from_number(number: u32) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
@@ -109,7 +109,7 @@ impl Kind {
         }
     }
 
-    /// Whether lists and cuts may name it.
+    /// Whether inclusion lists and cuts may contain items of this kind.
     #[must_use]
     pub const fn is_cut_kind(self) -> bool {
         matches!(
@@ -161,8 +161,8 @@ impl Body {
         }
     }
 
-    /// The key that must have signed: a hotkey, or a coldkey for operations on stake. Of evidence it
-    /// is the offender, who signed what is inside.
+    /// The key that must sign this body: a hotkey, or a coldkey for operations on an account. For
+    /// evidence it is the offender, which signed the two enclosed statements.
     #[must_use]
     pub const fn signer(&self) -> &[u8; 32] {
         match self {
@@ -181,8 +181,8 @@ impl Body {
         }
     }
 
-    /// The epoch being closed when it may be said. Operations, reveals, evidence, peer records and
-    /// receipts may be said in several, or at any time.
+    /// The epoch during whose closing this body may be sent. `None` for operations, reveals,
+    /// evidence, peer records and receipts, which are valid in several epochs or at any time.
     #[must_use]
     pub const fn epoch(&self) -> Option<Epoch> {
         match self {
@@ -244,7 +244,8 @@ impl Body {
     }
 }
 
-/// A signed statement in one subnet. Decoding checks form only; see [`Item::verify`].
+/// A signed message in one subnet. Decoding validates only its form; [`Item::verify`] checks the
+/// signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Item {
     subnet: SubnetId,
@@ -253,12 +254,12 @@ pub struct Item {
     id: ItemId,
 }
 
-/// Stands for the signature that evidence does not have.
+/// The placeholder signature of evidence and of unsigned items.
 const UNSIGNED: Signature = Signature::new([0; 64]);
 
 impl Item {
-    /// Signs a body. The caller makes sure that `key` is the body's signer. Evidence is signed by
-    /// nobody, whatever the key.
+    /// Signs a body. The caller must ensure that `key` is the body's signer. Evidence is never
+    /// signed, so `key` is ignored for it.
     #[must_use]
     pub fn sign(subnet: SubnetId, body: Body, key: &SigningKey) -> Self {
         if let Body::Evidence(evidence) = body {
@@ -268,39 +269,41 @@ impl Item {
         Self { subnet, signature: sign::sign(key, &hash), id: ItemId::new(hash), body }
     }
 
-    /// Evidence as an item: anybody may make it, it proves itself, and nobody is its reporter.
+    /// Wraps evidence in an item. Evidence is self-authenticating, so anyone can create the item,
+    /// and it has no signature or reporter.
     #[must_use]
     pub fn evidence(subnet: SubnetId, evidence: Evidence) -> Self {
         let id = evidence.id(&subnet);
         Self { subnet, signature: UNSIGNED, id, body: Body::Evidence(Box::new(evidence)) }
     }
 
-    /// An item that nobody signed yet, to ask what would become of it. It never verifies.
+    /// Creates an item without a signature, for a dry run of its execution. It never verifies,
+    /// unless the body is valid evidence.
     #[must_use]
     pub fn unsigned(subnet: SubnetId, body: Body) -> Self {
         let hash = sign::preimage_hash(&subnet, body.kind(), &body.encode());
         Self { subnet, signature: UNSIGNED, id: ItemId::new(hash), body }
     }
 
-    /// Whether it has a signature at all, sound or not.
+    /// Whether the item has a signature, valid or not.
     #[must_use]
     pub fn is_signed(&self) -> bool {
         self.signature != UNSIGNED
     }
 
-    /// The subnet it was signed for.
+    /// The subnet that the item was signed for.
     #[must_use]
     pub const fn subnet(&self) -> &SubnetId {
         &self.subnet
     }
 
-    /// What it says.
+    /// The item's content.
     #[must_use]
     pub const fn body(&self) -> &Body {
         &self.body
     }
 
-    /// What it says, without the envelope.
+    /// Returns the item's content, discarding the envelope.
     #[must_use]
     pub fn into_body(self) -> Body {
         self.body
@@ -312,21 +315,22 @@ impl Item {
         self.body.kind()
     }
 
-    /// The signature, unchecked; zero for evidence.
+    /// The signature, which may be unverified; all zeros for evidence and unsigned items.
     #[must_use]
     pub const fn signature(&self) -> &Signature {
         &self.signature
     }
 
-    /// Hash that the signature covers; of evidence that of the offence it proves, so that two proofs
-    /// of one offence are one item.
+    /// The item's id, which is the hash that the signature covers. For evidence it is the id of the
+    /// offence, so two proofs of one offence are the same item.
     #[must_use]
     pub const fn id(&self) -> ItemId {
         self.id
     }
 
-    /// Whether the signer named in the body signed it, and whoever else the body needs the consent
-    /// of; of evidence whether the offender signed both statements. About 45 us per signature.
+    /// Whether the signature of the body's signer is valid, as well as any consent or link
+    /// signature in an operation. For evidence, whether the offender signed both statements. Takes
+    /// about 45 us per signature.
     #[must_use]
     pub fn verify(&self) -> bool {
         let signed = || sign::verify(self.body.signer(), self.id.as_bytes(), &self.signature);

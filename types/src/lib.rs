@@ -8,7 +8,7 @@
 //! epoch), [`Manifest`] (the definition of a subnet) and [`codec::Canonical`] (the encoding).
 //!
 //! Invariants:
-//! - bytes decode only if they equal the re-encoding of what they decode to;
+//! - bytes decode only if re-encoding the decoded value gives the same bytes;
 //! - every signature is over a domain-separated preimage that names the subnet, see [`sign`];
 //! - no public type belongs to the BFT library, libp2p or sled.
 //!
@@ -61,7 +61,7 @@ pub mod weights;
 #[deprecated(note = "renamed to `injected`")]
 pub use injected as planted;
 
-/// The generated protobuf messages of `docs/spec/proto`: the wire itself, unchecked.
+/// The protobuf messages generated from `docs/spec/proto`. These wire types are not validated.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod proto {
     include!(concat!(env!("OUT_DIR"), "/ganglion.v1.rs"));
@@ -99,5 +99,5 @@ pub use task::{BatchOutputs, OutputBatch, OutputCommit, Payload, Receipt, TaskBa
 pub use task_params::{ParamValue, TaskParams};
 pub use weights::{WeightCommit, WeightReveal, Weights};
 
-/// Version of the protocol in every preimage, manifest and topic.
+/// The protocol version, which is part of every signing preimage, manifest and topic name.
 pub const PROTOCOL_VERSION: u32 = 1;

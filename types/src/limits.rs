@@ -1,119 +1,128 @@
 //! Size and count limits for network messages. `docs/spec/limits.md` shows how they are derived.
 
-/// Bytes of one signed item on the wire, such as an output batch of inline payloads. Only a registry
-/// snapshot may be larger.
+/// Maximum size in bytes of a signed item, such as an output batch with inline payloads. Only a
+/// registry snapshot may be larger.
 pub const ITEM_BYTES: usize = 128 * 1024;
-/// Bytes of the largest item: a registry snapshot with [`EXTERNAL_MEMBERS_MAX`] members of 96 bytes.
+/// Maximum size in bytes of the largest kind of item: a registry snapshot with
+/// [`EXTERNAL_MEMBERS_MAX`] members of 96 bytes each.
 pub const REGISTRY_ITEM_BYTES: usize = 256 * 1024;
-/// Bytes of one agreement message: a proposal with the largest cut.
+/// Maximum size in bytes of an agreement message, enough for a proposal with the largest cut.
 pub const AGREEMENT_BYTES: usize = 256 * 1024;
-/// Bytes of one request or response.
+/// Maximum size in bytes of a request or response.
 pub const RPC_BYTES: usize = 8 * 1024 * 1024;
-/// Bytes of a payload that may travel in line, else it is a blob. Senders go lower where many
-/// payloads share an item.
+/// Maximum size in bytes of an inline payload; a larger one is sent as a blob. Senders use a lower
+/// threshold when many payloads share an item.
 pub const INLINE_BYTES: usize = 16 * 1024;
-/// Bytes of one blob.
+/// Maximum size of a blob in bytes.
 pub const BLOB_BYTES: usize = 4 * 1024 * 1024;
-/// Bytes of one blob part.
+/// Size in bytes of the parts in which a blob is transferred.
 pub const BLOB_PART_BYTES: usize = 256 * 1024;
 
 /// Largest `max_input_bytes` and `max_output_bytes` of a manifest.
 pub const PAYLOAD_BYTES: u32 = 16 * 1024 * 1024;
-/// Bytes of one task input or answer where the manifest sets no limit.
+/// Maximum size in bytes of a task input or answer if the manifest sets no limit.
 pub const DEFAULT_PAYLOAD_BYTES: u32 = 64 * 1024;
-/// Bytes of the body of one bundle.
+/// Maximum size of a bundle's body in bytes.
 pub const BUNDLE_BYTES: u32 = 1024 * 1024 * 1024;
-/// Bytes of one bundle part, the unit of transfer and verification.
+/// Size in bytes of a bundle part, the unit of transfer and verification.
 pub const BUNDLE_PART_BYTES: usize = 512 * 1024;
-/// Bytes of payloads that one item carries in line in round format 2.
+/// Maximum total size in bytes of one item's inline payloads in round format 2.
 pub const BUNDLES_INLINE_BYTES: usize = 8 * 1024;
-/// Bytes of the canonical encoding of a task's parameters.
+/// Maximum size in bytes of the canonical encoding of a task's parameters.
 pub const TASK_PARAMS_BYTES: usize = 16 * 1024;
-/// Levels of tables and arrays in a task's parameters, the outermost table included.
+/// Maximum nesting depth of tables and arrays in a task's parameters, including the outermost
+/// table.
 pub const TASK_PARAMS_DEPTH: usize = 16;
 
-/// Participants of one subnet, Bittensor's own bound.
+/// Maximum number of participants in a subnet, the same as in Bittensor.
 pub const UIDS: usize = 4096;
-/// Committee members, the largest `max_validators`.
+/// Maximum number of committee members, and the upper bound of `max_validators`.
 pub const COMMITTEE: usize = 256;
-/// Tasks in one batch.
+/// Maximum number of tasks in a batch.
 pub const BATCH_TASKS: usize = 1024;
-/// Batches answered in one output batch: one per validator.
+/// Maximum number of task batches that one output batch answers: one per validator.
 pub const ROUND_BATCHES: usize = COMMITTEE;
-/// Operations one list may name.
+/// Maximum number of operations in an inclusion list.
 pub const LIST_OPERATIONS: usize = 256;
-/// Observations of another chain's registry that one list may name: of half of any committee, more than the third it takes.
+/// Maximum number of external registry observations in an inclusion list. This covers at least half
+/// of any committee, which is more than the third that is needed to adopt a snapshot.
 pub const LIST_OBSERVATIONS: usize = LIST_OPERATIONS / 2;
-/// Snapshots of another chain's registry that one list may name: no more can be observed by 1/3 each.
+/// Maximum number of external registry snapshots in an inclusion list. No more than two can each be
+/// observed by over 1/3 of the stake.
 pub const LIST_SNAPSHOTS: usize = 2;
-/// Members of another chain's registry, unless the manifest sets `registry.max_uids`.
+/// Maximum number of members of an external registry, unless the manifest sets `registry.max_uids`.
 pub const EXTERNAL_MEMBERS: usize = 1024;
 /// Largest `registry.max_uids`, and the most uids that subtensor allows.
 pub const EXTERNAL_MEMBERS_MAX: usize = 2500;
-/// Parameters that one revision may change.
+/// Maximum number of parameters that one revision changes.
 pub const REVISION_CHANGES: usize = 32;
-/// Evidence one list may name.
+/// Maximum number of evidence items in an inclusion list.
 pub const LIST_EVIDENCE: usize = 64;
-/// Open commits of one uid and mechanism: one per epoch, from the epoch before to the largest
-/// `reveal_grace` before that.
+/// Maximum number of unrevealed commits per uid and mechanism: one from the previous epoch, and one
+/// from each earlier epoch within the largest `reveal_grace`.
 pub const OPEN_COMMITS: usize = 4;
-/// Reveals one list may name: one per open commit.
+/// Maximum number of reveals in an inclusion list: one per open commit.
 pub const LIST_REVEALS: usize = OPEN_COMMITS * COMMITTEE;
-/// Ids in one list body: weights or a commit per committee member, reveals, operations, evidence.
+/// Maximum number of ids in a list body: one weight vector or commit per committee member, plus the
+/// reveals, operations and evidence.
 pub const LIST_IDS: usize = COMMITTEE + LIST_REVEALS + LIST_OPERATIONS + LIST_EVIDENCE;
-/// A cut may hold this many times what one list may, of each kind.
+/// For each kind of item, a cut's limit is this many times the limit of an inclusion list.
 pub const CUT_FACTOR: usize = 4;
-/// Ids in one cut.
+/// Maximum number of item ids in a cut.
 pub const CUT_ITEMS: usize = LIST_IDS * CUT_FACTOR;
-/// Bytes of the items of one cut: with the cut, its certificate and what joins them, an epoch stays
-/// within [`RPC_BYTES`].
+/// Maximum total size in bytes of a cut's items. Together with the cut, its certificate and the
+/// encoding overhead, an epoch then fits in [`RPC_BYTES`].
 pub const CUT_BYTES: usize = 15 * 512 * 1024;
 
-/// Item ids in one request.
+/// Maximum number of item ids in a request.
 pub const REQUEST_IDS: usize = 256;
-/// Bytes of items in one response, one item more not counted; and of epochs or cuts, if there is more than one.
+/// Size limit in bytes of a response with items, epochs or cuts. A response with items may exceed
+/// it by its last item, and one with epochs or cuts only if it has a single entry.
 pub const RESPONSE_ITEMS_BYTES: usize = 4 * 1024 * 1024;
-/// List bodies in one request.
+/// Maximum number of list bodies in a request.
 pub const REQUEST_BODIES: usize = 64;
-/// Epochs in one response.
+/// Maximum number of epochs in a response.
 pub const RESPONSE_EPOCHS: usize = 64;
-/// Peer records in one response.
+/// Maximum number of peer records in a response.
 pub const RESPONSE_PEERS: usize = 64;
-/// Stages of one epoch.
+/// Maximum number of stages of an epoch: the parts of its state and result that nodes compare to
+/// locate a divergence.
 pub const STAGES: usize = 32;
-/// Rows of a stage in one response.
+/// Maximum number of a stage's rows in a response.
 pub const RESPONSE_ROWS: usize = 1_000;
-/// Bytes of their keys and values, one row more not counted.
+/// Size limit in bytes of the keys and values of the stage rows in a response. The last row may
+/// exceed it.
 pub const RESPONSE_ROWS_BYTES: usize = 1024 * 1024;
-/// Entries of a witness's log in one response.
+/// Maximum number of witness log entries in a response.
 pub const RESPONSE_ENTRIES: usize = 256;
-/// Forks in one response.
+/// Maximum number of forks in a response.
 pub const RESPONSE_FORKS: usize = 4;
-/// Messages in one push.
+/// Maximum number of agreement messages in a push request.
 pub const PUSH_MESSAGES: usize = 64;
-/// Sections that two nodes compare: pool, round, agreement.
+/// Number of sections that two nodes compare during reconciliation: pool, round and agreement.
 pub const SECTIONS: usize = 3;
-/// Ids of one section in one answer about differences: 34 KiB.
+/// Maximum number of ids per section in a `Differences` response, which take 34 KiB.
 pub const SECTION_IDS: usize = 1_024;
-/// Bytes of items and messages in one trade, each way: four of the largest items.
+/// Maximum size in bytes of the items and messages sent in each direction of one reconciliation
+/// exchange: four times the largest item.
 pub const RECONCILIATION_BYTES: usize = 1024 * 1024;
 
 /// Former name of [`RECONCILIATION_BYTES`].
 #[deprecated(note = "renamed to `RECONCILIATION_BYTES`")]
 pub const TRADE_BYTES: usize = RECONCILIATION_BYTES;
 
-/// Bytes of one chunk of a snapshot.
+/// Maximum size of a snapshot chunk in bytes.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
-/// Chunks of one snapshot: 256 MiB of state rows.
+/// Maximum number of chunks in a snapshot, enough for 256 MiB of state rows.
 pub const SNAPSHOT_CHUNKS: usize = 256;
-/// Snapshots in one response, the newest.
+/// Maximum number of snapshot headers in a response, which lists the newest ones.
 pub const RESPONSE_SNAPSHOTS: usize = 4;
-/// Certified cuts without items in one response.
+/// Maximum number of certified cuts, without their items, in a response.
 pub const RESPONSE_CUTS: usize = 256;
 
-/// Addresses of one peer.
+/// Maximum number of addresses in a peer record.
 pub const PEER_ADDRESSES: usize = 8;
-/// Bytes of one address.
+/// Maximum length of a peer's address in bytes.
 pub const ADDRESS_BYTES: usize = 256;
-/// Seconds a peer record may lie in the future.
+/// Maximum number of seconds by which a peer record's expiry may lie in the future.
 pub const PEER_TTL_SECONDS: u64 = 2 * 60 * 60;

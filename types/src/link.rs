@@ -6,8 +6,8 @@ use crate::injected::{self, RuleBug};
 use crate::proto;
 use crate::sign::tagged_hash;
 
-/// How far `valid_until` of a link may be ahead of the epoch being closed. A link cannot change again
-/// for longer than this, so no statement can be replayed.
+/// Maximum number of epochs by which a link's `valid_until` may be ahead of the epoch being closed.
+/// A statement expires before its link may change again, so it cannot be replayed.
 pub const LINK_EPOCHS: u64 = 4;
 /// The context of sr25519 signatures, as in Bittensor's wallets.
 pub const SIGNING_CONTEXT: &[u8] = b"substrate";
@@ -36,9 +36,9 @@ impl Scheme {
 pub struct LinkOp {
     /// The public key of the wallet.
     pub hotkey: Hotkey,
-    /// Its scheme.
+    /// The signature scheme of `hotkey`.
     pub scheme: Scheme,
-    /// Whether the link ends. Any key may then be the operation's signer.
+    /// Whether the link is revoked. Any key may sign a revoking operation.
     pub revoke: bool,
     /// The wallet's signature of [`Self::statement`].
     pub signature: Signature,
@@ -65,7 +65,8 @@ impl LinkOp {
         tagged_hash("ganglion/link", &parts)
     }
 
-    /// Whether the wallet signed this statement. Anyone can sign for the neutral point, so it never has.
+    /// Whether `signature` is the wallet's valid signature of the statement. Always `false` if the
+    /// hotkey is the identity point, for which anyone can sign.
     #[must_use]
     pub fn is_signed(&self, subnet: &SubnetId, key: &Hotkey, valid_until: Epoch) -> bool {
         let statement = Self::statement(subnet, &self.hotkey, key, self.revoke, valid_until);
@@ -107,7 +108,7 @@ mod tests {
 
     use super::*;
 
-    /// Takes the place of entropy, which this crate does not have.
+    /// A random number generator that returns zeros, because this crate has no source of entropy.
     struct Zeros;
 
     impl rand_core::CryptoRng for Zeros {}

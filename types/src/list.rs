@@ -5,18 +5,19 @@ use crate::ids::{Digest, Epoch, Hotkey, ItemId};
 use crate::sign::tagged_hash;
 use crate::{limits, proto};
 
-/// The small signed header. Equal sets share one body, which travels once.
+/// The signed header of an inclusion list. Lists with the same items share one body, which is
+/// therefore transferred only once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InclusionList {
     /// The committee member.
     pub signer: Hotkey,
     /// Epoch being closed.
     pub epoch: Epoch,
-    /// Unix milliseconds of the signer's clock.
+    /// The signer's clock in Unix milliseconds.
     pub time: u64,
-    /// [`ListBody::digest`].
+    /// The [`ListBody::digest`] of the list's body.
     pub body: Digest,
-    /// Ids in the body.
+    /// The number of ids in the body.
     pub count: u32,
 }
 
@@ -47,14 +48,14 @@ impl Canonical for InclusionList {
     }
 }
 
-/// Ids of the items a member holds, strictly rising.
+/// The body of an inclusion list: the ids of the items that a member has, strictly ascending.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListBody {
     ids: Vec<ItemId>,
 }
 
 impl ListBody {
-    /// Sorts and keeps each id once; `None` over [`limits::LIST_IDS`].
+    /// Sorts and deduplicates `ids`; `None` if more than [`limits::LIST_IDS`] remain.
     #[must_use]
     pub fn new(mut ids: Vec<ItemId>) -> Option<Self> {
         ids.sort_unstable();
@@ -62,13 +63,13 @@ impl ListBody {
         (ids.len() <= limits::LIST_IDS).then_some(Self { ids })
     }
 
-    /// The ids, strictly rising.
+    /// The item ids, strictly ascending.
     #[must_use]
     pub fn ids(&self) -> &[ItemId] {
         &self.ids
     }
 
-    /// What headers name it by.
+    /// The digest by which list headers refer to this body.
     #[must_use]
     pub fn digest(&self) -> Digest {
         tagged_hash("ganglion/list-body", &[&self.to_bytes()])

@@ -2,7 +2,7 @@
 //! thread verifies each signature at most once, and skips signatures that it has just created.
 //!
 //! Caching is off until [`begin`] is called. The functions are deterministic, so entries never
-//! become stale; [`forget`] discards them.
+//! become stale; [`forget`] discards those about signatures and keys.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,14 +10,15 @@ use std::collections::BTreeMap;
 use crate::ids::Signature;
 use crate::{Digest, seed};
 
-/// Entries of each table; a full one is emptied.
+/// Maximum number of entries per cache table. A full table is cleared.
 pub const ENTRIES: usize = 200_000;
-/// Elements kept of a chain at once: those of its first epochs.
+/// A walk of a seed chain caches at least the elements up to this distance from the tail, which are
+/// those of the chain's first epochs.
 const ELEMENTS: u64 = 1_024;
-/// Chains whose checkpoints are kept; a full table is emptied.
+/// Maximum number of seed chains whose checkpoints are cached. A full table is cleared.
 const CHAINS: usize = 1_024;
 
-/// What is signed, and by which public key.
+/// A signed hash and the signer's public key.
 type Statement = (Digest, Digest);
 
 #[derive(Debug, Default)]
@@ -42,7 +43,7 @@ pub fn record_checks<T>(work: impl FnOnce() -> T) -> (T, Vec<Signature>) {
     (result, CHECKS.take().unwrap_or_default())
 }
 
-/// From now on this thread remembers.
+/// Enables caching on this thread.
 pub fn begin() {
     MEMORY.with_borrow_mut(|memory| {
         memory.get_or_insert_default();
@@ -53,7 +54,8 @@ pub(crate) fn is_on() -> bool {
     MEMORY.with_borrow(Option::is_some)
 }
 
-/// Forgets signatures, which no other subnet has; seeds stay.
+/// Clears the cached signatures, verification results and key checks, which another subnet cannot
+/// reuse. Seed chains stay cached.
 pub fn forget() {
     MEMORY.with_borrow_mut(|memory| {
         if let Some(memory) = memory {
@@ -115,7 +117,8 @@ pub(crate) fn soundness(key: &[u8; 32], is_sound: impl FnOnce() -> bool) -> bool
     remember(|memory| &mut memory.keys, *key, is_sound)
 }
 
-/// The element of a chain; the first call for a chain walks it once and keeps its last elements.
+/// Returns the element `distance` steps before the tail of a seed chain. A cache miss walks the
+/// chain once, and also caches the elements near the tail.
 pub(crate) fn element(start: &Digest, distance: u64, walk: impl Fn(u64) -> Digest) -> Digest {
     let whole = || {
         let first = distance.max(ELEMENTS);
@@ -148,7 +151,8 @@ pub(crate) fn chain(start: &Digest, walk: impl FnOnce() -> seed::Chain) -> seed:
     })
 }
 
-/// How far an element is from the tail of a chain; `None` if it is not in it.
+/// Returns the number of steps from `element` to the tail of a seed chain; `None` if it is not in
+/// the chain.
 pub(crate) fn distance(start: &Digest, element: &Digest) -> Option<u64> {
     let search = || {
         let chain = std::iter::successors(Some(*start), |one| Some(seed::step(one)));

@@ -15,17 +15,17 @@ use crate::codec::{self, Canonical, DecodeError};
 use crate::preimage::Preimage;
 use crate::{Digest, proto};
 
-/// Nodes beside the way from a leaf to the root: one per bit of the count at most.
+/// Maximum number of siblings in a proof: one per bit of the leaf count.
 pub const PROOF_NODES_MAX: usize = 64;
 
-/// That a leaf stands at one place of a tree, for whoever has the root.
+/// Proof that a leaf is at a given index of a tree, which anyone with the root can verify.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MerkleProof {
-    /// Place of the leaf, from 0.
+    /// The index of the leaf, starting at 0.
     pub index: u64,
-    /// Leaves of the tree; above `index`.
+    /// The number of leaves in the tree, greater than `index`.
     pub count: u64,
-    /// The nodes beside the way up, lowest first.
+    /// The sibling hashes on the path from the leaf to the root, lowest first.
     pub siblings: Vec<Digest>,
 }
 
@@ -57,7 +57,7 @@ impl Canonical for MerkleProof {
     }
 }
 
-/// Proves the leaf at `index`; `None` if there are not so many leaves. Hashes the whole tree.
+/// Builds the proof for the leaf at `index`; `None` if it is out of range. Hashes the entire tree.
 pub fn prove<T: AsRef<[u8]>>(
     leaves: impl IntoIterator<Item = T>,
     index: usize,
@@ -67,7 +67,7 @@ pub fn prove<T: AsRef<[u8]>>(
     level.get(index)?;
     let (mut at, mut siblings) = (index, Vec::new());
     while level.len() > 1 {
-        // The partner of an even place is the next one, that of an odd place the one before.
+        // The sibling of an even index is the next node, and that of an odd index the previous one.
         siblings.extend(level.get(at ^ 1).copied());
         at /= 2;
         level = above(&level);
@@ -75,7 +75,8 @@ pub fn prove<T: AsRef<[u8]>>(
     Some(MerkleProof { index: u64::try_from(index).ok()?, count, siblings })
 }
 
-/// Whether `root` is that of a tree of `proof.count` leaves with `bytes` at `proof.index`.
+/// Whether `proof` shows that `bytes` is the leaf at `proof.index` in the tree of `proof.count`
+/// leaves with this `root`.
 #[must_use]
 pub fn verify_proof(root: &Digest, bytes: &[u8], proof: &MerkleProof) -> bool {
     let (mut at, mut width) = (proof.index, proof.count);
@@ -101,7 +102,7 @@ pub fn leaf(bytes: &[u8]) -> Digest {
     hash(0, &[bytes])
 }
 
-/// Root over leaves in order.
+/// Computes the Merkle root of the leaves in the given order.
 pub fn root<T: AsRef<[u8]>>(leaves: impl IntoIterator<Item = T>) -> Digest {
     root_above(leaves.into_iter().map(|bytes| leaf(bytes.as_ref())).collect())
 }
@@ -117,7 +118,7 @@ pub fn root_with<T>(
         preimage.reserve(256);
         preimage.push(0);
         write(leaf, &mut preimage);
-        // Given all of a long leaf at once, blake3 hashes its chunks in parallel.
+        // blake3 hashes the chunks of a long leaf in parallel if it gets the leaf in one piece.
         Digest::new(blake3::hash(&preimage).into())
     };
     root_above(leaves.into_iter().map(digest).collect())
@@ -131,7 +132,7 @@ fn root_above(mut level: Vec<Digest>) -> Digest {
     close(count, level.first().copied().unwrap_or(Digest::ZERO))
 }
 
-/// The level above one.
+/// Computes the next level of the tree by hashing the nodes of `level` in pairs.
 fn above(level: &[Digest]) -> Vec<Digest> {
     level
         .chunks(2)
@@ -245,7 +246,7 @@ mod tests {
             refused(&|proof| proof.siblings.insert(at, Digest::ZERO));
         }
         refused(&|proof| proof.siblings.push(Digest::ZERO));
-        // A node taken for a leaf proves nothing, nor does the top taken for a root.
+        // An inner node must not be accepted as a leaf.
         let pair = [leaf(&leaves[6]).as_bytes().as_slice(), leaf(&leaves[7]).as_bytes()].concat();
         assert!(!verify_proof(&root, &pair, &prove(&leaves[..6], 3).unwrap()));
     }

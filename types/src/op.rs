@@ -9,128 +9,131 @@ use crate::registry::{ExternalPoint, ExternalRegistry};
 use crate::sign::{self, tagged_hash};
 use crate::{ExtensionOp, Rao, TaskParams, limits, proto};
 
-/// A signed operation. Who must sign is fixed by the operation, see `docs/spec/operations.md`.
+/// A ledger transaction with its signer and replay protection. The type of operation determines
+/// which key must sign it; see `docs/spec/operations.md`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistryOp {
-    /// The hotkey of a registration by work, of `deregister`, `serve` and what is said of another chain's registry; else a
-    /// coldkey.
+    /// The signing key. It is a hotkey for proof-of-work registrations, `deregister`, `serve`,
+    /// `set_record`, `submit`, heartbeats, links and external registry operations, and a coldkey
+    /// for all others.
     pub signer: [u8; 32],
-    /// The coldkey's account nonce, or that of the hotkey's tenancy; 0 for a registration by work and for what is said of
-    /// another chain's registry.
+    /// The nonce of the coldkey's account or of the hotkey's membership. It is 0 for proof-of-work
+    /// registrations, heartbeats, links and external registry operations.
     pub nonce: u64,
-    /// Last epoch whose cut may hold it.
+    /// The last epoch whose cut may include this operation.
     pub valid_until: Epoch,
-    /// What to do.
+    /// The action to execute.
     pub operation: Operation,
 }
 
-/// What an operation does.
+/// The action of a ledger transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation {
-    /// Takes a uid for the signing hotkey, paid by proof of work.
+    /// Registers the signing hotkey for a uid, paying by proof of work.
     Register {
-        /// Owner of the stake and of what the hotkey earns.
+        /// The coldkey that will own the hotkey's stake and earnings.
         coldkey: Coldkey,
-        /// What the hotkey will do.
+        /// The role that the hotkey registers for.
         role: Role,
         /// Tail of a validator's task-seed chain.
         seed_tail: Option<Digest>,
-        /// A recent cut that the work is bound to.
+        /// The id of a recent cut, to which the proof of work is bound.
         prev: CutId,
-        /// The work.
+        /// The solution to the proof-of-work challenge.
         pow_nonce: u64,
     },
-    /// Moves balance of the signing coldkey to stake on its hotkey.
+    /// Stakes part of the signing coldkey's balance on one of its own hotkeys.
     Stake {
         /// A validator hotkey of this coldkey.
         hotkey: Hotkey,
-        /// How much.
+        /// The amount to stake.
         amount: Rao,
     },
     /// Moves stake back to balance.
     Unstake {
         /// A hotkey of this coldkey.
         hotkey: Hotkey,
-        /// How much.
+        /// The amount to unstake.
         amount: Rao,
     },
     /// Moves balance to another coldkey.
     Transfer {
         /// The receiver.
         to: Coldkey,
-        /// How much.
+        /// The amount to transfer.
         amount: Rao,
     },
-    /// Takes a uid for a hotkey of the signing coldkey, paid out of its balance.
+    /// Registers a hotkey of the signing coldkey for a uid, burning the price from the balance.
     BurnRegister {
-        /// The newcomer.
+        /// The hotkey to register.
         hotkey: Hotkey,
-        /// What the hotkey will do.
+        /// The role that the hotkey registers for.
         role: Role,
         /// Tail of a validator's task-seed chain.
         seed_tail: Option<Digest>,
-        /// The most it may cost.
+        /// The highest price that the signer accepts.
         max_price: Rao,
-        /// The hotkey's word that it belongs to the coldkey, see [`consent_hash`].
+        /// The hotkey's signature of [`consent_hash`], confirming that it belongs to the coldkey.
         consent: Signature,
     },
-    /// Gives the uid of the signing hotkey back.
+    /// Releases the uid of the signing hotkey.
     Deregister,
-    /// Changes what the signing hotkey does, or gives it a new task-seed chain.
+    /// Changes the role of the signing hotkey, or replaces its task-seed chain.
     Serve {
-        /// What the hotkey will do.
+        /// The hotkey's new role.
         role: Role,
         /// Tail of a validator's task-seed chain.
         seed_tail: Option<Digest>,
     },
-    /// Puts balance of the signing coldkey at stake behind somebody else's validator.
+    /// Delegates part of the signing coldkey's balance to another coldkey's validator.
     Delegate {
         /// A validator hotkey of another coldkey.
         hotkey: Hotkey,
-        /// How much.
+        /// The amount to delegate.
         amount: Rao,
     },
-    /// Takes delegated stake back.
+    /// Withdraws delegated stake.
     Undelegate {
-        /// The hotkey it stands behind.
+        /// The hotkey to which the stake is delegated.
         hotkey: Hotkey,
-        /// How much.
+        /// The amount to withdraw.
         amount: Rao,
     },
-    /// Sets the share that an owner keeps of what delegated stake earns.
+    /// Sets the share of delegators' earnings that the validator's owner keeps.
     SetTake {
         /// A hotkey of this coldkey.
         hotkey: Hotkey,
-        /// The share, /65535.
+        /// The share, as a fraction of 65535.
         take: u16,
     },
-    /// Gives a uid a new hotkey; everything else stays.
+    /// Replaces the hotkey of a uid, which keeps its stake, weights, bonds and permit.
     RotateHotkey {
-        /// The present hotkey, of this coldkey.
+        /// The current hotkey, which the signing coldkey must own.
         from: Hotkey,
-        /// The next one.
+        /// The new hotkey.
         to: Hotkey,
-        /// The next hotkey's word that it belongs to the coldkey, see [`consent_hash`].
+        /// The new hotkey's signature of [`consent_hash`], confirming that it belongs to the
+        /// coldkey.
         consent: Signature,
     },
     /// Proposes new parameters of the subnet.
     Revise {
-        /// The first epoch they are meant to hold in.
+        /// The earliest epoch in which the changes should apply.
         effective: Epoch,
-        /// What changes, strictly rising by parameter, 1 to [`limits::REVISION_CHANGES`].
+        /// The 1 to [`limits::REVISION_CHANGES`] changes, strictly ascending by parameter number.
         changes: Vec<Change>,
     },
-    /// Agrees to a proposed revision.
+    /// Approves a proposed revision.
     Approve {
-        /// Its number.
+        /// The number of the revision.
         revision: u64,
     },
-    /// Says what the signing member read of the registry that the subnet follows.
+    /// Attests that the signing committee member read a snapshot of the subnet's external registry.
     ObserveRegistry {
-        /// The snapshot.
+        /// The block and digest of the snapshot.
         point: ExternalPoint,
     },
-    /// Shows a snapshot that members observe.
+    /// Publishes the content of a registry snapshot that members have observed.
     ProvideRegistry {
         /// The snapshot.
         registry: ExternalRegistry,
@@ -146,7 +149,7 @@ pub enum Operation {
     Extension(ExtensionOp),
 }
 
-/// What a hotkey signs, before it has a uid, to say that it belongs to a coldkey:
+/// Returns the hash that a hotkey without a uid signs to confirm that it belongs to a coldkey:
 /// `H("ganglion/consent", subnet, coldkey, hotkey)`.
 #[must_use]
 pub fn consent_hash(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &Hotkey) -> Digest {
@@ -155,8 +158,9 @@ pub fn consent_hash(subnet: &SubnetId, coldkey: &Coldkey, hotkey: &Hotkey) -> Di
 }
 
 impl RegistryOp {
-    /// Whether the hotkey that the operation names, if any must, consented to the signer.
-    /// About 45 us where there is a consent.
+    /// Whether the operation's second signature is valid: a new hotkey's consent to the signing
+    /// coldkey, or a wallet's signature of a link. Returns `true` if the operation needs none.
+    /// Verifying a consent takes about 45 us.
     #[must_use]
     pub fn has_consent(&self, subnet: &SubnetId) -> bool {
         let (hotkey, consent) = match &self.operation {
@@ -173,7 +177,8 @@ impl RegistryOp {
 }
 
 impl Operation {
-    /// Whether the hotkey it is about signs it, with the nonces of its tenancy.
+    /// Whether a participant's hotkey signs this operation with the nonce sequence of its
+    /// membership.
     #[must_use]
     pub const fn is_of_hotkey(&self) -> bool {
         matches!(
@@ -184,13 +189,13 @@ impl Operation {
         )
     }
 
-    /// Whether it is a heartbeat, which a hotkey signs without a nonce.
+    /// Whether this is a heartbeat, which a hotkey signs without a nonce.
     #[must_use]
     pub const fn is_heartbeat(&self) -> bool {
         matches!(self, Self::Extension(ExtensionOp::Heartbeat))
     }
 
-    /// The link that it makes or revokes, if any.
+    /// The link that this operation creates or revokes, if any.
     #[must_use]
     pub const fn as_link(&self) -> Option<&LinkOp> {
         match self {
@@ -199,13 +204,14 @@ impl Operation {
         }
     }
 
-    /// Whether it says something of another chain's registry: signed by the hotkey of a member for one epoch, without a nonce.
+    /// Whether this operation observes or provides an external registry snapshot. A committee
+    /// member's hotkey signs such an operation for one epoch, without a nonce.
     #[must_use]
     pub const fn is_of_registry(&self) -> bool {
         matches!(self, Self::ObserveRegistry { .. } | Self::ProvideRegistry { .. })
     }
 
-    /// Name for people, logs and receipts.
+    /// The operation's name in messages, logs and receipts.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -230,8 +236,8 @@ impl Operation {
     }
 }
 
-/// The digest that a registration's proof of work is judged by. All that the registration says is
-/// in it, so no part can be changed without new work.
+/// The proof-of-work challenge of a registration or submission. It hashes all of their fields, so
+/// changing any of them requires new work.
 #[derive(Clone, Debug)]
 pub struct PowChallenge {
     hasher: blake3::Hasher,
@@ -262,7 +268,7 @@ impl PowChallenge {
         Self::of(&head)
     }
 
-    /// The challenge of one submission, in the hotkey's operation with this nonce.
+    /// The challenge of one submission. `nonce` is that of the hotkey's `submit` operation.
     #[must_use]
     pub fn for_submission(
         subnet: &SubnetId,
@@ -289,7 +295,7 @@ impl PowChallenge {
         Self { hasher }
     }
 
-    /// `blake3(head ‖ nonce u64 BE)`.
+    /// Returns `blake3(head ‖ nonce u64 BE)`, where `head` is the hash of the challenge's fields.
     #[must_use]
     pub fn digest(&self, nonce: u64) -> Digest {
         let mut hasher = self.hasher.clone();
@@ -297,8 +303,8 @@ impl PowChallenge {
         Digest::new(*hasher.finalize().as_bytes())
     }
 
-    /// Whether a nonce is enough work: the digest's first 16 bytes, big-endian, are at most
-    /// `(2^128 - 1) / difficulty`, so that about `difficulty` tries are needed.
+    /// Whether `nonce` solves the challenge: the first 16 bytes of its digest, big-endian, must be
+    /// at most `(2^128 - 1) / difficulty`. Finding a solution takes about `difficulty` attempts.
     #[must_use]
     pub fn is_solved_by(&self, nonce: u64, difficulty: u64) -> bool {
         let digest = self.digest(nonce);
@@ -558,7 +564,7 @@ mod tests {
         RegistryOp { signer: [9; 32], nonce: 3, valid_until: Epoch::new(40), operation }
     }
 
-    /// One of each, with every field away from its default.
+    /// Returns one operation of each type, with non-default field values.
     fn every_operation() -> Vec<Operation> {
         let (hotkey, amount) = (Hotkey::new([1; 32]), Rao::new(5));
         let (to, consent) = (Hotkey::new([2; 32]), Signature::new([7; 64]));
@@ -596,7 +602,7 @@ mod tests {
         ]
     }
 
-    /// A revision to one string of this length.
+    /// Returns a revision that sets the task params to one string of this length.
     fn task_params_of(length: usize) -> Operation {
         let params = TaskParams([("k".into(), ParamValue::Text("x".repeat(length)))].into());
         Operation::ReviseTaskParams { effective: Epoch::new(8), params }

@@ -1,4 +1,4 @@
-//! How the ledger names a subnet's package: one reserved entry of the task params
+//! The reserved entry of the task params by which the ledger refers to a subnet's package
 //! (`docs/spec/packages.md`).
 
 use crate::ids::Digest;
@@ -8,21 +8,22 @@ use crate::task_params::{ParamValue, TaskParams};
 
 /// The key of the entry, whose value is `{ digest = "HEX", size = BYTES }`.
 pub const PARAM: &str = "ganglion.package";
-/// The largest archive.
+/// Maximum size of a package archive in bytes.
 pub const BYTES_MAX: u64 = 64 << 20;
 
 /// Identifies the archive of a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct PackageId {
-    /// The content digest of its index.
+    /// The content digest of the archive's index.
     pub digest: Digest,
-    /// Bytes of the archive.
+    /// The size of the archive in bytes.
     pub size: u64,
 }
 
 impl PackageId {
-    /// The package that these params name. A malformed or oversized entry names none.
+    /// The package that `params` refer to; `None` if the entry is missing or malformed, or its size
+    /// is out of range.
     #[must_use]
     pub fn of(params: &TaskParams) -> Option<Self> {
         let ParamValue::Table(entry) = params.0.get(PARAM)? else { return None };
@@ -41,7 +42,7 @@ impl PackageId {
         Self { digest: index.digest(), size: index.size() }
     }
 
-    /// Makes `params` name this package.
+    /// Sets the package entry of `params` to this package.
     pub fn put_into(self, params: &mut TaskParams) {
         let entry = [
             ("digest".to_owned(), ParamValue::Text(self.digest.to_hex())),
@@ -51,7 +52,7 @@ impl PackageId {
     }
 }
 
-/// The params that workers get: all but the package's entry.
+/// Returns `params` without the package entry, as they are passed to workers.
 #[must_use]
 pub fn without_package(params: &TaskParams) -> TaskParams {
     let mut rest = params.clone();

@@ -18,30 +18,30 @@ pub struct Change {
 }
 
 impl Change {
-    /// The published message.
+    /// Converts the change to its protobuf message.
     #[must_use]
     pub const fn to_proto(&self) -> proto::Change {
         proto::Change { parameter: self.parameter, value: self.value }
     }
 
-    /// Takes the message apart.
+    /// Converts a protobuf message to a change, without validating it.
     #[must_use]
     pub const fn from_proto(proto: &proto::Change) -> Self {
         Self { parameter: proto.parameter, value: proto.value }
     }
 }
 
-/// Who may change a parameter.
+/// The authority that is needed to change a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ParameterClass {
-    /// The owner alone, or the committee.
+    /// The subnet owner can change the parameter alone, and so can the committee.
     Owner,
-    /// Coldkeys with more than 2/3 of the committee's stake.
+    /// A change needs the approval of coldkeys with more than 2/3 of the committee's stake.
     Committee,
 }
 
 impl ParameterClass {
-    /// Name for people.
+    /// The human-readable name of the class.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -51,43 +51,44 @@ impl ParameterClass {
     }
 }
 
-/// What a revision may change: the parameters in force in an epoch.
+/// The values of all revisable parameters in an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Parameters {
-    /// The rules' numbers.
+    /// The hyperparameters, including the optional tables.
     pub hyperparameters: Hyperparameters,
-    /// When things happen.
+    /// The epoch length and phases.
     pub timing: Timing,
 }
 
 impl Parameters {
-    /// Those that a subnet begins with.
+    /// The parameters at genesis.
     #[must_use]
     pub const fn of(manifest: &Manifest) -> Self {
         Self { hyperparameters: manifest.hyperparameters, timing: manifest.timing() }
     }
 
-    /// The value of a parameter, `None` for a number that none has.
+    /// The value of the parameter with this number; `None` if the number is unknown.
     #[must_use]
     pub fn get(&self, number: u32) -> Option<u64> {
         Parameter::of(number).map(|parameter| (parameter.read)(self))
     }
 
-    /// Changes one parameter. `false`, and no change, for an unknown number, for a value that its
-    /// field cannot hold, or for an optional field that the manifest omits; bounds are told by [`violations`](Self::violations).
+    /// Applies one change. Returns `false` and changes nothing if the number is unknown, the value
+    /// does not fit the field's type, or the field is optional and cannot be added to a manifest
+    /// that omits it. Bounds are checked separately, by [`violations`](Self::violations).
     #[must_use]
     pub fn set(&mut self, change: &Change) -> bool {
         Parameter::of(change.parameter).is_some_and(|one| (one.write)(self, change.value))
     }
 
-    /// Every rule of the manifest that these values would break in it.
+    /// Returns every rule that `manifest` would violate if it had these parameters.
     #[must_use]
     pub fn violations(&self, manifest: &Manifest) -> Vec<Violation> {
         let changed = Manifest {
             hyperparameters: self.hyperparameters,
             epoch_ms: self.timing.epoch_ms,
             phases: self.timing.phases,
-            // No rule on parameters is about who takes part.
+            // The rules for a revision do not depend on the genesis participants.
             participants: Vec::new(),
             accounts: Vec::new(),
             name: String::new(),
@@ -102,11 +103,11 @@ impl Parameters {
 /// A parameter that revisions may change.
 #[derive(Clone, Copy)]
 pub struct Parameter {
-    /// Its number in a revision.
+    /// The number that identifies the parameter in a revision.
     pub number: u32,
-    /// Its key in the manifest's file.
+    /// The parameter's key in the manifest file.
     pub name: &'static str,
-    /// Who may change it.
+    /// The authority that is needed to change the parameter.
     pub class: ParameterClass,
     read: fn(&Parameters) -> u64,
     write: fn(&mut Parameters, u64) -> bool,
@@ -118,7 +119,7 @@ impl std::fmt::Debug for Parameter {
     }
 }
 
-/// A field that travels as 64 bits.
+/// A parameter type that converts to and from the 64-bit value of a `Change`.
 trait Word: Copy {
     fn to_word(self) -> u64;
     fn from_word(word: u64) -> Option<Self>;
@@ -165,7 +166,7 @@ impl Word for u32 {
 }
 
 impl Word for i16 {
-    /// Never negative in a manifest that holds to the rules.
+    /// The value is never negative in a valid manifest.
     fn to_word(self) -> u64 {
         self.try_into().unwrap_or(0)
     }
@@ -199,7 +200,7 @@ impl Word for Rao {
     }
 }
 
-/// No uid is 65535.
+/// `None` is encoded as 65535.
 impl Word for Option<Uid> {
     fn to_word(self) -> u64 {
         self.map_or(u16::MAX, Uid::get).into()
@@ -210,8 +211,8 @@ impl Word for Option<Uid> {
     }
 }
 
-/// An absent mode reads as the default and stays absent: in such a subnet the number is unknown, as
-/// it is to nodes that predate the mode.
+/// An absent mode reads as the default and cannot be set. Such a subnet thus rejects a change of
+/// this parameter, just as nodes that predate the parameter do.
 impl Word for Option<ConsensusMode> {
     fn to_word(self) -> u64 {
         self.unwrap_or_default().number().into()
@@ -315,7 +316,7 @@ macro_rules! lifecycle {
 }
 
 impl Parameter {
-    /// Every parameter, rising by number.
+    /// All parameters, ascending by number.
     pub const ALL: &[Self] = &[
         parameter!(1, "emission", Committee, hyperparameters.emission),
         parameter!(2, "kappa", Owner, hyperparameters.kappa),
@@ -414,13 +415,13 @@ impl Parameter {
         parameter!(170, "serving.least_stake", Committee, hyperparameters.extensions.least_stake),
     ];
 
-    /// The parameter of a number.
+    /// Looks up a parameter by its number.
     #[must_use]
     pub fn of(number: u32) -> Option<&'static Self> {
         Self::ALL.iter().find(|one| one.number == number)
     }
 
-    /// The parameter of a name of the manifest's file, such as `kappa` or `phases.vote`.
+    /// Looks up a parameter by its key in the manifest file, such as `kappa` or `phases.vote`.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
         Self::ALL.iter().find(|one| one.name == name)
@@ -465,7 +466,7 @@ mod tests {
         }
     }
 
-    /// A hyperparameter's number is the tag that it is encoded under.
+    /// A hyperparameter's number must equal its protobuf field number.
     #[test]
     fn numbers_are_those_of_the_published_fields() {
         let parameters = || {

@@ -4,18 +4,19 @@ use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::Hotkey;
 use crate::{limits, proto};
 
-/// A peer's own, expiring record. The highest `seq` replaces the others.
+/// A self-signed, expiring record of a peer's addresses. The record with the highest `seq` replaces
+/// the others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerRecord {
     /// The peer's hotkey; its libp2p `PeerId` derives from it.
     pub signer: Hotkey,
-    /// Number of this statement.
+    /// The sequence number of this record.
     pub seq: u64,
-    /// Unix seconds after which it says nothing, at most [`limits::PEER_TTL_SECONDS`] ahead.
+    /// The expiry time in Unix seconds, at most [`limits::PEER_TTL_SECONDS`] in the future.
     pub expires: u64,
-    /// Multiaddrs, 1 to 8.
+    /// The peer's 1 to 8 multiaddrs.
     pub addresses: Vec<String>,
-    /// Whether the peer keeps every epoch for ever.
+    /// Whether the peer is an archive node, which never prunes epochs.
     pub archive: bool,
 }
 

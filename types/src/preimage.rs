@@ -1,14 +1,14 @@
-//! Computes the blake3 hash of many short byte strings.
+//! Computes the blake3 hash of the concatenation of many short byte strings.
 
-/// Bytes that are gathered before any is hashed: one chunk of blake3. Votes, ids and nodes of trees are shorter.
+/// Size in bytes of the input buffer: one blake3 chunk. Votes, ids and Merkle nodes are shorter.
 const GATHERED: usize = 1_024;
 
-/// What is to be hashed. Gives what [`blake3::Hasher`] gives, which spends as long on taking a short piece as on
-/// hashing it.
+/// Buffers the input of a hash. The result equals that of [`blake3::Hasher`], which is slower for
+/// short pieces because each update costs as much as hashing the piece.
 pub(crate) struct Preimage {
     head: [u8; GATHERED],
     length: usize,
-    /// Has all of it, once it no longer fits.
+    /// The streaming hasher that receives all input once the buffer has overflowed.
     long: Option<Box<blake3::Hasher>>,
 }
 
@@ -28,7 +28,7 @@ impl Preimage {
     }
 
     fn spill(&mut self, piece: &[u8]) {
-        // Empty from the second time on.
+        // After the first overflow, `length` exceeds the buffer, so this slice is empty.
         let gathered = self.head.get(..self.length).unwrap_or_default();
         self.long.get_or_insert_default().update(gathered).update(piece);
     }

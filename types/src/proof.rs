@@ -12,17 +12,18 @@ use crate::ids::{Epoch, Hotkey, SubnetId};
 use crate::merkle::MerkleProof;
 use crate::{limits, proto};
 
-/// Epochs between a checkpoint and the epoch that is proven.
+/// Maximum number of epochs from a checkpoint to the proven epoch.
 pub const LINKS_MAX: usize = 65_536;
-/// Bytes of one result row: an order of magnitude above the widest.
+/// Maximum size of a result row in bytes, an order of magnitude above the largest actual row.
 pub const ROW_BYTES_MAX: usize = 4_096;
-/// The stake of a committee is below this: votes are counted in 64 bits, times three.
+/// Exclusive upper bound of a committee's total stake. The quorum check multiplies stake by three
+/// in 64 bits.
 const STAKE_MAX: u64 = u64::MAX / 4;
 
 /// The members of one committee with their stake in rao.
 ///
-/// Invariants, once decoded: 1 to [`limits::COMMITTEE`] members, strictly rising by hotkey, every
-/// stake above zero, together below 2^62 - 1.
+/// Invariants of a decoded value: it has 1 to [`limits::COMMITTEE`] members, strictly ascending by
+/// hotkey; every stake is above zero; and the total is below 2^62 - 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommitteeMembers(pub Vec<(Hotkey, u64)>);
 
@@ -66,9 +67,9 @@ impl Canonical for CommitteeMembers {
 pub struct EpochLink {
     /// The cut.
     pub cut: Cut,
-    /// Its certificate; may be left out where the next cut has the same committee.
+    /// The cut's certificate. It may be omitted if the next cut has the same committee.
     pub certificate: Option<Certificate>,
-    /// The committee that closed this epoch; left out if it is that of the epoch before.
+    /// The committee that closed this epoch. It is omitted if it equals that of the previous epoch.
     pub committee: Option<CommitteeMembers>,
 }
 
@@ -92,23 +93,25 @@ impl Canonical for EpochLink {
     }
 }
 
-/// That one row stands in the certified result of one epoch, for whoever believes the checkpoint.
+/// Proof that a row is part of an epoch's certified result, for a verifier that trusts the
+/// checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EpochProof {
     /// The subnet.
     pub subnet: SubnetId,
-    /// The cut that is believed, by its id.
+    /// The cut whose id the verifier trusts.
     pub checkpoint: Cut,
-    /// The epochs after it, consecutive, up to the one that is proven; none to prove a row of the
-    /// checkpoint itself. At most [`LINKS_MAX`].
+    /// The consecutive epochs after the checkpoint, up to the proven one, at most [`LINKS_MAX`].
+    /// Empty if the row belongs to the checkpoint's own epoch.
     pub links: Vec<EpochLink>,
     /// The epoch of the row.
     pub epoch: Epoch,
-    /// Whose row it is.
+    /// The hotkey that the row belongs to.
     pub hotkey: Hotkey,
-    /// The row's canonical bytes. What they mean beyond uid and hotkey is for the ledger to say.
+    /// The row's canonical bytes. Verification reads only the uid and hotkey; the ledger defines
+    /// the other fields.
     pub row: Vec<u8>,
-    /// The row's place under the result root of the last cut.
+    /// The Merkle path from the row to the result root of the last cut.
     pub merkle: MerkleProof,
 }
 
@@ -147,17 +150,18 @@ impl Canonical for EpochProof {
     }
 }
 
-/// Two cuts of one epoch, each with its certificate: the subnet has no truth any more.
+/// Two different cuts of one epoch, each with a certificate. If both certificates are valid, the
+/// subnet has lost consensus safety.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fork {
     /// The cut with the lower id, and its certificate.
     pub first: (Cut, Certificate),
-    /// The other.
+    /// The cut with the higher id, and its certificate.
     pub second: (Cut, Certificate),
 }
 
 impl Fork {
-    /// Puts the two in their one order.
+    /// Creates a fork from two certified cuts, ordering them by id.
     #[must_use]
     pub fn new(one: (Cut, Certificate), other: (Cut, Certificate)) -> Self {
         if one.0.id() <= other.0.id() {

@@ -2,8 +2,8 @@
 //! permits.
 //!
 //! ```text
-//!   final block of the chain ──► ExternalRegistry ──digest──► named by lists and cuts
-//!                                       │ with the hotkeys that signed for themselves here
+//!   final block of the chain ──► ExternalRegistry ──digest──► named by observations and cuts
+//!                                       │ with the hotkeys proven to be ed25519 keys
 //!                                       ▼
 //!                                  ListedMember, one per uid
 //! ```
@@ -19,67 +19,71 @@ use crate::ids::{Coldkey, Digest, Hotkey, Uid};
 use crate::sign::tagged_hash;
 use crate::{Rao, limits, proto};
 
-/// Which registry of another chain a subnet follows.
+/// Identifies the external registry that a subnet follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RegistrySource {
     /// Hash of the chain's first block.
     pub genesis: Digest,
-    /// Number of the subnet there.
+    /// The subnet's number on that chain.
     pub netuid: u16,
-    /// Final blocks whose height is a multiple of this are read: 1 to [`Self::EVERY_MAX`].
+    /// The interval in blocks, from 1 to [`Self::EVERY_MAX`]: nodes read the finalized blocks whose
+    /// height is a multiple of it.
     pub every: u64,
 }
 
 impl RegistrySource {
-    /// Blocks that nodes of subtensor keep the state of are 256, and a reader may be some behind.
+    /// The upper bound of `every`. Subtensor nodes keep the state of only the last 256 blocks, and
+    /// a reader may lag behind.
     pub const EVERY_MAX: u64 = 200;
 
-    /// Whether a snapshot is one of this registry.
+    /// Whether a snapshot has this source's chain and netuid.
     #[must_use]
     pub fn has(&self, registry: &ExternalRegistry) -> bool {
         registry.genesis() == self.genesis && registry.netuid() == self.netuid
     }
 
-    /// Whether blocks of this height are read.
+    /// Whether nodes take a snapshot at this block height.
     #[must_use]
     pub fn reads(&self, height: u64) -> bool {
         height.checked_rem(self.every) == Some(0)
     }
 }
 
-/// A snapshot by the block that it was read at.
+/// Identifies a registry snapshot by the block at which it was read and by its digest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ExternalPoint {
     /// Height of the block.
     pub height: u64,
     /// Hash of the block.
     pub block: Digest,
-    /// [`ExternalRegistry::digest`].
+    /// The snapshot's [`ExternalRegistry::digest`].
     pub digest: Digest,
 }
 
-/// A participant by the word of the other chain.
+/// A participant as recorded on the external chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ExternalMember {
-    /// Its slot there, reused after it leaves.
+    /// The participant's uid on the chain, which is reused after it leaves.
     pub uid: Uid,
-    /// Its hotkey. The chain does not say of which scheme: ed25519 and sr25519 keys look alike.
+    /// The participant's hotkey. The chain does not record its scheme, and ed25519 and sr25519 keys
+    /// are both 32 bytes.
     pub hotkey: Hotkey,
-    /// Who owns it.
+    /// The coldkey that owns the hotkey.
     pub coldkey: Coldkey,
-    /// What it weighs, by the chain's own rules.
+    /// The participant's stake, as weighted by the chain's rules.
     pub stake: Rao,
-    /// Whether the chain lets it set weights.
+    /// Whether the chain allows the participant to set weights.
     pub permit: bool,
-    /// Block of the chain in which it registered.
+    /// The number of the block in which the participant registered.
     pub registered_at: u64,
 }
 
-/// The registry of one subnet of another chain, as it stood in one block.
+/// A snapshot of one subnet's registry on another chain, taken at one block.
 ///
-/// Invariants, once decoded or made: at most [`limits::EXTERNAL_MEMBERS_MAX`] members, strictly rising by uid, each below
-/// [`limits::UIDS`], no hotkey twice, stakes together below [`Rao::SUPPLY_MAX`]. A subnet admits only
-/// snapshots within its own [limit](crate::Hyperparameters::registry_limit).
+/// Invariants: there are at most [`limits::EXTERNAL_MEMBERS_MAX`] members, strictly ascending by
+/// uid; each uid is below [`limits::UIDS`]; hotkeys are unique; and the total stake is below
+/// [`Rao::SUPPLY_MAX`]. A subnet admits only snapshots within its own
+/// [limit](crate::Hyperparameters::registry_limit).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExternalRegistry {
     genesis: Digest,
@@ -92,12 +96,13 @@ pub struct ExternalRegistry {
 /// Whether a member takes part in agreement, and if not, why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PermitStatus {
-    /// It does, with its stake.
+    /// The member takes part in agreement with its stake.
     Permitted,
-    /// The chain gives it no permit, or it has no stake.
+    /// The member has no permit on the chain, or no stake.
     NotPermitted,
-    /// It never signed for itself with an ed25519 key, so nothing it could sign would hold here. A hotkey made as
-    /// sr25519, as Bittensor's own tools do, stays in this standing.
+    /// The member has not proven by a signature that its hotkey is an ed25519 key, the only scheme
+    /// in which it could vote. An sr25519 hotkey, which Bittensor's tools create, can never prove
+    /// this and acts only through a linked key.
     KeyUnproven,
 }
 
@@ -105,17 +110,17 @@ pub enum PermitStatus {
 #[deprecated(note = "renamed to `PermitStatus`")]
 pub use PermitStatus as Standing;
 
-/// A member as the subnet lists it.
+/// A member of an external registry, with its permit status in this subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedMember {
-    /// What the chain says.
+    /// The member's data on the chain.
     pub member: ExternalMember,
-    /// What follows from it here.
+    /// The member's permit status in this subnet.
     pub standing: PermitStatus,
 }
 
 impl ListedMember {
-    /// Whether it may set weights and sits in the committee.
+    /// Whether the member may set weights and is on the committee.
     #[must_use]
     pub fn permit(&self) -> bool {
         self.standing == PermitStatus::Permitted
@@ -123,10 +128,11 @@ impl ListedMember {
 }
 
 impl ExternalRegistry {
-    /// Takes what was read at one block.
+    /// Creates a snapshot from the members that were read at one block.
     ///
     /// # Errors
-    /// Names the rule that the members break.
+    /// Fails if there are too many members, uids are out of order or range, a hotkey is repeated,
+    /// or the total stake is too large.
     pub fn new(
         genesis: Digest,
         (height, block): (u64, Digest),
@@ -159,44 +165,44 @@ impl ExternalRegistry {
         self.genesis
     }
 
-    /// Height of the block it was read at.
+    /// Height of the block at which the snapshot was read.
     #[must_use]
     pub const fn height(&self) -> u64 {
         self.height
     }
 
-    /// Hash of that block.
+    /// Hash of the block at which the snapshot was read.
     #[must_use]
     pub const fn block(&self) -> Digest {
         self.block
     }
 
-    /// Number of the subnet on that chain.
+    /// The subnet's number on the external chain.
     #[must_use]
     pub const fn netuid(&self) -> u16 {
         self.netuid
     }
 
-    /// What the chain says of each slot, by uid.
+    /// The members as recorded on the chain, ascending by uid.
     #[must_use]
     pub fn members(&self) -> &[ExternalMember] {
         &self.members
     }
 
-    /// What observations and cuts name.
+    /// The digest by which observations and cuts refer to this snapshot.
     #[must_use]
     pub fn digest(&self) -> Digest {
         tagged_hash("ganglion/external-registry", &[&self.to_bytes()])
     }
 
-    /// The block it was read at, and its digest.
+    /// The block at which the snapshot was read, and the snapshot's digest.
     #[must_use]
     pub fn point(&self) -> ExternalPoint {
         ExternalPoint { height: self.height, block: self.block, digest: self.digest() }
     }
 
-    /// The members as the subnet lists them. `proven` are the hotkeys of which this subnet holds a statement whose ed25519
-    /// signature is their own.
+    /// Returns the members with their permit status. `proven` contains the hotkeys that have made a
+    /// valid ed25519 signature in this subnet.
     #[must_use]
     pub fn listed(&self, proven: &BTreeSet<Hotkey>) -> Vec<ListedMember> {
         let standing = |member: &ExternalMember| {
@@ -295,7 +301,7 @@ mod tests {
             PermitStatus::NotPermitted,
         ];
         assert_eq!(standings, expected);
-        // Nobody is left out, and what the chain says is shown as it is.
+        // Every member is listed, with the chain's data unchanged.
         assert!(listed.iter().map(|one| one.member).eq(members));
         assert_eq!(listed.iter().filter(|one| one.permit()).count(), 1);
     }

@@ -19,16 +19,20 @@ use crate::Digest;
 use crate::ids::{CutId, Epoch, SubnetId};
 use crate::sign::tagged_hash;
 
-/// Steps one check may take: a longer absence needs a new tail.
+/// Maximum number of hash steps to verify an element. A validator that is absent for more epochs
+/// must register a new tail.
 pub const GAP_MAX: u64 = 1_000;
-/// Elements of a chain after its tail: at 10 s per epoch about a week, at 20 min over two years.
+/// Number of elements in a chain, excluding the tail. They last about a week with 10 s epochs, and
+/// over two years with 20 min epochs.
 pub const CHAIN_LENGTH: u64 = 65_536;
-/// Epochs of a renewal period. Its chain lasts for two periods, which leaves one to replace it.
+/// Length of a renewal period in epochs. A chain lasts for two periods, which leaves one period in
+/// which to replace it.
 pub const PERIOD: u64 = CHAIN_LENGTH / 2;
-/// Steps between two checkpoints of a [`Chain`].
+/// Number of hash steps between two checkpoints of a [`Chain`].
 const SPACING: u64 = 256;
 
-/// The start of the chain that a node registers by itself in the epochs from `period` × [`PERIOD`] on.
+/// Derives the start of the chain that a node registers automatically from epoch `period` ×
+/// [`PERIOD`] on.
 ///
 /// The element of epoch `e` is always `e - period × PERIOD` steps before the tail, whenever the chain
 /// was registered. No element therefore serves two epochs or two subnets.
@@ -38,7 +42,8 @@ pub fn period_start(hotkey: &SigningKey, subnet: &SubnetId, period: u64) -> Dige
     tagged_hash("ganglion/seed-period", &[&secret, subnet.as_bytes(), &period.to_be_bytes()])
 }
 
-/// Every 256th element of a chain (8 KiB), from which any other is at most 255 hashes away.
+/// A seed chain, stored as every 256th element (8 KiB). Any other element takes at most 255 hashes
+/// to compute.
 #[derive(Clone)]
 pub struct Chain {
     /// Ordered from the tail to the start.
@@ -46,7 +51,7 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// Walks the chain once, which takes about 10 ms.
+    /// Computes the checkpoints by walking the chain from `start`, which takes about 10 ms.
     #[must_use]
     pub fn new(start: &Digest) -> Self {
         #[cfg(feature = "simulation")]
@@ -94,7 +99,7 @@ impl fmt::Debug for Chain {
     }
 }
 
-/// One step towards the tail.
+/// Hashes an element to get the next one towards the tail.
 #[must_use]
 pub fn step(element: &Digest) -> Digest {
     tagged_hash("ganglion/seed-step", &[element.as_bytes()])
@@ -113,8 +118,9 @@ pub fn element(start: &Digest, distance: u64) -> Option<Digest> {
     Some(walk(*start, steps))
 }
 
-/// The element `steps` steps before `shown` in the chain that starts at `start`; `None` if `shown` is
-/// not in it or too near its start, or for more than [`GAP_MAX`] steps. Walks the chain, some 10 ms.
+/// The element `steps` steps before `shown` in the chain that starts at `start`. `None` if `shown`
+/// is not in the chain or is too close to its start, or if `steps` exceeds [`GAP_MAX`]. Walks the
+/// chain, which takes about 10 ms.
 #[must_use]
 pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
     if steps > GAP_MAX {
@@ -125,7 +131,7 @@ pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
         return element(start, crate::memo::distance(start, shown)?.checked_add(steps)?);
     }
     let window = usize::try_from(steps).ok()?.saturating_add(1);
-    // The last elements passed, the present one included.
+    // A sliding window of the last `steps + 1` elements, including the current one.
     let mut passed = VecDeque::with_capacity(window);
     let mut element = *start;
     for _ in 0..=CHAIN_LENGTH {
@@ -141,7 +147,8 @@ pub fn before(start: &Digest, shown: &Digest, steps: u64) -> Option<Digest> {
     None
 }
 
-/// Whether `element` of `epoch` leads to `shown` of `shown_epoch`.
+/// Whether `element` hashes to the earlier revealed element `shown` in `epoch - shown_epoch` steps,
+/// which must be 1 to `GAP_MAX`.
 #[must_use]
 pub fn leads_to(element: &Digest, epoch: Epoch, shown: &Digest, shown_epoch: Epoch) -> bool {
     match epoch.get().checked_sub(shown_epoch.get()) {

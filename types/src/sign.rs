@@ -22,7 +22,7 @@ use crate::{Digest, PROTOCOL_VERSION};
 const TAG: &[u8] = b"ganglion/item";
 const SIGNED: &[u8] = b"ganglion/1 ";
 
-/// The hash that stands for `body` of `kind` in `subnet`.
+/// Returns the domain-separated hash that is signed for a `body` of `kind` in `subnet`.
 #[must_use]
 pub fn preimage_hash(subnet: &SubnetId, kind: Kind, body: &[u8]) -> [u8; 32] {
     let mut preimage = Preimage::new();
@@ -43,7 +43,8 @@ pub fn sign(key: &SigningKey, hash: &[u8; 32]) -> Signature {
     sign()
 }
 
-/// Whether `signature` is `signer`'s over a preimage hash. Weak and malformed keys never hold.
+/// Whether `signature` is a valid signature of a preimage hash by `signer`. Always `false` for a
+/// small-order or malformed key.
 #[must_use]
 pub fn verify(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool {
     let holds = || {
@@ -56,7 +57,7 @@ pub fn verify(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool
     holds()
 }
 
-/// Whether a key may be registered: a point of full order.
+/// Whether a key may be registered: it must encode a curve point that is not of small order.
 #[must_use]
 pub fn is_sound_key(key: &[u8; 32]) -> bool {
     let is_sound = || VerifyingKey::from_bytes(key).is_ok_and(|key| !key.is_weak());
@@ -65,7 +66,7 @@ pub fn is_sound_key(key: &[u8; 32]) -> bool {
     is_sound()
 }
 
-/// The hotkey of a signing key.
+/// Returns the public key of `key` as a hotkey.
 #[must_use]
 pub fn hotkey_of(key: &SigningKey) -> Hotkey {
     Hotkey::new(key.verifying_key().to_bytes())

@@ -16,49 +16,49 @@ use crate::{limits, proto};
 /// One state row: table, key, value.
 pub type Row = (u8, Vec<u8>, Vec<u8>);
 
-/// One chunk as the header lists it.
+/// A chunk's entry in the snapshot header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChunkInfo {
-    /// Its length in bytes.
+    /// The chunk's length in bytes.
     pub bytes: u32,
-    /// Its digest.
+    /// The chunk's digest.
     pub digest: Digest,
 }
 
-/// What a snapshot is of, and what it consists of.
+/// A snapshot's header, which identifies the state and lists its chunks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snapshot {
     /// The subnet.
     pub subnet: SubnetId,
-    /// The epoch after whose cut the state is.
+    /// The epoch whose cut produced the state.
     pub epoch: Epoch,
-    /// That cut.
+    /// The id of the cut that produced the state.
     pub cut: CutId,
-    /// Rows by table, rising, none of an empty table.
+    /// The number and row count of each non-empty table, ascending by table number.
     pub tables: Vec<(u8, u64)>,
     /// Chunks in order, at most [`limits::SNAPSHOT_CHUNKS`].
     pub chunks: Vec<ChunkInfo>,
 }
 
-/// Why rows are no snapshot, or bytes no rows.
+/// The reason why a snapshot could not be built or decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
-    /// A row over the length of a chunk.
+    /// A row is too large to fit in a chunk.
     #[error("a row of table {table} is larger than a chunk")]
     Row {
-        /// The table.
+        /// The number of the row's table.
         table: u8,
     },
-    /// More chunks than a snapshot may have.
+    /// The rows need more chunks than a snapshot may have.
     #[error("the snapshot needs more than {} chunks", limits::SNAPSHOT_CHUNKS)]
     TooLarge,
-    /// A chunk that is not the one listed.
+    /// The chunk at this index does not have the length and digest in the header.
     #[error("chunk {0} does not match the snapshot header")]
     Chunk(usize),
-    /// Bytes that are no rows, or not in order.
+    /// The chunk at this index has malformed rows, or rows that are out of order.
     #[error("chunk {0} does not contain valid rows in ascending order")]
     Order(usize),
-    /// Other rows than the header counts.
+    /// The number of chunks, or of rows in a table, differs from the header.
     #[error("the row count does not match the snapshot header")]
     Count,
 }
@@ -70,10 +70,11 @@ pub fn chunk_digest(chunk: &[u8]) -> Digest {
 }
 
 impl Snapshot {
-    /// Header and chunks of rows that rise by table and key.
+    /// Builds the header and chunks from `rows`, which must be ascending by table and key.
     ///
     /// # Errors
-    /// [`SnapshotError::Row`] or [`SnapshotError::TooLarge`].
+    /// [`SnapshotError::Row`] if a row does not fit in a chunk, or [`SnapshotError::TooLarge`] if
+    /// the rows need too many chunks.
     pub fn of<'a>(
         subnet: SubnetId,
         epoch: Epoch,
@@ -109,7 +110,7 @@ impl Snapshot {
         Ok((Self { subnet, epoch, cut, tables, chunks: chunks_listed }, chunks))
     }
 
-    /// Whether `bytes` are chunk number `index`.
+    /// Whether `bytes` have the length and digest that the header lists for chunk `index`.
     #[must_use]
     pub fn is_chunk(&self, index: usize, bytes: &[u8]) -> bool {
         self.chunks.get(index).is_some_and(|info| {
@@ -117,10 +118,11 @@ impl Snapshot {
         })
     }
 
-    /// The rows of all chunks, in order.
+    /// Verifies the chunks against the header and returns their rows in order.
     ///
     /// # Errors
-    /// The first chunk that is not the one listed or holds no rows in order; a wrong count.
+    /// Fails at the first chunk that does not match the header or has malformed or unordered rows,
+    /// and if the number of chunks or rows differs from the header.
     pub fn rows(&self, chunks: &[Vec<u8>]) -> Result<Vec<Row>, SnapshotError> {
         if chunks.len() != self.chunks.len() {
             return Err(SnapshotError::Count);
@@ -265,7 +267,7 @@ mod tests {
         let mut swapped = chunks.clone();
         swapped.swap(0, 1);
         assert_eq!(header.rows(&swapped), Err(SnapshotError::Chunk(0)));
-        // A header that lists them so is none either.
+        // A header that lists the chunks in the swapped order is rejected too.
         let mut lying = header.clone();
         lying.chunks.swap(0, 1);
         assert_eq!(lying.rows(&swapped), Err(SnapshotError::Order(1)));

@@ -10,13 +10,14 @@ use prost::encoding::{
 
 use crate::limits;
 
-/// The most bytes that the tag and length of one field take.
+/// Maximum size in bytes of a field's tag and length prefix.
 const FIELD_HEADER: usize = 11;
 
-/// The most bytes that one `u16` takes.
+/// Maximum size in bytes of a `u16` encoded as a varint.
 const VARINT: usize = 3;
 
-/// Appends the uids of `row` as field `tag`, and its values as the next field.
+/// Appends the uids of `row` as field `tag` and its values as field `tag + 1`. An empty row appends
+/// nothing.
 pub fn encode(row: &[(u16, u16)], tag: u32, bytes: &mut Vec<u8>) {
     if row.is_empty() {
         return;
@@ -31,7 +32,7 @@ pub fn encode(row: &[(u16, u16)], tag: u32, bytes: &mut Vec<u8>) {
     push_field(bytes, tag.saturating_add(1), &varints);
 }
 
-/// The encoding of `number` in the low three bytes, and its length in the fourth.
+/// Returns the varint encoding of `number` in the low three bytes, and its length in the fourth.
 #[inline]
 fn varint(number: u16) -> u32 {
     let number = u32::from(number);
@@ -45,7 +46,7 @@ fn push_field(bytes: &mut Vec<u8>, tag: u32, varints: &[u32]) {
     let length = varints.iter().map(length_of).fold(0, usize::wrapping_add);
     encode_key(tag, WireType::LengthDelimited, bytes);
     encode_varint(u64::try_from(length).unwrap_or(u64::MAX), bytes);
-    // Each number is written as four bytes, and the next overwrites those that it does not need.
+    // Each varint is written as four bytes, and the next one overwrites the unused bytes.
     let mut end = bytes.len();
     bytes.resize(end.saturating_add(length).saturating_add(VARINT), 0);
     let buffer = bytes.as_mut_slice();
@@ -75,7 +76,7 @@ pub(crate) fn decode<M: Message + Default>(bytes: &[u8], tag: u32) -> Option<(M,
     let mut uids = take_field(&mut rest)?;
     decode_key(&mut rest).ok()?;
     let mut values = take_field(&mut rest)?;
-    // Only the last byte of a number has no high bit.
+    // Counts the varints: only the last byte of each has its high bit clear.
     let count = uids.iter().filter(|byte| **byte < 0x80).count();
     if !(1..=limits::UIDS).contains(&count) {
         return None;

@@ -1,7 +1,7 @@
-//! The seeded generator of the simulator, the fault trials and tests.
+//! The seeded pseudorandom generator for the simulator, the fault trials and tests.
 //!
-//! Recorded seeds replay only while its output stays the same, which a library does not promise.
-//! Code that only needs jitter uses `fastrand`.
+//! Recorded seeds can be replayed only if the generator's output never changes, which libraries do
+//! not guarantee. Code that only needs jitter uses `fastrand`.
 
 /// Advances the `SplitMix64` state and returns the next value.
 #[must_use]

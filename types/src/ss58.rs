@@ -7,24 +7,24 @@ use blake2::{Blake2b512, Digest as _};
 
 const PREFIX: u8 = 42;
 
-/// Text that is no address of ours.
+/// The reason why text could not be parsed as an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Ss58Error {
-    /// Not base 58, or not hexadecimal after `0x`.
+    /// The text is neither base 58 nor `0x` followed by 64 hexadecimal digits.
     #[error("not an SS58 address: wrong characters or length")]
     Alphabet,
-    /// Not one prefix byte, 32 key bytes and two of checksum.
+    /// The text does not decode to one prefix byte, 32 key bytes and two checksum bytes.
     #[error("not an SS58 address of a 32-byte key")]
     Length,
-    /// Another network's prefix.
+    /// The address has another network's prefix.
     #[error("SS58 address has network prefix {0}, expected 42")]
     Prefix(u8),
-    /// A wrong character somewhere.
+    /// The checksum does not match, so a character is wrong.
     #[error("invalid address checksum: a character is wrong")]
     Checksum,
 }
 
-/// The address of a key.
+/// Encodes a public key as an SS58 address.
 #[must_use]
 pub fn encode(key: &[u8; 32]) -> String {
     let mut bytes = Vec::with_capacity(35);
@@ -35,10 +35,10 @@ pub fn encode(key: &[u8; 32]) -> String {
     bs58::encode(bytes).into_string()
 }
 
-/// The key of an address.
+/// Decodes an SS58 address to its public key.
 ///
 /// # Errors
-/// Names what is wrong with the text, see [`Ss58Error`].
+/// Returns an [`Ss58Error`] if the alphabet, length, prefix or checksum is wrong.
 pub fn decode(text: &str) -> Result<[u8; 32], Ss58Error> {
     if text.len() > 64 {
         return Err(Ss58Error::Length);

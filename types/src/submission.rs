@@ -14,14 +14,15 @@ use crate::ids::{Digest, Hotkey};
 use crate::proto;
 use crate::sign::tagged_hash;
 
-/// Bytes of every part but the last.
+/// Size in bytes of every part except the last.
 pub const PART_BYTES: u64 = 512 * 1024;
-/// The largest packed submission.
+/// Maximum size of a packed submission in bytes.
 pub const BYTES_MAX: u64 = 16 << 30;
-/// Bytes of the index of the largest submission.
+/// Size in bytes of the index of the largest submission.
 pub const INDEX_BYTES_MAX: usize = 8 + 32 * 32 * 1024;
 
-/// What the ledger stores in place of the content digest. A rival that repeats it has no matching bytes.
+/// Returns the commitment that the ledger stores in place of the content digest. It is bound to the
+/// author, so a rival that copies it cannot supply matching content.
 #[must_use]
 pub fn commitment(author: &Hotkey, content: &Digest) -> Digest {
     tagged_hash("ganglion/submission", &[author.as_bytes(), content.as_bytes()])
@@ -44,7 +45,7 @@ impl SubmissionIndex {
     /// The index of `size` bytes whose parts have these [hashes](Self::hash_part).
     ///
     /// # Errors
-    /// The size is 0 or above [`BYTES_MAX`], or the number of hashes does not fit it.
+    /// Fails if the size is 0 or above [`BYTES_MAX`], or if there is not exactly one hash per part.
     pub fn new(size: u64, parts: Vec<Digest>) -> Result<Self, DecodeError> {
         if !(1..=BYTES_MAX).contains(&size) {
             return Err(DecodeError::field("index", "has a size out of range"));
@@ -55,7 +56,7 @@ impl SubmissionIndex {
         Ok(Self { size, parts })
     }
 
-    /// Bytes of the packed submission.
+    /// The size of the packed submission in bytes.
     #[must_use]
     pub const fn size(&self) -> u64 {
         self.size
@@ -67,13 +68,13 @@ impl SubmissionIndex {
         u32::try_from(self.parts.len()).unwrap_or(u32::MAX)
     }
 
-    /// Where a part is; `None` if there is no such part.
+    /// The byte range of a part; `None` if there is no such part.
     #[must_use]
     pub fn part(&self, number: u32) -> Option<Range<u64>> {
         part(self.size, number)
     }
 
-    /// Whether `bytes` are this part.
+    /// Whether `bytes` have the length and hash of part `number`.
     #[must_use]
     pub fn verifies(&self, number: u32, bytes: &[u8]) -> bool {
         let hash = usize::try_from(number).ok().and_then(|number| self.parts.get(number));
@@ -93,7 +94,7 @@ impl SubmissionIndex {
         self.size == size && commitment(author, &self.digest()) == *recorded
     }
 
-    /// The only encoding.
+    /// Returns the canonical encoding of the index.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.size.to_be_bytes().to_vec();
@@ -104,7 +105,7 @@ impl SubmissionIndex {
     /// Decodes an index.
     ///
     /// # Errors
-    /// The bytes are truncated or too many, or [`Self::new`] refuses their values.
+    /// Fails if the input has an invalid length, or if [`Self::new`] rejects the decoded values.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, DecodeError> {
         let malformed = || DecodeError::field("index", "has a wrong length");
         let (size, hashes) = bytes.split_first_chunk().ok_or_else(malformed)?;
@@ -116,7 +117,7 @@ impl SubmissionIndex {
     }
 }
 
-/// Where a part of a submission of `size` bytes is; `None` if there is no such part.
+/// The byte range of a part of a submission of `size` bytes; `None` if there is no such part.
 #[must_use]
 pub fn part(size: u64, number: u32) -> Option<Range<u64>> {
     let start = u64::from(number).saturating_mul(PART_BYTES);

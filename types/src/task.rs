@@ -4,38 +4,38 @@ use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Epoch, Hotkey, ItemId};
 use crate::{limits, merkle, proto};
 
-/// Bytes in line, or the digest of a blob.
+/// A task input or answer: either inline bytes, or a reference to a blob or bundle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
-    /// At most [`limits::INLINE_BYTES`].
+    /// Bytes contained in the item itself, at most [`limits::INLINE_BYTES`].
     Inline(Vec<u8>),
-    /// Fetched by digest.
+    /// A reference to bytes that are fetched separately by their digest.
     Blob {
         /// blake3 of the bytes.
         digest: Digest,
         /// Size in bytes, at most [`limits::BLOB_BYTES`].
         size: u64,
     },
-    /// All payloads of a list at once, in round format 2; see [`crate::bundle`].
+    /// A reference to all payloads of a list, in round format 2; see [`crate::bundle`].
     Bundle {
         /// Digest of the bundle's index.
         digest: Digest,
-        /// Bytes of its body, at most [`limits::BUNDLE_BYTES`].
+        /// Size of the bundle's body in bytes, at most [`limits::BUNDLE_BYTES`].
         size: u64,
     },
 }
 
 impl Payload {
-    /// No bytes: "no answer" where an answer is expected.
+    /// The empty payload, which as an output means "no answer".
     pub const EMPTY: Self = Self::Inline(Vec::new());
 
-    /// Whether there is nothing.
+    /// Whether this is an inline payload without bytes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::Inline(bytes) if bytes.is_empty())
     }
 
-    /// Digest and size of the bundle that a list of payloads consists of, if it does.
+    /// The bundle's digest and size if `list` consists of a single bundle; otherwise `None`.
     #[must_use]
     pub const fn bundle_of(list: &[Self]) -> Option<(Digest, u64)> {
         match list {
@@ -44,7 +44,8 @@ impl Payload {
         }
     }
 
-    /// blake3 of the bytes themselves, in line or not; for a bundle, the digest of its index.
+    /// The blake3 hash of the content of an inline payload or blob, or the digest of a bundle's
+    /// index.
     #[must_use]
     pub fn digest(&self) -> Digest {
         match self {
@@ -106,11 +107,11 @@ fn payloads(field: &'static str, list: Vec<proto::Payload>) -> Result<Vec<Payloa
 pub struct TaskBatch {
     /// The validator's hotkey.
     pub signer: Hotkey,
-    /// Mechanism, 0 where there is one.
+    /// The mechanism id, always 0 in this protocol version.
     pub mechid: u16,
     /// Epoch of the round.
     pub epoch: Epoch,
-    /// Number of this statement.
+    /// The signer's sequence number for this item.
     pub seq: u64,
     /// Round within the epoch, from 0.
     pub round: u32,
@@ -159,15 +160,15 @@ impl Canonical for TaskBatch {
 pub struct OutputCommit {
     /// The miner's hotkey.
     pub signer: Hotkey,
-    /// Mechanism, 0 where there is one.
+    /// The mechanism id, always 0 in this protocol version.
     pub mechid: u16,
     /// Epoch of the round.
     pub epoch: Epoch,
-    /// Number of this statement.
+    /// The signer's sequence number for this item.
     pub seq: u64,
     /// Round within the epoch.
     pub round: u32,
-    /// [`output_root`] of the batch to come.
+    /// The [`output_root`] of the output batch that the miner will publish.
     pub root: Digest,
 }
 
@@ -211,15 +212,15 @@ pub struct BatchOutputs {
 pub struct OutputBatch {
     /// The miner's hotkey.
     pub signer: Hotkey,
-    /// Mechanism, 0 where there is one.
+    /// The mechanism id, always 0 in this protocol version.
     pub mechid: u16,
     /// Epoch of the round.
     pub epoch: Epoch,
-    /// Number of this statement.
+    /// The signer's sequence number for this item.
     pub seq: u64,
     /// Round within the epoch.
     pub round: u32,
-    /// Strictly rising by batch id.
+    /// The answers to each task batch, strictly ascending by batch id.
     pub batches: Vec<BatchOutputs>,
 }
 
@@ -269,9 +270,10 @@ impl Canonical for OutputBatch {
     }
 }
 
-/// What an [`OutputCommit`] of `signer` holds: its hotkey and a Merkle root with one leaf
-/// `batch id ‖ digest of the output` per task, batches rising, tasks in order. The root alone would
-/// be as good under another's name, who could say it in time and open it once the answers are out.
+/// Computes the `root` of an [`OutputCommit`]: a hash of the signer's hotkey and of a Merkle root
+/// with one leaf `batch id ‖ digest of the output` per task, ascending by batch and then by task.
+/// Without the hotkey, another miner could copy the commitment before the deadline and open it once
+/// the answers are published.
 #[must_use]
 pub fn output_root(signer: &Hotkey, batches: &[BatchOutputs]) -> Digest {
     let answers = merkle::root(batches.iter().flat_map(|batch| {
@@ -286,7 +288,7 @@ pub fn output_root(signer: &Hotkey, batches: &[BatchOutputs]) -> Digest {
     crate::sign::tagged_hash("ganglion/output-root", &[signer.as_bytes(), answers.as_bytes()])
 }
 
-/// A miner's signed answer to a task from outside a round.
+/// A miner's signed answer to an external task, that is, one outside a round.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// The miner's hotkey.
@@ -295,11 +297,11 @@ pub struct Receipt {
     pub request: Digest,
     /// blake3 of the answer.
     pub output: Digest,
-    /// Miner's clock, unix milliseconds.
+    /// The miner's clock in Unix milliseconds.
     pub time: u64,
 }
 
-/// What a receipt binds an answer to: the caller, its nonce, the task and the input.
+/// Hashes the request that a receipt answers: the caller, its nonce, the task type and the input.
 #[must_use]
 pub fn request_digest(caller: &Hotkey, nonce: u64, task: &str, input: &[u8]) -> Digest {
     crate::sign::tagged_hash(

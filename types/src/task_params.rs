@@ -56,7 +56,7 @@ impl TaskParams {
     }
 }
 
-/// Levels of the table or array that holds these values.
+/// The nesting depth of a table or array with these values, including its own level.
 fn depth<'a>(values: impl Iterator<Item = &'a ParamValue>) -> usize {
     let below = values.map(|value| match value {
         ParamValue::Array(values) => depth(values.iter()),

@@ -15,18 +15,18 @@ use crate::ids::{Digest, Epoch, Hotkey, ItemId, SubnetId, Uid};
 use crate::sign::tagged_hash;
 use crate::{limits, merkle, proto, sparse};
 
-/// One signed row of weights, plain (`commit_reveal = false`).
+/// A validator's weight vector, published directly when commit-reveal is disabled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Weights {
     /// The validator's hotkey.
     pub signer: Hotkey,
-    /// Mechanism, 0 where there is one.
+    /// The mechanism id, always 0 in this protocol version.
     pub mechid: u16,
-    /// Epoch whose cut may hold it.
+    /// The epoch whose cut may include this item.
     pub epoch: Epoch,
-    /// Number of this statement; the highest in a cut counts.
+    /// The signer's sequence number. Among a signer's weight vectors in a cut, the highest counts.
     pub seq: u64,
-    /// `(uid, weight)`, strictly rising by uid.
+    /// The `(uid, weight)` pairs, strictly ascending by uid.
     pub entries: Vec<(u16, u16)>,
     /// Element of the signer's task-seed chain for this epoch.
     pub task_preimage: Digest,
@@ -70,18 +70,18 @@ impl Canonical for Weights {
     }
 }
 
-/// A row that nobody can read before its [`WeightReveal`].
+/// A commitment to a weight vector, which stays hidden until its [`WeightReveal`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightCommit {
     /// The validator's hotkey.
     pub signer: Hotkey,
-    /// Mechanism, 0 where there is one.
+    /// The mechanism id, always 0 in this protocol version.
     pub mechid: u16,
-    /// Epoch whose cut may hold it.
+    /// The epoch whose cut may include this item.
     pub epoch: Epoch,
-    /// Number of this statement; the highest in a cut counts.
+    /// The signer's sequence number. Among a signer's commits in a cut, the highest counts.
     pub seq: u64,
-    /// [`commitment`] of what the reveal shows.
+    /// The [`commitment`] that the reveal must open.
     pub commitment: Digest,
 }
 
@@ -109,22 +109,22 @@ impl Canonical for WeightCommit {
     }
 }
 
-/// Shows the row behind a [`WeightCommit`] of an earlier epoch.
+/// Reveals the weight vector of a [`WeightCommit`] from an earlier epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightReveal {
-    /// The participant's present hotkey: another one than the committer after a rotation.
+    /// The participant's current hotkey, which differs from `committer` after a rotation.
     pub signer: Hotkey,
     /// Mechanism of the commit.
     pub mechid: u16,
     /// Epoch of the commit.
     pub epoch: Epoch,
-    /// Number of this statement.
+    /// The signer's sequence number for this item.
     pub seq: u64,
     /// The hotkey that signed the commit.
     pub committer: Hotkey,
-    /// `(uid, weight)`, strictly rising by uid.
+    /// The `(uid, weight)` pairs, strictly ascending by uid.
     pub entries: Vec<(u16, u16)>,
-    /// [`score_root`] of the scores behind the row.
+    /// The [`score_root`] of the scores from which the weights were derived.
     pub score_root: Digest,
     /// [`salt`] of the commit.
     pub salt: Digest,
@@ -135,7 +135,7 @@ pub struct WeightReveal {
 }
 
 impl WeightReveal {
-    /// The [`commitment`] that this opens.
+    /// Computes the [`commitment`] that this reveal opens.
     #[must_use]
     pub fn commitment(&self, subnet: &SubnetId) -> Digest {
         let scope = CommitScope { epoch: self.epoch, mechid: self.mechid };
@@ -213,8 +213,8 @@ fn push_bytes(tag: u32, value: &[u8], bytes: &mut Vec<u8>) {
     }
 }
 
-/// Decodes a message whose row begins at field `tag`. The generic decoder takes over for an empty
-/// row and for invalid bytes, so it reports every error.
+/// Decodes a message whose weight vector starts at field `tag`, using the fast decoder. An empty
+/// vector or invalid input falls back to the generic decoder, which thus produces all errors.
 fn decode_with_row<T: Canonical>(
     bytes: &[u8],
     limit: usize,
@@ -231,17 +231,17 @@ fn decode_with_row<T: Canonical>(
     codec::from_bytes(bytes, limit)
 }
 
-/// What a commit is for, besides the subnet and the hotkey.
+/// The epoch and mechanism that a commit applies to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommitScope {
     /// Epoch of the commit.
     pub epoch: Epoch,
-    /// Mechanism.
+    /// The mechanism id.
     pub mechid: u16,
 }
 
-/// What a commit binds: subnet, epoch, mechanism, hotkey, row and scores, under a salt that keeps
-/// rows from being guessed.
+/// Computes the commitment to a weight vector. It binds the subnet, epoch, mechanism, hotkey,
+/// weights and scores, and the salt prevents others from guessing the vector.
 #[must_use]
 pub fn commitment(
     subnet: &SubnetId,
@@ -265,8 +265,8 @@ pub fn commitment(
     tagged_hash("ganglion/weight-commit", &parts)
 }
 
-/// The salt of one commit. It follows from the hotkey's secret, so that a node that lost its notes
-/// finds it again, and nobody else can.
+/// Derives the salt of one commit from the hotkey's secret, so that a node that lost its records
+/// can recompute it, but no other node can.
 #[must_use]
 pub fn salt(hotkey: &SigningKey, subnet: &SubnetId, scope: CommitScope, seq: u64) -> Digest {
     let secret = blake3::derive_key("ganglion weight salt v1", hotkey.as_bytes());
@@ -280,10 +280,10 @@ pub fn salt(hotkey: &SigningKey, subnet: &SubnetId, scope: CommitScope, seq: u64
     tagged_hash("ganglion/weight-salt", &parts)
 }
 
-/// Bytes of one leaf under a score root.
+/// Size in bytes of a leaf of the score tree.
 pub const SCORE_LEAF_BYTES: usize = 78;
 
-/// One score as it stands under a row's `score_root`:
+/// Encodes one score as a leaf of the tree under a weight vector's `score_root`:
 /// `task batch id 32 ‖ task index u32 BE ‖ uid u16 BE ‖ output digest 32 ‖ score i64 BE`, the score
 /// in millionths.
 #[must_use]
@@ -308,7 +308,8 @@ pub fn score_leaf(
     leaf
 }
 
-/// Merkle root over the sorted leaves; of no leaves where nothing was scored.
+/// Computes the Merkle root of the sorted leaves. If nothing was scored, it is the empty tree's
+/// root.
 #[must_use]
 pub fn score_root(mut leaves: Vec<[u8; SCORE_LEAF_BYTES]>) -> Digest {
     leaves.sort_unstable();
@@ -333,7 +334,8 @@ fn sparse_row(uids: &[u32], values: &[u32]) -> Result<Vec<(u16, u16)>, DecodeErr
         .collect()
 }
 
-/// Scales a row so that its largest value is 65535, rounding half up; a row of zeros stays.
+/// Scales a weight vector so that its largest value is 65535, rounding half up. An all-zero vector
+/// is unchanged.
 ///
 /// Bittensor's `vec_max_upscale_to_u16` in exact integers.
 #[must_use]
@@ -401,7 +403,8 @@ mod tests {
         assert_eq!(WeightCommit::from_bytes(&commit.to_bytes(), 1 << 10), Ok(commit));
     }
 
-    /// Checks `value`, and its bytes after any one cut or flipped bit, against the generic codec.
+    /// Checks `value` against the generic codec, and also each truncation and single-bit change of
+    /// its encoding.
     fn agrees_with_the_generic_codec<T: Canonical + PartialEq + std::fmt::Debug>(value: &T) {
         let bytes = value.to_bytes();
         assert_eq!(bytes, prost::Message::encode_to_vec(&value.to_proto()));
@@ -474,7 +477,7 @@ mod tests {
         salts.sort_unstable();
         salts.dedup();
         assert_eq!(salts.len(), 6);
-        // Another reader must come to these very bytes.
+        // Other implementations must compute exactly these values.
         assert_eq!(
             salt(&key(7), &SUBNET, SCOPE, 4).to_hex(),
             "ed82232553fe1a9652a22b2d7520711f268db10aa17e78b8ec37ad2937e61485"

@@ -7,21 +7,21 @@ use crate::proto;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Competition {
-    /// The largest packed submission.
+    /// Maximum size of a packed submission in bytes.
     pub max_bytes: u64,
-    /// Submissions on trial at once.
+    /// Maximum number of submissions on trial at the same time.
     pub trials: u16,
-    /// Epochs in which validators fetch a submission that nears the head of the queue.
+    /// Number of epochs that validators have to fetch a submission before its trial.
     pub fetch_epochs: u16,
-    /// Expected hashes for a submission to an empty queue.
+    /// Proof-of-work difficulty, in expected hashes, of a submission to an empty queue.
     pub work: u64,
-    /// Time for one submission to load and to answer all tasks of a round.
+    /// Time limit for one submission to load and to answer all tasks of a round, in milliseconds.
     pub time_limit_ms: u64,
-    /// Memory of a running submission.
+    /// Memory limit of a running submission in bytes.
     pub memory_bytes: u64,
-    /// Its processes and threads.
+    /// Maximum number of processes and threads of a running submission.
     pub processes: u16,
-    /// Its temporary files.
+    /// Maximum total size of a running submission's temporary files in bytes.
     pub scratch_bytes: u64,
 }
 
@@ -44,7 +44,8 @@ impl Competition {
     /// The upper bound of [`Self::trials`].
     pub const TRIALS_MAX: u16 = 8;
 
-    /// Expected hashes for a submission while `queued` others are queued or on trial.
+    /// The proof-of-work difficulty, in expected hashes, of a submission while `queued` others are
+    /// queued or on trial.
     #[must_use]
     pub fn difficulty(&self, queued: usize) -> u64 {
         let factor = u128::try_from(queued).unwrap_or(u128::MAX).saturating_add(4);
@@ -52,14 +53,14 @@ impl Competition {
         u64::try_from(work).unwrap_or(u64::MAX)
     }
 
-    /// The time that the leader and all trials may take in one round.
+    /// The total time, in milliseconds, that the leader and all trials may take in one round.
     #[must_use]
     pub fn round_ms(&self) -> u64 {
         self.time_limit_ms.saturating_mul(u64::from(self.trials).saturating_add(1))
     }
 
-    /// The most epochs from a submission's record to its trial, with `ahead` others before it and
-    /// `changes` changes of leader meanwhile, if every epoch counts.
+    /// The maximum number of epochs from recording a submission to its trial, if `ahead` others
+    /// precede it, the leader changes `changes` times meanwhile, and every epoch is a counted one.
     #[must_use]
     pub fn longest_wait(&self, hold: u16, ahead: u64, changes: u64) -> u64 {
         let turns = ahead.checked_div(self.trials.into()).unwrap_or(0).saturating_add(changes);

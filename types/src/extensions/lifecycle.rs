@@ -2,13 +2,13 @@
 
 use crate::proto;
 
-/// Who may join the committee, and who loses a seat. The default has every rule off.
+/// Rules for joining the committee and for losing a seat on it. The default disables them all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CommitteeRules {
-    /// Epochs without a heartbeat after which a validator loses its seat; 0 is never.
+    /// Number of epochs without a heartbeat after which a validator loses its seat; 0 means never.
     pub absence_epochs: u32,
-    /// Whether stake that would lift a validator to a third of the committee's is refunded.
+    /// Whether new stake is refunded if it would give a validator a third of the committee's stake.
     pub entry_limit: bool,
     /// Whether a validator needs the committee's approval before it can receive stake.
     pub approval: bool,
@@ -17,12 +17,13 @@ pub struct CommitteeRules {
 impl CommitteeRules {
     /// The rules that a new subnet gets.
     pub const NEW: Self = Self { absence_epochs: 100, entry_limit: true, approval: false };
-    /// The shortest period in which inclusion lists can hold a heartbeat of every member.
+    /// The lower bound of a non-zero `absence_epochs`: the shortest period in which inclusion lists
+    /// have capacity for a heartbeat from every member.
     pub const ABSENCE_MIN: u32 = 8;
     /// The upper bound of [`Self::absence_epochs`].
     pub const ABSENCE_MAX: u32 = 1_000_000;
 
-    /// Epochs from one heartbeat of a validator to its next.
+    /// The number of epochs between two heartbeats of a validator.
     #[must_use]
     pub fn heartbeat_interval(&self) -> u64 {
         self.absence_epochs.div_ceil(4).into()
@@ -41,11 +42,11 @@ impl CommitteeRules {
     }
 }
 
-/// How the emission changes over time, and where dividends go. The default has every rule off.
+/// Rules for halving the emission and for restaking rewards. The default disables both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RewardRules {
-    /// The emission halves after each epoch whose number is a multiple of this; 0 is never.
+    /// The emission halves after each epoch whose number is a multiple of this; 0 means never.
     pub halving_epochs: u32,
     /// Whether a validator's owner may have its pay staked automatically.
     pub restaking: bool,

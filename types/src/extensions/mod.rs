@@ -23,7 +23,7 @@ use crate::{Uid, proto};
 pub struct Extensions {
     /// The table `[payout]`.
     pub payout: Option<PayoutRules>,
-    /// Records that one participant may have; 0 is off.
+    /// Maximum number of records per participant; 0 disables records.
     pub records_per_uid: u16,
     /// The table `[competition]`.
     pub competition: Option<Competition>,
@@ -35,8 +35,8 @@ pub struct Extensions {
     pub committee: CommitteeRules,
     /// The table `[rewards]`.
     pub rewards: RewardRules,
-    /// The share of the stake, in millionths, from which miners serve a validator's calls and those of its
-    /// gateways. With 0 they serve everybody.
+    /// The minimum share of the stake, in millionths, that a validator needs for miners to serve
+    /// its calls and those of its gateways. With 0, miners serve all callers.
     pub least_stake: u32,
     /// Whether cross-marking excuses a validator for miners that do not answer it.
     pub excuse_unanswered: bool,

@@ -6,19 +6,19 @@ use crate::link::LinkOp;
 use crate::proto;
 use crate::proto::extension_op::Op;
 
-/// The longest name of a record.
+/// Maximum length of a record's name in bytes.
 pub const RECORD_NAME_BYTES: usize = 32;
-/// The largest value of a record.
+/// Maximum size of a record's value in bytes.
 pub const RECORD_VALUE_BYTES: usize = 512;
 
-/// An operation of the optional rules. Unless the variant says otherwise, a participant's hotkey signs
-/// it with the nonces of its membership.
+/// An operation of the optional rules. Unless the variant states otherwise, it is signed by a
+/// participant's hotkey and uses the nonce sequence of that participant's membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ExtensionOp {
     /// Publishes a named value.
     SetRecord {
-        /// See [`is_record_name`].
+        /// The record's name, which must satisfy [`is_record_name`].
         name: String,
         /// At most [`RECORD_VALUE_BYTES`]; an empty value deletes the record.
         value: Vec<u8>,
@@ -27,9 +27,9 @@ pub enum ExtensionOp {
     Submit {
         /// Binds the content to the signer's hotkey.
         commitment: Digest,
-        /// Bytes of the packed submission, above 0.
+        /// Size of the packed submission in bytes, above 0.
         size: u64,
-        /// Solves [`crate::op::PowChallenge::for_submission`].
+        /// The proof-of-work solution to [`crate::op::PowChallenge::for_submission`].
         pow_nonce: u64,
     },
     /// Makes, replaces or revokes a link. Its nonce is 0.
@@ -41,7 +41,7 @@ pub enum ExtensionOp {
         /// The validator.
         hotkey: Hotkey,
     },
-    /// Switches the automatic staking of a validator's pay. Its coldkey signs it.
+    /// Turns automatic staking of a validator's pay on or off. The validator's coldkey signs it.
     Restake {
         /// The validator.
         hotkey: Hotkey,
@@ -58,7 +58,7 @@ pub fn is_record_name(name: &str) -> bool {
 }
 
 impl ExtensionOp {
-    /// The name in logs and receipts.
+    /// The operation's name in logs and receipts.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {

@@ -14,22 +14,23 @@ pub struct PayoutRules {
     pub burn: u32,
     /// Whether the leader rule is on.
     pub leader: bool,
-    /// How far a challenger's weight must exceed a new leader's.
+    /// The margin by which a challenger's weight must exceed that of a new leader.
     pub margin: u32,
-    /// Counted epochs for which it must do so.
+    /// Number of counted epochs for which a challenger must be ahead by the margin.
     pub hold: u16,
-    /// The margin of an old lead.
+    /// The margin against a leader whose lead is at least `margin_decay` epochs old.
     pub margin_floor: u32,
-    /// Epochs of a lead over which the margin falls to its floor; 0 is never.
+    /// Number of epochs of a lead over which the margin falls to its floor; 0 keeps it constant.
     pub margin_decay: u32,
     /// The shares of the leader and of the last three former leaders.
     pub shares: [u32; 4],
-    /// The uid that validators weigh in order to burn.
+    /// The uid whose incentive is burned. Validators give it weight to burn a share of the
+    /// emission.
     pub burn_uid: Option<Uid>,
 }
 
 impl PayoutRules {
-    /// The values that a subnet without the table reads as.
+    /// The values that apply to a subnet without a `[payout]` table.
     pub const OFF: Self = Self {
         burn: 0,
         leader: false,

@@ -53,7 +53,7 @@ impl ConsensusMode {
     }
 }
 
-/// Text that is not the name of a [`ConsensusMode`].
+/// The error for text that is not the name of a [`ConsensusMode`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be current, previous or auto")]
 pub struct UnknownConsensusMode;

@@ -110,7 +110,7 @@ impl RegistrySource {
 }
 
 impl Phases {
-    /// The published message.
+    /// Converts the phases to their protobuf message.
     #[must_use]
     pub fn to_proto(self) -> proto::Phases {
         proto::Phases {
@@ -125,10 +125,10 @@ impl Phases {
         }
     }
 
-    /// Takes the message apart.
+    /// Converts a protobuf message to phases.
     ///
     /// # Errors
-    /// Names a field that does not fit 16 bits.
+    /// Fails if a field does not fit in 16 bits.
     pub fn from_proto(proto: proto::Phases) -> Result<Self, DecodeError> {
         Ok(Self {
             commit_deadline: codec::u16_field("commit_deadline", proto.commit_deadline)?,
@@ -174,7 +174,7 @@ impl TaskSpec {
 }
 
 impl Hyperparameters {
-    /// The published message.
+    /// Converts the hyperparameters to their protobuf message.
     #[must_use]
     pub fn to_proto(self) -> proto::Hyperparameters {
         proto::Hyperparameters {
@@ -217,10 +217,11 @@ impl Hyperparameters {
         }
     }
 
-    /// Takes the message apart.
+    /// Converts a protobuf message to hyperparameters.
     ///
     /// # Errors
-    /// Names a field that does not fit 16 bits. Bounds are checked by [`Manifest::violations`].
+    /// Fails if a field does not fit its type or the consensus mode is unknown. The bounds of the
+    /// values are checked separately, by [`Manifest::violations`].
     pub fn from_proto(proto: proto::Hyperparameters) -> Result<Self, DecodeError> {
         let narrow = codec::u16_field;
         let mode = |number: u32| {

@@ -70,7 +70,8 @@ impl Manifest {
             let rule = "cannot be combined with [competition], whose trials the node runs itself";
             reject(found, "weights.external", rule, "remove it or [competition]");
         }
-        // Only a reveal can tell a new vector from one that is published again.
+        // The leader rule counts only new vectors, and only a reveal distinguishes a new vector
+        // from a republished one.
         if rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled {
             let rule = "must be true with weights.external and the leader rule";
             reject(found, "hyperparameters.commit_reveal_weights_enabled", rule, "set it to true");
@@ -126,8 +127,8 @@ impl Manifest {
                 reject(found, field, &rule, &format!("set it to {value}"));
             }
         }
-        // Beside the committee, the owner's permit, the leader and the trials, one uid must be left
-        // for the weights of a round in which every submission scores 0.
+        // Besides the uids for the committee, the owner's permit, the leader and the trials, one
+        // must remain to receive the weights of a round in which every submission scores 0.
         let least = rules.max_validators.saturating_add(table.trials).saturating_add(3);
         if rules.max_allowed_uids < least {
             let rule = format!("must be at least {least} with [competition]");

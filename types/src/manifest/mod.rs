@@ -23,10 +23,10 @@ use crate::registry::RegistrySource;
 use crate::sign::tagged_hash;
 use crate::{Extensions, Marking, Rao, TaskParams, limits};
 
-/// What a participant does.
+/// A participant's role in a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
-    /// Draws tasks, scores answers, sets weights; with stake, votes.
+    /// Generates tasks, scores answers and sets weights. With a permit and stake, it also votes.
     Validator,
     /// Runs a model and answers tasks.
     Miner,
@@ -42,10 +42,10 @@ impl Role {
         }
     }
 
-    /// The role of a number.
+    /// The role with this wire number.
     ///
     /// # Errors
-    /// Refuses all but 1 and 2.
+    /// Fails unless `number` is 1 (validator) or 2 (miner).
     pub fn from_number(number: u32) -> Result<Self, DecodeError> {
         match number {
             1 => Ok(Self::Validator),
@@ -54,7 +54,7 @@ impl Role {
         }
     }
 
-    /// The word for people.
+    /// The role's human-readable name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -64,25 +64,25 @@ impl Role {
     }
 }
 
-/// Phases and timeouts as thousandths of the epoch length. Positions count from the start of the
-/// window (the local decision of the epoch before, or genesis).
+/// Phases and timeouts in thousandths of the epoch length. Points in time are measured from the
+/// start of the window: genesis, or the moment when this node decided the previous epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Phases {
-    /// Output commitments count until here.
+    /// The deadline for miners' output commitments.
     pub commit_deadline: u16,
-    /// Output batches are sent this much after the commit deadline.
+    /// The delay after the commit deadline before miners send their output batches.
     pub margin: u16,
-    /// Weights are published here.
+    /// The time at which validators publish their weights.
     pub weights: u16,
-    /// Shortest window, when an epoch was decided late.
+    /// The minimum length of the window, which applies if the previous epoch was decided late.
     pub least_window: u16,
-    /// Wait for further lists and items once enough are held.
+    /// How long a member waits for further inclusion lists and items once it has enough to proceed.
     pub grace: u16,
     /// Timeout of a proposal.
     pub propose: u16,
     /// Timeout of prevotes and of precommits.
     pub vote: u16,
-    /// Growth of each timeout per round.
+    /// The increase of each timeout per agreement round.
     pub delta: u16,
 }
 
@@ -101,7 +101,7 @@ impl Default for Phases {
     }
 }
 
-/// When things happen in an epoch.
+/// The length and phase schedule of an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// Epoch length in milliseconds.
@@ -110,7 +110,7 @@ pub struct Timing {
     pub phases: Phases,
 }
 
-/// What miners are asked and how answers are scored.
+/// The task that miners solve, and how their answers are scored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskSpec {
     /// Task type, such as `digits`.
@@ -119,40 +119,42 @@ pub struct TaskSpec {
     pub scorer: String,
     /// Tasks per validator and round.
     pub batch_size: u32,
-    /// EMA factor of a new score, millionths.
+    /// The weight of a new score in a miner's exponential moving average, in millionths.
     pub alpha: u32,
-    /// Weights are proportional to score to this power.
+    /// The exponent to which average scores are raised to get weights.
     pub score_power: u32,
-    /// Whether honest miners give equal answers; else equal answers share one score.
+    /// Whether honest miners are expected to give equal answers. If not, miners with equal answers
+    /// share one score.
     pub equal_answers_expected: bool,
-    /// Bytes of one task's input. Either limit selects round format 2.
+    /// Maximum size of a task's input in bytes. Setting this or `max_output_bytes` selects round
+    /// format 2.
     pub max_input_bytes: Option<u32>,
-    /// Bytes of one answer.
+    /// Maximum size of an answer in bytes.
     pub max_output_bytes: Option<u32>,
-    /// What workers are configured with at genesis. Only a subnet that has them can revise them.
+    /// The task params that workers receive at genesis. If `None`, no revision can set any.
     pub params: Option<TaskParams>,
 }
 
 impl TaskSpec {
-    /// Whether rounds use format 2, in which large inputs and answers travel as bundles.
+    /// Whether rounds use format 2, in which large inputs and answers are transferred as bundles.
     #[must_use]
     pub const fn uses_bundles(&self) -> bool {
         self.max_input_bytes.is_some() || self.max_output_bytes.is_some()
     }
 
-    /// Bytes that one task's input may have.
+    /// The maximum size of a task's input in bytes, with the default applied.
     #[must_use]
     pub fn input_limit(&self) -> u32 {
         self.max_input_bytes.unwrap_or(limits::DEFAULT_PAYLOAD_BYTES)
     }
 
-    /// Bytes that one answer may have.
+    /// The maximum size of an answer in bytes, with the default applied.
     #[must_use]
     pub fn output_limit(&self) -> u32 {
         self.max_output_bytes.unwrap_or(limits::DEFAULT_PAYLOAD_BYTES)
     }
 
-    /// Bytes that a whole batch of payloads of at most `limit` bytes each may have.
+    /// The maximum total size in bytes of a batch whose payloads have at most `limit` bytes each.
     #[must_use]
     pub fn batch_bytes(&self, limit: u32) -> u64 {
         u64::from(limit).saturating_mul(self.batch_size.into())
@@ -160,7 +162,7 @@ impl TaskSpec {
 }
 
 impl Default for TaskSpec {
-    /// The built-in task.
+    /// The built-in `digits` task.
     fn default() -> Self {
         Self {
             task_type: "digits".into(),
@@ -176,68 +178,71 @@ impl Default for TaskSpec {
     }
 }
 
-/// Hyperparameters by Bittensor's names. The block of every rule is the epoch.
+/// A subnet's hyperparameters, named as in Bittensor. Rules that Bittensor applies per block apply
+/// per epoch here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hyperparameters {
     /// Emission budget per epoch.
     pub emission: Rao,
-    /// Majority ratio, /65535.
+    /// Share of the stake that must support a weight for it to count, as a fraction of 65535.
     pub kappa: u16,
-    /// Yuma3 bonds, else Yuma2.
+    /// Whether bonds follow Yuma3 instead of Yuma2.
     pub yuma3_enabled: bool,
-    /// Liquid alpha, with Yuma3 only.
+    /// Whether the bond adjustment rate depends on a validator's distance from consensus (liquid
+    /// alpha). Applies only with Yuma3.
     pub liquid_alpha_enabled: bool,
-    /// Lower bound of liquid alpha, /65535.
+    /// Lower bound of liquid alpha, as a fraction of 65535.
     pub alpha_low: u16,
-    /// Upper bound of liquid alpha, /65535.
+    /// Upper bound of liquid alpha, as a fraction of 65535.
     pub alpha_high: u16,
-    /// Steepness of liquid alpha.
+    /// Steepness of liquid alpha's sigmoid, in hundredths.
     pub alpha_sigmoid_steepness: i16,
-    /// Moving average of bonds, millionths.
+    /// Share of the previous bonds that is retained each epoch, in millionths.
     pub bonds_moving_avg: u64,
-    /// Penalty of out-of-consensus bonds, /65535.
+    /// How strongly weights above consensus are penalised in bonds, as a fraction of 65535.
     pub bonds_penalty: u16,
-    /// Epochs after which a validator that sets no weights counts nothing.
+    /// Number of epochs without new weights after which Yuma ignores a validator.
     pub activity_cutoff: u64,
-    /// Stake below this counts nothing.
+    /// Yuma ignores stakes below this amount.
     pub stake_threshold: Rao,
-    /// Validator permits.
+    /// Number of validator permits.
     pub max_validators: u16,
-    /// Participants.
+    /// Maximum number of participants.
     pub max_allowed_uids: u16,
-    /// Fewest entries of a row of weights.
+    /// Minimum number of entries in a weight vector.
     pub min_allowed_weights: u16,
-    /// Largest share of one weight in its row, /65535.
+    /// Maximum share of one weight in its vector's sum, as a fraction of 65535.
     pub max_weights_limit: u16,
-    /// Hidden weights.
+    /// Whether weights are published through commit-reveal.
     pub commit_reveal_weights_enabled: bool,
     /// Whether new participants may register.
     pub registration_allowed: bool,
-    /// Registrations one epoch takes.
+    /// Maximum number of registrations per epoch.
     pub max_registrations_per_epoch: u16,
-    /// Expected hashes of a registration, at rest.
+    /// Lower bound of a registration's proof-of-work difficulty, in expected hashes.
     pub min_difficulty: u64,
-    /// Upper bound of the difficulty.
+    /// Upper bound of a registration's proof-of-work difficulty, in expected hashes.
     pub max_difficulty: u64,
-    /// Balance and stake of an account that may send operations.
+    /// Minimum total of balance and stake that an account needs to send operations.
     pub min_balance: Rao,
-    /// Epochs beyond the next one in which a hidden row may still be shown.
+    /// Number of further epochs in which a commit may be revealed, after the epoch that follows it.
     pub reveal_grace: u16,
-    /// Epochs from one row or commit of a validator to its next.
+    /// Minimum number of epochs between two weight vectors or commits of a validator.
     pub weights_rate_limit: u64,
-    /// Epochs after its registration in which a uid is replaced only if no other can be.
+    /// Number of epochs after registration in which a uid is immune: it is replaced only if no
+    /// other uid can be.
     pub immunity_period: u64,
-    /// Non-immune uids that stay: with no more of them an immune one is replaced.
+    /// Minimum number of non-immune uids. If no more remain, a registration replaces an immune one.
     pub min_non_immune_uids: u16,
-    /// Price of a registration by burn, at rest.
+    /// Lower bound of the price of a registration by burn.
     pub min_burn: Rao,
-    /// Upper bound of that price.
+    /// Upper bound of the price of a registration by burn.
     pub max_burn: Rao,
-    /// Epochs that unstaked amounts wait, still slashable; 0 for none.
+    /// Number of epochs for which unstaked amounts stay locked and slashable; 0 for no delay.
     pub unbonding_epochs: u64,
-    /// What equivocation costs of the stake, /65535.
+    /// Share of its stake that a validator loses for equivocation, as a fraction of 65535.
     pub slash_fraction: u16,
-    /// Epochs between the approval of a revision and its first epoch.
+    /// Minimum number of epochs between the approval of a revision and its activation.
     pub revision_delay: u64,
     /// The consensus that liquid alpha uses. `None` means [`ConsensusMode::Current`] and cannot be
     /// revised, because such a subnet does not store its consensus.
@@ -265,7 +270,8 @@ impl Hyperparameters {
 }
 
 impl Default for Hyperparameters {
-    /// Bittensor's defaults for a new subnet; spans in blocks are divided by 360 and rounded up.
+    /// Bittensor's defaults for a new subnet. Durations in blocks are divided by 360 and rounded
+    /// up.
     fn default() -> Self {
         Self {
             emission: Rao::new(100 * Rao::PER_UNIT),
@@ -306,29 +312,30 @@ impl Default for Hyperparameters {
     }
 }
 
-/// A participant the subnet begins with; its uid is its position.
+/// A participant at genesis. Except in a successor, its uid is its position in the manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GenesisParticipant {
-    /// Signs work.
+    /// The key that signs the participant's work.
     pub hotkey: Hotkey,
-    /// Owns the stake.
+    /// The key that owns the participant's stake.
     pub coldkey: Coldkey,
-    /// What it does.
+    /// Whether the participant is a validator or a miner.
     pub role: Role,
-    /// Above zero for a validator, zero for a miner.
+    /// The stake at genesis. Except in a successor, it is above 0 for a validator and 0 for a
+    /// miner.
     pub stake: Rao,
     /// Tail of a validator's task-seed chain.
     pub seed_tail: Option<Digest>,
 }
 
-/// Everything that makes a subnet this subnet.
+/// The complete definition of a subnet. Its hash is the subnet id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
-    /// For people, 1 to 64 printable ASCII characters.
+    /// A human-readable name of 1 to 64 printable ASCII characters.
     pub name: String,
-    /// Makes two subnets of equal settings different.
+    /// A random value that gives subnets with equal settings different ids.
     pub salt: [u8; 16],
-    /// When the first window opens, unix milliseconds.
+    /// The time at which the first epoch's window opens, in Unix milliseconds.
     pub genesis_time: u64,
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
@@ -336,15 +343,15 @@ pub struct Manifest {
     pub phases: Phases,
     /// The task.
     pub task: TaskSpec,
-    /// The rules' numbers.
+    /// The hyperparameters at genesis.
     pub hyperparameters: Hyperparameters,
     /// Genesis participants; see [`Self::participants_by_uid`].
     pub participants: Vec<GenesisParticipant>,
-    /// Genesis balances, strictly rising by coldkey.
+    /// Genesis balances, strictly ascending by coldkey.
     pub accounts: Vec<(Coldkey, Rao)>,
-    /// Receives the owner part of each emission.
+    /// The coldkey that receives the owner's share of each emission.
     pub owner: Option<Coldkey>,
-    /// Cut of the subnet that this one restarts.
+    /// The last cut of the halted subnet that this subnet continues.
     pub parent: Option<CutId>,
     /// The chain that registers participants; `None` for the subnet's own ledger.
     pub registry: Option<RegistrySource>,
@@ -353,13 +360,13 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// The subnet's name among machines.
+    /// Computes the subnet id, which is the hash of the canonical encoding.
     #[must_use]
     pub fn subnet_id(&self) -> SubnetId {
         SubnetId::new(*tagged_hash("ganglion/subnet", &[&self.to_bytes()]).as_bytes())
     }
 
-    /// When things happen at genesis.
+    /// The epoch length and phases at genesis.
     #[must_use]
     pub const fn timing(&self) -> Timing {
         Timing { epoch_ms: self.epoch_ms, phases: self.phases }

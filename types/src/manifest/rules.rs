@@ -12,14 +12,15 @@ use crate::{Rao, TaskParams, limits};
 pub struct Violation {
     /// Path of the field, such as `hyperparameters.kappa` or `participants[3].stake`.
     pub field: String,
-    /// The rule.
+    /// The violated rule, such as "must be 1 to 1024".
     pub rule: String,
     /// Hint on how to fix the violation.
     pub cure: String,
 }
 
 impl Manifest {
-    /// Every rule that the manifest breaks, in field order; none if it can be run.
+    /// Returns every rule that the manifest violates. A subnet can run from it only if there is
+    /// none.
     #[must_use]
     pub fn violations(&self) -> Vec<Violation> {
         let mut found = Vec::new();
@@ -32,8 +33,8 @@ impl Manifest {
         self.check_succession(&mut found);
         found
     }
-    /// The rules that hyperparameters, epoch length and phases break, whoever takes part: what a
-    /// revision must hold to as well.
+    /// Returns the violations of the rules on hyperparameters, epoch length and phases. These rules
+    /// do not require a list of participants, and also apply to revisions.
     #[must_use]
     pub fn parameter_violations(&self) -> Vec<Violation> {
         let mut found = Vec::new();
@@ -63,7 +64,7 @@ impl Manifest {
         } else if self.name.len() > 64 {
             reject(found, "name", rule, "shorten it to at most 64 characters");
         }
-        // The year 2200: later times overflow nothing, but are surely wrong.
+        // The bound is the year 2200. Later times would not overflow, but are certainly mistakes.
         if self.genesis_time == 0 || self.genesis_time > 7_258_118_400_000 {
             let rule = "must be after 1970-01-01T00:00:00Z and before the year 2200";
             reject(found, "genesis_time", rule, "set it to the start time of the first epoch");
@@ -287,7 +288,8 @@ impl Manifest {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
-        // With more than anybody holds no account could send the revision that lowers it again.
+        // If `min_balance` exceeded every account's funds, no account could send the revision that
+        // lowers it again.
         check(
             h.min_balance <= Rao::new(Rao::PER_UNIT),
             "min_balance",
@@ -315,7 +317,8 @@ impl Manifest {
         }
         let mut hotkeys = BTreeSet::new();
         let mut validators: usize = 0;
-        // A running ledger has validators without stake or permit, and miners with stake.
+        // A successor continues a running ledger, which may have validators without stake or
+        // permit, and miners with stake.
         let is_new = self.succession().is_none();
         for (uid, one) in self.participants.iter().enumerate() {
             let mut bad = |field: &str, rule: &str, hint: &str| {

@@ -1,4 +1,4 @@
-//! What a successor's manifest carries over from its parent (`docs/spec/relaunch.md`).
+//! The state that a successor's manifest carries over from its parent (`docs/spec/relaunch.md`).
 
 use std::sync::Arc;
 
@@ -20,39 +20,42 @@ pub struct ManifestExtensions {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Succession {
-    /// The parent.
+    /// The id of the parent subnet.
     pub subnet: SubnetId,
-    /// The epoch of its last cut.
+    /// The epoch of the parent's last cut.
     pub epoch: Epoch,
     /// The validators whose stake began to unbond with the relaunch, strictly ascending.
     pub without: Vec<Hotkey>,
-    /// One for each of [`Manifest::participants`], strictly ascending by uid.
+    /// One entry for each of [`Manifest::participants`], strictly ascending by uid.
     pub members: Vec<CarriedMember>,
-    /// Strictly ascending by kind, hotkey and coldkey.
+    /// Delegated, entering, leaving and unbonding amounts, strictly ascending by kind, hotkey and
+    /// coldkey.
     pub amounts: Vec<CarriedAmount>,
     /// State rows without funds, such as the leader's and the records, strictly ascending by table and key.
     pub rows: Vec<CarriedRow>,
     /// The uids whose submissions wait for a trial, in order.
     pub queue: Vec<Uid>,
-    /// The epochs of the parent and of all its ancestors, from which halvings are counted.
+    /// The total number of epochs of the parent and its ancestors. The halving schedule continues
+    /// from it.
     pub age: u64,
 }
 
-/// What a participant keeps besides its keys, role and stake.
+/// The state that a participant keeps in a successor, besides its keys, role and stake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CarriedMember {
-    /// Its uid in the parent.
+    /// The participant's uid in the parent.
     pub uid: Uid,
-    /// Whether it has a validator permit.
+    /// Whether the participant has a validator permit.
     pub permit: bool,
-    /// The owner's share of what delegated stake earns, /65535.
+    /// The owner's share of the earnings of delegated stake, as a fraction of 65535.
     pub take: u16,
-    /// Whether it is exempt from the entry limit and from approval, as a genesis validator is.
+    /// Whether the participant is exempt from the entry limit and from approval, like a genesis
+    /// validator.
     pub founder: bool,
 }
 
-/// The form that a [`CarriedAmount`] is in.
+/// The staking status of a [`CarriedAmount`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum AmountKind {
@@ -70,13 +73,13 @@ pub enum AmountKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct CarriedAmount {
-    /// Its form.
+    /// The amount's staking status.
     pub kind: AmountKind,
-    /// The hotkey that it is or was staked on.
+    /// The hotkey on which the amount is or was staked.
     pub hotkey: Hotkey,
-    /// Its owner.
+    /// The coldkey that owns the amount.
     pub coldkey: Coldkey,
-    /// Above 0.
+    /// The amount, above 0.
     pub amount: Rao,
 }
 
@@ -84,16 +87,16 @@ pub struct CarriedAmount {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct CarriedRow {
-    /// The number of its table.
+    /// The number of the row's table.
     pub table: u8,
-    /// Its key.
+    /// The row's key.
     pub key: Vec<u8>,
-    /// Its canonical value.
+    /// The row's value in canonical encoding.
     pub value: Vec<u8>,
 }
 
 impl CarriedMember {
-    /// Takes the fields in their order.
+    /// Creates a carried member from its fields.
     #[must_use]
     pub const fn new(uid: Uid, permit: bool, take: u16, founder: bool) -> Self {
         Self { uid, permit, take, founder }
@@ -101,7 +104,7 @@ impl CarriedMember {
 }
 
 impl CarriedAmount {
-    /// Takes the fields in their order.
+    /// Creates a carried amount from its fields.
     #[must_use]
     pub const fn new(kind: AmountKind, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) -> Self {
         Self { kind, hotkey, coldkey, amount }
@@ -109,7 +112,7 @@ impl CarriedAmount {
 }
 
 impl CarriedRow {
-    /// Takes the fields in their order.
+    /// Creates a carried row from its fields.
     #[must_use]
     pub const fn new(table: u8, key: Vec<u8>, value: Vec<u8>) -> Self {
         Self { table, key, value }
@@ -123,7 +126,7 @@ impl CarriedRow {
 }
 
 impl AmountKind {
-    /// The name in the manifest's file and in JSON.
+    /// The kind's name in the manifest file and in JSON.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -136,7 +139,7 @@ impl AmountKind {
 }
 
 impl Succession {
-    /// The amounts that are neither balance nor stake: those that enter or unbond.
+    /// The entering and unbonding amounts, which are neither balance nor stake.
     pub fn in_transit(&self) -> impl Iterator<Item = Rao> {
         let counts = |kind| matches!(kind, AmountKind::Entering | AmountKind::Unbonding(_));
         self.amounts.iter().filter(move |one| counts(one.kind)).map(|one| one.amount)
@@ -235,7 +238,7 @@ impl ManifestExtensions {
 }
 
 impl Manifest {
-    /// What the subnet carries over from its parent; `None` unless it is a successor.
+    /// The state that the subnet carries over from its parent; `None` unless it is a successor.
     #[must_use]
     pub fn succession(&self) -> Option<&Succession> {
         self.extensions.succession.as_deref()
@@ -268,7 +271,7 @@ impl Manifest {
         epoch.get().saturating_add(self.succession().map_or(0, |succession| succession.age))
     }
 
-    /// The stakes, balances and amounts in transit at genesis, in rao.
+    /// The sum of the stakes, balances and amounts in transit at genesis, in rao.
     #[must_use]
     pub fn genesis_supply(&self) -> u128 {
         let stakes = self.participants.iter().map(|one| one.stake);

@@ -1,7 +1,7 @@
 //! Cross-marking: validators score a secret sample of each other's tasks (`docs/spec/marking.md`).
 //!
 //! [`Marking`] has the parameters, [`Sample`] selects what a validator marks, [`TaskSeed`] lets
-//! others draw its tasks again, and a [`Sheet`] carries the scores to the ledger.
+//! others regenerate its tasks, and a [`Sheet`] carries the scores to the ledger.
 
 mod parameters;
 mod sample;

@@ -6,24 +6,25 @@ use crate::proto;
 /// The parameters of cross-marking. Fractions are in millionths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Marking {
-    /// Other validators' tasks that each validator scores in an epoch; 0 is off.
+    /// Number of other validators' tasks that each validator scores per epoch; 0 disables marking.
     pub marks: u16,
-    /// How far agreement may be below the standard.
+    /// How far a validator's agreement may be below the standard (the stake-weighted median)
+    /// without a penalty.
     pub tolerance: u32,
-    /// How far coverage may be below the standard.
+    /// How far a validator's coverage may be below the standard without a penalty.
     pub slack: u32,
-    /// The lowest standard of agreement.
+    /// The lower bound of the standard of agreement.
     pub least_agreement: u32,
-    /// Epochs in which a new validator's factor is 1.
+    /// Number of epochs for which a new validator's dividend factor is fixed at 1.
     pub warm_up: u16,
-    /// Whether factors are applied, or only published.
+    /// Whether factors are applied to dividends, or only published.
     pub enforce: bool,
     /// Whether sheets may carry service factors.
     pub service_factors: bool,
 }
 
 impl Marking {
-    /// The values that a subnet without the table reads as.
+    /// The values that apply to a subnet without a `[marking]` table.
     pub const OFF: Self = Self {
         marks: 0,
         tolerance: 150_000,
@@ -34,7 +35,8 @@ impl Marking {
         service_factors: false,
     };
 
-    /// The most validator permits of a subnet with marking. The ledger keeps sums for every pair.
+    /// The upper bound of `max_validators` with marking, because the ledger keeps sums for every
+    /// pair of validators.
     pub const VALIDATORS_MAX: u16 = 128;
 
     /// The defaults for batches of this size.
@@ -43,13 +45,14 @@ impl Marking {
         Self { marks: Self::marks_max(batch_size).min(16), ..Self::OFF }
     }
 
-    /// The most marks: a validator scores at most a quarter more than without marking.
+    /// The upper bound of `marks`, which limits a validator's extra scoring to a quarter of a
+    /// batch.
     #[must_use]
     pub fn marks_max(batch_size: u32) -> u16 {
         u16::try_from(batch_size / 4).unwrap_or(u16::MAX)
     }
 
-    /// The most uids whose sheet fits into a reveal.
+    /// The maximum number of uids for which a sheet fits in a reveal.
     #[must_use]
     pub fn uids_max(&self, batch_size: u32) -> usize {
         // Beside its scores, a column has a uid, three tags and a service factor.

@@ -1,13 +1,14 @@
 //! Selects the tasks that a validator marks.
 //!
-//! The selection follows from the validator's chain element, so nobody else knows it before the
-//! reveal, and the validator cannot choose it. Candidates are ranked by hash, so one more or fewer
-//! candidate changes at most one author.
+//! The selection is derived from the validator's element of its seed chain, so others cannot know
+//! it before the reveal, and the validator cannot choose it. Candidates are ranked by hash, so
+//! adding or removing one candidate changes at most one selected author.
 
 use crate::sign::tagged_hash;
 use crate::{CutId, Digest, Uid};
 
-/// Validators whose tasks one validator marks in an epoch. It draws and fetches their whole batches.
+/// Number of validators whose tasks one validator marks per epoch. The marker regenerates and
+/// fetches their entire batches.
 pub const AUTHORS: usize = 2;
 
 /// A validator's secret sample of one epoch.
@@ -21,18 +22,20 @@ pub struct Sample {
 pub struct Selection {
     /// The validator that made the tasks.
     pub author: Uid,
-    /// Positions in its batch, ascending.
+    /// The indices of the selected tasks in the author's batch, ascending.
     pub tasks: Vec<usize>,
 }
 
 impl Sample {
-    /// The sample of the epoch after the cut `previous`, for that epoch's chain element.
+    /// Creates the sample for the epoch after the cut `previous`, from the validator's seed chain
+    /// element for that epoch.
     #[must_use]
     pub fn new(previous: &CutId, element: &Digest) -> Self {
         Self { key: tagged_hash("ganglion/marks", &[previous.as_bytes(), element.as_bytes()]) }
     }
 
-    /// Selects `marks` tasks of the `candidates`, ascending by author.
+    /// Selects `marks` tasks, split evenly between two of the `candidates`. A single candidate gets
+    /// only the first half. The result is ascending by author.
     #[must_use]
     pub fn select(
         &self,

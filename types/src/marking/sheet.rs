@@ -5,11 +5,11 @@ use crate::codec::{self, Canonical, DecodeError};
 use crate::sign::tagged_hash;
 use crate::{Digest, Uid, limits, proto};
 
-/// Bytes of a sheet. With the rest of its reveal it stays within 26 KiB.
+/// Maximum size of a sheet in bytes. Together with the other fields, a reveal stays within 26 KiB.
 pub const SHEET_BYTES: usize = 25 * 1024;
-/// A score or service factor of 1.
+/// The byte that represents a score or service factor of 1.
 pub const TOP_SCORE: u8 = 250;
-/// Stands for a missing answer or score.
+/// The byte that represents a missing answer or score.
 pub const NO_SCORE: u8 = 255;
 
 /// Identifies the answers that one miner gave in a round.
@@ -24,7 +24,7 @@ pub fn tag(seed: &Digest, output_root: &Digest) -> Tag {
     [first, second]
 }
 
-/// Rounds a fraction in millionths to the nearest of 0 to [`TOP_SCORE`].
+/// Scales a fraction in millionths to the nearest integer from 0 to [`TOP_SCORE`].
 #[must_use]
 pub fn quantize(millionths: i64) -> u8 {
     let steps = millionths.clamp(0, 1_000_000).saturating_add(2_000) / 4_000;
@@ -36,7 +36,7 @@ pub fn quantize(millionths: i64) -> u8 {
 pub struct Sheet {
     /// The miner of each column, ascending.
     pub miners: Vec<Uid>,
-    /// Scores of its own tasks; `None` in a void round.
+    /// The scores for the validator's own tasks; `None` if the round was void.
     pub own: Option<Lines>,
     /// Empty, or the service factor of each column.
     pub service: Vec<u8>,
@@ -51,16 +51,16 @@ pub struct Sheet {
 pub struct Lines {
     /// One line per task, each with one score per column.
     pub scores: Vec<u8>,
-    /// For each column, the answers that were scored.
+    /// For each column, the tag of the miner's answers that were scored.
     pub tags: Vec<Tag>,
 }
 
 /// Scores of the selected tasks of another validator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Marks {
-    /// That validator.
+    /// The validator that generated the tasks.
     pub author: Uid,
-    /// The seed from which its tasks were drawn again.
+    /// The seed from which the marker regenerated the author's tasks.
     pub seed: Digest,
     /// One line per selected task.
     pub lines: Lines,
@@ -83,18 +83,18 @@ impl Sheet {
 }
 
 impl Lines {
-    /// The lines, in order.
+    /// Iterates over the lines, one per task.
     pub fn iter(&self) -> std::slice::ChunksExact<'_, u8> {
         self.scores.chunks_exact(self.tags.len().max(1))
     }
 
-    /// The line at this position, unless it is missing.
+    /// The line at `position`; `None` if there is no such line or it has no score.
     #[must_use]
     pub fn get(&self, position: usize) -> Option<&[u8]> {
         self.iter().nth(position).filter(|line| has_score(line))
     }
 
-    /// The number of lines that are not missing.
+    /// The number of lines that have at least one score.
     #[must_use]
     pub fn present(&self) -> usize {
         self.iter().filter(|line| has_score(line)).count()

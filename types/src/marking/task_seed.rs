@@ -10,7 +10,8 @@ pub struct TaskSeed {
     pub signer: Hotkey,
     /// Epoch of the round.
     pub epoch: Epoch,
-    /// The [seed](crate::seed::task_seed). It does not disclose the validator's chain element.
+    /// The [seed](crate::seed::task_seed). It does not disclose the element of the validator's seed
+    /// chain.
     pub seed: Digest,
 }
 

@@ -17,16 +17,16 @@ use sha2::{Digest as _, Sha512};
 use super::{message, verify};
 use crate::ids::Signature;
 
-/// Fewer signatures do not repay the key's table.
+/// Minimum number of signatures for which building the key's table is faster than single checks.
 const SIGNATURES_MIN: usize = 16;
-/// Points that are compressed with one inversion.
+/// Number of points that are compressed with one field inversion.
 const CHUNK: usize = 16;
 
-/// 640 KiB, built on first use.
+/// Precomputed multiples of the base point: 640 KiB, built on first use.
 static BASE: LazyLock<Multiples<8>> = LazyLock::new(|| Multiples::of(ED25519_BASEPOINT_POINT));
 
-/// Whether [`verify`] accepts each of these preimage hashes and signatures of `signer`. For a
-/// hundred signatures it takes about half the time.
+/// Whether [`verify`] accepts every pair of preimage hash and signature in `signed` for `signer`.
+/// For a hundred signatures, this takes about half as long as verifying them one by one.
 #[must_use]
 pub fn verify_all(signer: &[u8; 32], signed: &[([u8; 32], Signature)]) -> bool {
     if signed.len() < SIGNATURES_MIN {
@@ -78,8 +78,9 @@ impl<const BITS: usize> Multiples<BITS> {
         Self(points)
     }
 
-    /// `sum + [scalar]P`. The digits add up to the scalar as an integer, which matters if P has a
-    /// component of small order. Never `None`: every digit has a column.
+    /// Returns `sum + [scalar]P`. The signed digits add up to the scalar as an integer, not only
+    /// modulo the group order, which matters if P has a component of small order. Never returns
+    /// `None`, because every digit has a column.
     fn add_to(&self, mut sum: EdwardsPoint, scalar: &Scalar) -> Option<EdwardsPoint> {
         let byte = |at: usize| usize::from(scalar.as_bytes().get(at).copied().unwrap_or(0));
         let mut carry = 0;
@@ -126,7 +127,7 @@ mod tests {
         (hash, joined(r, (nonce + k * secret).to_bytes()))
     }
 
-    /// The verdict of both verifiers, which must agree.
+    /// Asserts that `verify` and `verify_all` agree on a signature, and returns their result.
     fn verdict(signer: &[u8; 32], one: Signed) -> bool {
         let is_valid = verify(signer, &one.0, &one.1);
         assert_eq!(verify_all(signer, &[one; SIGNATURES_MIN]), is_valid, "{signer:?} {one:?}");

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 
-/// One format.
+/// The frozen encoding of one format: a line of `frozen/encodings.txt`.
 #[derive(Clone, Debug)]
 pub(crate) struct Line {
     pub(crate) name: String,
@@ -40,8 +40,8 @@ fn text(lines: &[Line]) -> String {
     head.to_owned() + &lines.iter().map(row).collect::<String>()
 }
 
-/// The formats in which a text differs from these lines, in the order of the lines; then those that
-/// only the text has.
+/// Returns the names of the formats whose line in `text` differs from `lines` or is missing, in the
+/// order of `lines`, followed by the names that occur only in `text`.
 fn differing(text: &str, lines: &[Line]) -> Vec<String> {
     let split = |row: &str| Some((row.split_once(' ')?.0.to_owned(), row.to_owned()));
     let rows = |text: &str| -> BTreeMap<String, String> {
@@ -55,8 +55,8 @@ fn differing(text: &str, lines: &[Line]) -> Vec<String> {
     differing
 }
 
-/// Fails with the names of all formats that are not as `frozen/encodings.txt` of the crate at
-/// `directory` has them.
+/// Asserts that `lines` match `frozen/encodings.txt` in the crate at `directory`. On failure, it
+/// reports how many formats differ and names the first 16.
 pub(crate) fn compare(directory: &str, lines: &[Line]) {
     let names: BTreeSet<&String> = lines.iter().map(|line| &line.name).collect();
     assert_eq!(names.len(), lines.len(), "a name stands for two formats");
@@ -71,7 +71,8 @@ pub(crate) fn compare(directory: &str, lines: &[Line]) {
     assert!(many == 0, "{many} formats are not the frozen ones, the first are {shown:?}");
 }
 
-/// Changes one byte of each line in turn; each time that line is named, and no other.
+/// Changes one byte of each line in turn, and asserts that exactly that line is reported as
+/// different.
 pub(crate) fn every_change_is_named(lines: &[Line]) {
     let frozen = text(lines);
     for (at, line) in lines.iter().enumerate() {

@@ -22,7 +22,7 @@ fn sheet() -> Sheet {
     }
 }
 
-/// Each author of a sample, followed by its tasks.
+/// Encodes a sample as each author's uid followed by the indices of its selected tasks.
 fn sample() -> Vec<u8> {
     let sample = Sample::new(&CutId::new([1; 32]), &digest(2));
     let selections = sample.select((0..10).map(Uid::new), 5, 64).into_iter();

@@ -1,4 +1,4 @@
-//! Frozen encodings of what this crate defines.
+//! Frozen encodings of this crate's formats.
 //!
 //! The digest of a line is the id where the format has one (item, cut, list body, manifest), else the
 //! blake3 of the bytes.
@@ -273,7 +273,7 @@ fn hash(bytes: &[u8]) -> Digest {
     Digest::new(*blake3::hash(bytes).as_bytes())
 }
 
-/// A format's line; it decodes to what it was made from.
+/// Builds the frozen line of a format, and asserts that `value` survives a round trip.
 fn line<T: Canonical + PartialEq + Debug>(name: &str, value: &T, digest: Option<Digest>) -> Line {
     let bytes = value.to_bytes();
     let read = T::from_bytes(&bytes, limits::RPC_BYTES);
@@ -371,7 +371,8 @@ fn messages() -> Vec<(&'static str, AgreementMessage)> {
     ]
 }
 
-/// Hashes that two nodes must compute alike and that stand in no message as such. No bytes.
+/// Hashes that all nodes must compute identically, but that are not the id of a message. Their
+/// lines have a digest and no bytes.
 fn hashes() -> Vec<Line> {
     let scope = CommitScope { epoch: EPOCH, mechid: 0 };
     let leaves =
@@ -419,7 +420,7 @@ fn no_kind_and_no_operation_is_left_out() {
         let held = names.iter().any(|held| *held == name || held.starts_with(&format!("{name}/")));
         assert!(held, "{name} has no frozen bytes");
     }
-    // One field of the published message per operation, the first being 4.
+    // The protobuf message has one `oneof` field per operation, numbered from 4.
     let proto = include_str!("../../../../docs/spec/proto/items.proto");
     let (_, ops) = proto.split_once("oneof op {").unwrap();
     let published = ops.split_once('}').unwrap().0.matches(';').count();

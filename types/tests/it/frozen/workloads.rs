@@ -9,7 +9,7 @@ use ganglion_types::{
 use super::{EPOCH, hotkey, item_line, line, manifest, signed};
 use crate::vectors::Line;
 
-/// One value of each type.
+/// Task params with one value of each type.
 fn params() -> TaskParams {
     let limits = TaskParams([("strict".into(), ParamValue::Boolean(false))].into());
     let offsets = vec![ParamValue::Integer(-3), ParamValue::Integer(0)];
@@ -22,7 +22,7 @@ fn params() -> TaskParams {
     TaskParams(entries.map(|(key, value)| (key.to_owned(), value)).into())
 }
 
-/// Two parts, with payloads out of task order and one missing.
+/// The index of a two-part bundle whose payloads are out of task order, with one missing.
 fn index() -> BundleIndex {
     let mut indexer = BundleIndexer::new(3);
     assert!(indexer.append(2, &vec![b'7'; limits::BUNDLE_PART_BYTES]));
