@@ -12,16 +12,18 @@ use tokio::time::{Instant, sleep};
 
 use crate::bundles::{Bundles, Spool};
 
-/// Bytes kept in all; the oldest blob goes first.
+/// Maximum total size of the cached blobs. The oldest blob is evicted first.
 const BYTES_MAX: usize = 64 * 1024 * 1024;
-/// Time for one part.
+/// Timeout for the request for one part of a blob.
 const PART_LIMIT: Duration = Duration::from_secs(5);
-/// Pause before a request that failed is made again.
+/// Delay before a failed request is retried.
 const RETRY: Duration = Duration::from_millis(100);
-/// A blob's digest and size take this much in an item, so a shorter payload always stays in line.
+/// Size of a blob reference (digest and size) in an item. A payload that is no larger than this is
+/// always sent inline.
 const REFERENCE_BYTES: usize = 38;
 
-/// Blobs of this node and those it fetched, and its bundles. Clones share them.
+/// In-memory cache of this node's own and fetched blobs, together with its bundles. Clones share
+/// the same storage.
 #[derive(Clone, Debug, Default)]
 pub struct Blobs {
     inner: Arc<Mutex<Inner>>,
@@ -35,44 +37,46 @@ struct Inner {
     bytes: usize,
 }
 
-/// Why a payload could not be had.
+/// An error from wrapping or fetching a payload.
 #[derive(Debug, thiserror::Error)]
 pub enum BlobError {
-    /// Over what a blob may have.
+    /// The payload exceeds the size limit.
     #[error("blob of {size} bytes exceeds the limit of {limit}")]
     TooLarge {
-        /// Size in bytes.
+        /// The payload's size in bytes.
         size: u64,
-        /// The largest size.
+        /// The limit in bytes.
         limit: usize,
     },
-    /// The peer gave no or an unfit answer.
+    /// The peer did not respond, or its response was unusable.
     #[error("cannot fetch blob {digest} from the peer: {reason}")]
     NotGiven {
-        /// Of the blob.
+        /// The blob's digest.
         digest: Digest,
-        /// Why.
+        /// The reason for the failure.
         reason: String,
     },
-    /// The bytes have another digest.
+    /// The fetched bytes do not hash to the blob's digest.
     #[error("the data from the peer does not match blob {digest}")]
     Forged {
-        /// Of the blob.
+        /// The expected digest.
         digest: Digest,
     },
 }
 
 impl Blobs {
-    /// With bundles that spill into `dir`, instead of the system's temporary directory.
+    /// Creates an empty cache whose bundles spill to `dir` instead of the system's temporary
+    /// directory.
     #[must_use]
     pub fn spooled_in(dir: &Path) -> Self {
         Self { inner: Arc::default(), bundles: Bundles::new(Spool::new(dir.to_owned())) }
     }
 
-    /// Wraps bytes for the wire: in line up to `inline` bytes, else as a blob that is kept here.
+    /// Converts `bytes` to a payload. Up to `inline` bytes are sent inline; anything larger is
+    /// cached as a blob and referenced by digest.
     ///
     /// # Errors
-    /// [`BlobError::TooLarge`].
+    /// Returns [`BlobError::TooLarge`] if `bytes` exceeds the blob size limit.
     pub fn wrap(&self, bytes: Vec<u8>, inline: usize) -> Result<Payload, BlobError> {
         if bytes.len() <= inline.clamp(REFERENCE_BYTES, limits::INLINE_BYTES) {
             return Ok(Payload::Inline(bytes));
@@ -86,11 +90,12 @@ impl Blobs {
         Ok(Payload::Blob { digest, size })
     }
 
-    /// The bytes of a payload, fetched from `peer` if they are not here. What no worker takes is not
-    /// asked for.
+    /// Returns a payload's bytes, fetching a blob from `peer` if it is not cached. A blob larger
+    /// than any worker accepts is not requested.
     ///
     /// # Errors
-    /// Any [`BlobError`].
+    /// Returns a [`BlobError`] if the blob is too large, the peer does not serve it, the bytes do
+    /// not match the digest, or the payload is a bundle.
     pub async fn unwrap(
         &self,
         payload: &Payload,
@@ -100,7 +105,7 @@ impl Blobs {
         self.unwrap_until(payload, peer, network, Instant::now()).await
     }
 
-    /// As [`Self::unwrap`]; a request that fails is made again until `deadline`.
+    /// Like [`Self::unwrap`], but retries failed requests until `deadline`.
     pub(crate) async fn unwrap_until(
         &self,
         payload: &Payload,
@@ -124,7 +129,8 @@ impl Blobs {
         }
     }
 
-    /// A part of a blob for a peer; size 0 if it is not here.
+    /// Answers a peer's request for part of a blob. The response has size 0 if the blob is not
+    /// cached.
     #[must_use]
     pub fn part(&self, request: &proto::BlobRequest) -> proto::BlobPart {
         let blob = Digest::from_slice(&request.digest).and_then(|digest| self.get(&digest));
@@ -181,7 +187,8 @@ async fn fetch(
             Err(error) => return Err(not_given(error.to_string())),
         };
         match response.response {
-            // Each part has its time, so that one who gave a byte at a time would be waited for for hours.
+            // Short parts are rejected. The timeout applies per part, so a peer that sent one byte
+            // at a time could otherwise stall the fetch for hours.
             Some(proto::response::Response::Blob(part))
                 if part.bytes.len() == limits::BLOB_PART_BYTES.min(size - bytes.len()) =>
             {

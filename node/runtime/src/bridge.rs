@@ -23,14 +23,15 @@ pub use crate::task_server::Server;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::bridge";
 
-/// What the driver had no room for and must hear is offered to it again after this time.
+/// Interval between attempts to deliver backlogged events to the driver.
 const OFFER: Duration = Duration::from_millis(100);
 
-/// What the driver must hear sooner or later: it waits for the end of each of its requests, and asks who is connected.
+/// An event that must eventually reach the driver, which waits for each of its requests to complete
+/// and tracks the connected peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum PeerEvent {
-    /// A request ended, and whether by a fault of its peer. An answer is not kept: that may be megabytes, and can be asked
-    /// for again.
+    /// A request completed; `blamed` is set if it failed through the peer's fault. The response is
+    /// not kept, because it can be megabytes in size and can be requested again.
     Ended {
         id: p2p::RequestId,
         from: Hotkey,
@@ -52,19 +53,20 @@ impl PeerEvent {
     }
 }
 
-/// News for which the mailbox was full, in their order. Bounded by the driver's own requests and the peers connected
-/// before and now.
+/// FIFO queue of the events that did not fit into the driver's mailbox. Its length is bounded by
+/// the driver's outstanding requests plus the peers that were or are now connected.
 #[derive(Debug, Default)]
 struct Backlog(VecDeque<PeerEvent>);
 
 impl Backlog {
-    /// Tells the driver `mail`, or later the `peer_event` in it.
+    /// Sends `mail` to the driver. If the mailbox is full or older events are still queued, queues
+    /// `peer_event`, its summary, instead.
     fn forward(&mut self, driver: &Driver, peer_event: PeerEvent, mail: DriverMessage) {
         self.offer(driver);
         if self.0.is_empty() && driver.offer(mail) {
             return;
         }
-        // Who came and went meanwhile was never there.
+        // A disconnect cancels the same peer's queued connect event.
         let came = match peer_event {
             PeerEvent::Disconnected(peer) => {
                 self.0.iter().position(|n| *n == PeerEvent::Connected(peer))
@@ -85,7 +87,7 @@ impl Backlog {
     }
 }
 
-/// Passes events on until the network stops. Gives the reason.
+/// Forwards network events until the network stops, and returns the reason why it stopped.
 pub async fn run(
     mut events: mpsc::Receiver<p2p::Event>,
     network: p2p::Handle,
@@ -151,7 +153,8 @@ pub async fn run(
                 backlog.forward(&driver, peer_event, peer_event.mail());
             }
             p2p::Event::Record { record } => {
-                // Lost if the store is behind: the peer sends a newer one within the hour.
+                // The record is dropped if the store's queue is full. The peer sends a newer one
+                // within an hour.
                 let _ = records.try_send(record);
             }
             p2p::Event::Listening { address } => tracing::info!(target: LOG, %address, "listening"),
@@ -186,7 +189,7 @@ fn answer(
         network.respond(token, proto::Response { response: Some(response) });
     };
     let place = || calls.admit(from, server.view.state().uid_of(&from).is_some());
-    // The network bounds the requests that wait for an answer.
+    // The number of spawned tasks is bounded, because the network limits unanswered requests.
     let later = |response: BoxFuture<'static, Response>| {
         let network = network.clone();
         tokio::spawn(async move {
@@ -247,8 +250,8 @@ fn answer(
     }
 }
 
-/// What the participant is told instead of an answer that this node had no room for, or never asked for: that says nothing
-/// of the peer.
+/// Returns the placeholder response that the participant gets when this node could not send a
+/// request or had to drop the response. It does not count against the peer.
 pub(crate) fn not_the_peers() -> proto::Response {
     proto::Response { response: Some(refusal(refused::OWN, "no room at this node")) }
 }
@@ -257,7 +260,7 @@ pub(crate) fn refusal(code: u32, reason: &str) -> proto::response::Response {
     proto::response::Response::Refused(proto::Refused { code, reason: reason.into() })
 }
 
-/// A page of this node's log of anchors.
+/// Answers a witness request with a page of this node's anchor log, starting at entry `from`.
 fn witness(anchors: Option<&Anchors>, from: u64) -> proto::response::Response {
     let told =
         anchors.map_or_else(|| Ok((0, Vec::new())), |anchors| anchors.entries(from, ENTRIES));

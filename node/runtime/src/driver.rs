@@ -23,60 +23,61 @@ use crate::signatures::CheckedEpochs;
 
 pub use ganglion_services::clock::Clock;
 
-/// Inputs that wait. At 64 peers and 500 messages a second each this is a quarter of a second.
+/// Capacity of the driver's mailbox. With 64 peers that each send 500 messages per second, it fills
+/// in a quarter of a second.
 const MAILBOX: usize = 8_192;
-/// The loop looks around at least this often.
+/// Maximum time that the loop waits for a message before it runs its periodic checks.
 const IDLE: Duration = Duration::from_secs(1);
 
-/// A cheap way to tell the driver something.
+/// A cheaply cloneable handle for sending messages to the driver thread.
 #[derive(Clone, Debug)]
 pub struct Driver {
     mailbox: SyncSender<DriverMessage>,
     pub(crate) checked: Arc<CheckedEpochs>,
 }
 
-/// What the driver is told.
+/// A message to the driver thread.
 #[derive(Debug)]
 pub enum DriverMessage {
-    /// An event that needs no translation.
+    /// An input that is passed to the participant unchanged.
     Input(Input),
-    /// Gossip, with the network's name for it.
+    /// A gossip message that awaits validation.
     Gossip {
         /// The peer that forwarded it.
         from: Hotkey,
-        /// For the verdict.
+        /// The token with which the validation verdict is reported to the network.
         token: p2p::MessageToken,
-        /// Its topic.
+        /// The topic on which the message arrived.
         channel: Channel,
         /// The wire bytes.
         bytes: Vec<u8>,
     },
-    /// A request, with the network's name for it.
+    /// An incoming request from a peer.
     Request {
-        /// The peer.
+        /// The requesting peer.
         from: Hotkey,
-        /// For the answer.
+        /// The token with which the response is sent.
         token: p2p::ResponseToken,
-        /// What it asks.
+        /// The decoded request.
         request: proto::Request,
     },
-    /// The end of a request of ours.
+    /// The outcome of a request that this node sent.
     Response {
-        /// The request.
+        /// The network's id for the request.
         id: p2p::RequestId,
-        /// The peer asked.
+        /// The peer to which the request was sent.
         from: Hotkey,
-        /// The answer.
+        /// The response; `None` if the request failed through the peer's fault.
         response: Option<proto::Response>,
     },
-    /// An operation of this node's user.
+    /// An operation submitted by a local user.
     Submit {
         /// Wire bytes of the item.
         bytes: Vec<u8>,
-        /// What became of it.
+        /// Receives the item's id, or the reason for its rejection.
         reply: oneshot::Sender<Result<ItemId, String>>,
     },
-    /// End the loop.
+    /// Stops the driver loop.
     Stop,
 }
 
@@ -84,10 +85,10 @@ pub enum DriverMessage {
 #[deprecated(note = "renamed to `DriverMessage`")]
 pub use DriverMessage as Mail;
 
-/// Why an operation was not taken.
+/// The reason why a submitted operation was not accepted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// A rule says no.
+    /// The operation was rejected for the given reason.
     #[error("{0}")]
     Refused(String),
     /// The node is overloaded or stopping.
@@ -96,19 +97,21 @@ pub enum SubmitError {
 }
 
 impl Driver {
-    /// A mailbox and its reading end.
+    /// Creates the driver's mailbox, and returns its sending handle and its receiver.
     #[must_use]
     pub fn channel() -> (Self, Receiver<DriverMessage>) {
         let (mailbox, mail) = sync_channel(MAILBOX);
         (Self { mailbox, checked: Arc::default() }, mail)
     }
 
-    /// Tells the driver of an event. Lost, and counted, if the mailbox is full.
+    /// Sends an input to the driver. If the mailbox is full, the input is dropped and counted in a
+    /// metric.
     pub fn input(&self, input: Input) {
         self.send(DriverMessage::Input(input));
     }
 
-    /// Tells the driver something. False if it was lost, and counted, because the mailbox is full.
+    /// Sends a message to the driver without blocking. Returns `false` if the driver has stopped or
+    /// the mailbox is full. In the latter case the message is counted as lost in a metric.
     pub fn send(&self, mail: DriverMessage) -> bool {
         match self.mailbox.try_send(mail) {
             Ok(()) => true,
@@ -126,21 +129,23 @@ impl Driver {
         self.send(mail)
     }
 
-    /// The same with what is offered again if there is no room: then nothing is lost.
+    /// Tries to send a message without blocking, and returns whether it was queued. A failure is
+    /// not counted as a lost message, because the caller is expected to retry.
     pub fn offer(&self, mail: DriverMessage) -> bool {
         self.mailbox.try_send(mail).is_ok()
     }
 
-    /// The same for a thread that may wait until there is room.
+    /// Sends a message to the driver, blocking the thread while the mailbox is full.
     pub(crate) fn send_blocking(&self, mail: DriverMessage) {
         // An error means that the driver has ended.
         let _ = self.mailbox.send(mail);
     }
 
-    /// Submits an operation and waits for what the arrival checks say.
+    /// Submits an operation and waits for the result of its admission checks.
     ///
     /// # Errors
-    /// See [`SubmitError`].
+    /// Returns a [`SubmitError`] if the operation is rejected, or if the driver is overloaded or
+    /// stopping.
     pub async fn submit(&self, bytes: Vec<u8>) -> Result<ItemId, SubmitError> {
         let (reply, result) = oneshot::channel();
         if !self.send(DriverMessage::Submit { bytes, reply }) {
@@ -149,20 +154,21 @@ impl Driver {
         result.await.map_err(|_| SubmitError::Busy)?.map_err(SubmitError::Refused)
     }
 
-    /// Waits until the driver has handled what is in the mailbox: it refuses an empty operation only then.
+    /// Waits until the driver has processed the messages now in its mailbox, by submitting an empty
+    /// operation and awaiting its rejection. Returns at once if the mailbox is full.
     pub(crate) async fn flush(&self) {
         let _refused = self.submit(Vec::new()).await;
     }
 
-    /// Ends the loop; what is in the mailbox before it is still done.
+    /// Asks the driver to stop after it has processed the messages already in its mailbox.
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.
         let _ = self.mailbox.send(DriverMessage::Stop);
     }
 }
 
-/// Runs the participant until it is told to stop or must not go on: a failed write, or a
-/// [`ganglion_subnet::Halt`]. Gives its world back.
+/// Runs the participant until it receives a stop message, a write fails, or it raises a
+/// [`ganglion_subnet::Halt`]. Returns the host together with the outcome.
 pub fn run(
     participant: Participant,
     host: NodeHost,

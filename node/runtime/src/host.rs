@@ -33,11 +33,13 @@ use crate::driver::{Clock, DriverMessage};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::host";
 
-/// Gossip messages that wait for a verdict: as many as the network keeps.
+/// Maximum number of entries in each table of pending gossip verdicts, requests and submissions. It
+/// matches the number of gossip messages that the network keeps.
 const TOKENS: usize = 8_192;
-/// The log says how far catching up is at most this often.
+/// Minimum interval between log lines about sync progress.
 const SYNC_LOG: Duration = Duration::from_secs(5);
-/// Answers read from the store at once; further ones wait. Each is at most 8 MiB, the largest epoch.
+/// Maximum number of responses built from the store concurrently; further requests wait. Each
+/// response is at most 8 MiB, the size of the largest epoch.
 const BUILT_AT_ONCE: usize = 4;
 
 /// Carries out the participant's effects using the store, network, worker and view.
@@ -54,58 +56,60 @@ pub struct NodeHost {
     pending: VecDeque<Input>,
     gossip: BTreeMap<u64, p2p::MessageToken>,
     answers: BTreeMap<u64, p2p::ResponseToken>,
-    /// Places of answers that are read from the store.
+    /// Limits the number of responses that are built from the store concurrently.
     building: Arc<Semaphore>,
     asks: BTreeMap<p2p::RequestId, AskId>,
     tickets: BTreeMap<u64, oneshot::Sender<Result<ItemId, String>>>,
     next_token: u64,
     snapshot_every: u64,
     archive: bool,
-    /// When this process began to run: an epoch whose deadline was before is not missed by it.
+    /// Monotonic time at which this host was created. An epoch with an earlier deadline does not
+    /// count as missed.
     running_since: u64,
-    /// Deadlines that passed and are not yet followed by a certificate: epoch, moment.
+    /// The epoch that is past its deadline without a certificate, and that deadline in monotonic
+    /// time.
     overdue: Option<(Epoch, u64)>,
     step_began: Instant,
-    /// The oldest epoch with items, as the participant was told.
+    /// The oldest epoch whose items are stored, as last reported to the participant.
     oldest: u64,
     /// Whether items are being removed from the certificate log.
     compacting: Arc<AtomicBool>,
-    /// When the log last said how far catching up is.
+    /// When sync progress was last logged.
     followed: Option<Instant>,
-    /// What the items of the epoch that was stored last came to.
+    /// Statistics on the items of the most recently stored epoch, for metrics.
     tally: Tally,
     monitor: Monitor,
-    /// When the monitor is next asked, on the monotonic clock.
+    /// Monotonic time of the monitor's next assessment.
     next_assessment: u64,
-    /// Whether a list arrived that the monitor has not seen.
+    /// Whether an inclusion list has arrived that the monitor has not seen yet.
     has_new_list: bool,
 }
 
-/// What a host is made from.
+/// The components from which a `NodeHost` is built.
 #[derive(Debug)]
 pub struct Parts {
     /// The open store.
     pub store: Store,
-    /// All else.
+    /// All other components.
     pub rest: Rest,
 }
 
-/// What outlives a store that is closed and opened anew.
+/// The components of a host that are kept when the store is closed and reopened.
 #[derive(Debug)]
 pub struct Rest {
-    /// Peer records to be kept.
+    /// Incoming peer records to persist.
     pub records: mpsc::Receiver<Item>,
-    /// The network.
+    /// The handle to the network.
     pub network: p2p::Handle,
     /// Queue of the worker's jobs.
     pub jobs: mpsc::Sender<Job>,
-    /// What others see.
+    /// The node's status, shared with the HTTP server and other tasks.
     pub view: View,
-    /// What operators see.
+    /// The driver's metrics.
     pub metrics: DriverMetrics,
-    /// Both clocks.
+    /// The source of monotonic and wall-clock time.
     pub clock: Clock,
-    /// For reads that may take long.
+    /// The runtime on which slow disk work runs, off the driver thread.
     pub runtime: tokio::runtime::Handle,
     /// Epochs between snapshots; 0 for none.
     pub snapshot_every: u64,
@@ -114,7 +118,7 @@ pub struct Rest {
 }
 
 impl NodeHost {
-    /// Puts a host together.
+    /// Creates a host from its components.
     #[must_use]
     pub fn new(parts: Parts) -> Self {
         let Parts { store, rest } = parts;
@@ -156,13 +160,13 @@ impl NodeHost {
         }
     }
 
-    /// Both clocks.
+    /// Returns the source of monotonic and wall-clock time.
     #[must_use]
     pub const fn clock(&self) -> Clock {
         self.clock
     }
 
-    /// What others see.
+    /// Returns the node's status, which is shared with the HTTP server and other tasks.
     #[must_use]
     pub const fn view(&self) -> &View {
         &self.view
@@ -172,16 +176,16 @@ impl NodeHost {
         self.keeper.keep_history(epochs);
     }
 
-    /// Adds an input that is taken first.
+    /// Queues an input that the driver handles before the next mailbox message.
     pub fn push(&mut self, input: Input) {
         self.pending.push_back(input);
     }
 
-    /// Closes the store and gives all else back.
+    /// Closes the store, fails all pending submissions, and returns the remaining components.
     #[must_use]
     pub fn into_rest(self) -> Rest {
         for (_, reply) in self.tickets {
-            // Whoever asked may be gone.
+            // The submitter may have stopped waiting.
             let _ = reply.send(Err("the disk is temporarily not writable".into()));
         }
         Rest {
@@ -197,12 +201,14 @@ impl NodeHost {
         }
     }
 
-    /// Inputs that arose while effects were carried out.
+    /// Returns the next queued input, such as one that arose while effects were carried out.
     pub fn take_pending(&mut self) -> Option<Input> {
         self.pending.pop_front()
     }
 
-    /// Gives the network's names for things our own.
+    /// Converts a driver message to a participant input, replacing network tokens and reply
+    /// channels with local ids. Returns `None` for a stop message or a response to an unknown
+    /// request.
     pub fn translate(&mut self, mail: DriverMessage) -> Option<Input> {
         self.next_token += 1;
         let number = self.next_token;
@@ -228,7 +234,8 @@ impl NodeHost {
         })
     }
 
-    /// Keeps new peer records, and notes an epoch that should have its certificate by now.
+    /// Runs the periodic checks: persists new peer records, and marks the open epoch as missed if
+    /// it has no certificate two epoch lengths after `deadline`.
     pub fn look_around(&mut self, now: Now, deadline: u64) {
         while let Ok(record) = self.records.try_recv() {
             self.keeper.keep_record(&record);
@@ -249,7 +256,8 @@ impl NodeHost {
         }
     }
 
-    /// Removes items from the certificate log on a thread of its own, and tells the participant what is left.
+    /// Prunes old items from the certificate log on a blocking thread, and informs the participant
+    /// when the oldest epoch with items changes.
     fn compact(&mut self, state: &State) {
         let oldest = snapshots::serve::oldest(self.keeper.reader());
         if oldest != self.oldest {
@@ -371,7 +379,8 @@ impl Host for NodeHost {
     }
 
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
-        // It is one path of several: the peer that gave it to us has given it to others too.
+        // A failure is harmless, because the peer that sent this message has sent it to other nodes
+        // too.
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
             tracing::debug!(target: LOG, %error, ?channel, "failed to forward a peer's message");
         }
@@ -420,7 +429,8 @@ impl Host for NodeHost {
     fn penalize(&mut self, peer: Hotkey, rejection: Rejection) {
         let fault = match rejection {
             Rejection::Oversize => p2p::Fault::Oversize,
-            // The frame itself was sound, so the peer may only be of another version.
+            // The frame was well formed, so the peer may just run another version. Use the lighter
+            // penalty.
             _ => p2p::Fault::Invalid,
         };
         self.network.penalize(peer, fault);
@@ -434,7 +444,7 @@ impl Host for NodeHost {
 
     fn submitted(&mut self, ticket: Ticket, result: Result<ItemId, String>) {
         if let Some(reply) = self.tickets.remove(&ticket.0) {
-            // Whoever asked may be gone.
+            // The submitter may have stopped waiting.
             let _ = reply.send(result);
         }
     }
@@ -556,7 +566,7 @@ impl NodeHost {
             certified;
         let epoch = cut.epoch;
         let round = certificate.round.get();
-        // Of a fetched epoch, only the certificate shows who took part.
+        // For an epoch fetched while syncing, only the certificate shows which members took part.
         let committee = self.view.state().committee();
         let has_signed = |hotkey: &Hotkey| {
             certificate.signatures.binary_search_by_key(hotkey, |one| one.0).is_ok()
@@ -607,7 +617,7 @@ impl NodeHost {
     }
 }
 
-/// Does `work` on a thread of its own once it has a place.
+/// Runs `work` on a blocking thread after acquiring a permit from `places`.
 fn in_turn(
     runtime: &tokio::runtime::Handle,
     places: &Arc<Semaphore>,
@@ -615,7 +625,7 @@ fn in_turn(
 ) {
     let places = Arc::clone(places);
     runtime.spawn(async move {
-        // An error only if it were closed, which it never is.
+        // This fails only if the semaphore is closed, which never happens.
         let Ok(place) = places.acquire_owned().await else { return };
         tokio::task::spawn_blocking(move || {
             work();

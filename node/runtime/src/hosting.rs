@@ -1,6 +1,7 @@
 //! Runs the leading submission in the sandbox, to answer `POST /v1/tasks` (`host_leader`).
 //!
-//! One task owns the runner and takes calls in turn. It loads a new leader as soon as the ledger names it.
+//! One task owns the runner and handles calls sequentially. It loads a new leader as soon as the
+//! ledger records it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,14 +23,15 @@ use crate::workers::{Runners, conditions};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::hosting";
-/// Calls that wait for the runner; further ones are refused.
+/// Maximum number of calls queued for the runner. Further calls are refused.
 const WAITING_MAX: usize = 256;
 /// How often the ledger is checked for a new leader while no call arrives.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Pause before a leader that failed to load is tried again.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
-/// Sends tasks to the hosted leader. The runner ends with the last clone.
+/// A handle for sending tasks to the hosted leader. The runner stops when the last clone is
+/// dropped.
 #[derive(Clone, Debug)]
 pub(crate) struct HostedLeader {
     calls: mpsc::Sender<Call>,
@@ -69,7 +71,8 @@ impl HostedLeader {
     }
 }
 
-/// What a runner was started with. It is started again when any of this changes.
+/// The parameters with which a runner was started. The runner is restarted when any of them
+/// changes.
 #[derive(Clone, Debug, PartialEq)]
 struct Target {
     uid: Uid,
@@ -83,7 +86,7 @@ struct Target {
 struct Running {
     target: Target,
     instance: Instance,
-    /// After the instance, so that the files outlive it.
+    /// Declared after `instance`, so that the files are dropped only after the instance.
     _files: Arc<Unpacked>,
 }
 
@@ -93,7 +96,7 @@ struct Host {
     view: View,
     key: SigningKey,
     running: Option<Running>,
-    /// The last failure to load, with the time of the next attempt.
+    /// The last target that failed to load, the time of the next attempt, and the error.
     failed: Option<(Target, Instant, String)>,
 }
 
@@ -110,7 +113,7 @@ impl Host {
                     }
                     None => return self.stop().await,
                 },
-                // Callers are told the reason of a failure.
+                // A failure is ignored here, because each caller receives the reason.
                 _ = check.tick() => drop(self.leader().await),
             }
         }
@@ -122,7 +125,7 @@ impl Host {
         }
     }
 
-    /// The runner of the current leader, which is loaded now if necessary.
+    /// Returns the runner of the current leader, starting or restarting it if necessary.
     async fn leader(&mut self) -> Result<&mut Running, String> {
         let state = self.view.state();
         let sandbox = self.runners.sandbox(&state);
@@ -179,7 +182,7 @@ impl Host {
         let (state, key, nonce) = (self.view.state(), self.key.clone(), fastrand::u64(..));
         let Running { target, instance, .. } = self.leader().await?;
         let (me, submission) = (sign::hotkey_of(&key), target.commitment.to_hex());
-        // This is how the receipt names the submission.
+        // The receipt identifies the submission through this task name.
         let task = format!("{}@{submission}", state.manifest().task.task_type);
         let request = request_digest(&me, nonce, &task, &input);
         let answer = instance.forward(input, deadline).await;

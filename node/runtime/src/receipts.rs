@@ -1,15 +1,17 @@
-//! Bounds the outcomes of recent items that a node keeps in memory.
+//! Limits the number of recent item outcomes that a node keeps in memory.
 
 use std::collections::BTreeMap;
 
 use ganglion_types::{Epoch, ItemId};
 
-/// Outcomes left after a trim, at most.
+/// Maximum number of outcomes left after a trim.
 const KEPT: usize = 4_096;
-/// Further outcomes before the next trim, which has to visit them all.
+/// Number of outcomes beyond `KEPT` that are allowed before a trim. This amortises trims, which
+/// visit every entry.
 const SLACK: usize = KEPT / 8;
 
-/// Drops the oldest epochs, each as a whole.
+/// Drops the outcomes of the oldest epochs once there are too many. An epoch is kept or dropped
+/// entirely.
 pub(crate) fn trim(receipts: &mut BTreeMap<ItemId, (Epoch, String)>) {
     if receipts.len() <= KEPT + SLACK {
         return;

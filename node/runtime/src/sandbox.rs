@@ -10,7 +10,7 @@ use ganglion_types::Competition;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
 
-/// The sandbox that the settings describe. It hides the node's keys, data and scorer.
+/// Creates the sandbox described by the settings. It hides the node's keys, data and scorer.
 #[must_use]
 pub fn sandbox_of(config: &Config) -> Sandbox {
     Sandbox::new(settings_of(config))
@@ -29,16 +29,17 @@ pub(crate) fn settings_of(config: &Config) -> Settings {
     settings
 }
 
-/// Reports a broken sandbox or runner at the start, before a submission depends on them.
+/// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
+/// them.
 pub(crate) async fn check_sandbox(sandbox: Sandbox, (limits, subnet): (Limits, Subnet)) {
-    // The node is busy while it starts.
+    // Allow at least 30 s, because the machine is busy while the node starts.
     let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
     if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
         tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
     }
 }
 
-/// What a competition allows each submission.
+/// Returns the resource limits that a competition sets for each submission.
 #[must_use]
 pub fn limits_of(competition: &Competition) -> Limits {
     Limits {

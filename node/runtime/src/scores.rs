@@ -1,6 +1,7 @@
 //! The request with which a miner's node asks validators for its own scores (`docs/spec/tasks.md`).
 //!
-//! It bypasses the driver. `ganglion_services::rounds` decides what is given out and keeps what arrives.
+//! It bypasses the driver. `ganglion_services::rounds` decides which scores are disclosed, and
+//! stores the received ones.
 
 use std::time::Duration;
 
@@ -19,18 +20,18 @@ use crate::bridge::refusal;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::scores";
-/// A node that knows the request has this word in its agent string.
+/// The word in a node's agent string that advertises support for this request.
 const AGENT_FEATURE: &str = "+scores";
-/// Requests in flight.
+/// Maximum number of requests in flight.
 const REQUESTS: usize = 16;
-/// Validators without a connection that are dialed in one epoch.
+/// Maximum number of unconnected validators that are dialed per epoch.
 const DIALS: usize = 4;
-/// Time for a connection, and for an answer.
+/// Timeout for connecting to a validator, and separately for its response.
 const TIME: Duration = Duration::from_secs(3);
 /// The longest pause between the end of an epoch and the requests.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// Answers `peer`, whose connection proves that it has this hotkey.
+/// Answers a request for `peer`'s own scores. The connection has already authenticated its hotkey.
 pub(crate) fn answer(view: &View, peer: &Hotkey, asked: &proto::ScoresRequest) -> Response {
     let Some(rows) = rows_for(view, peer, asked.from_epoch) else {
         return refusal(refused::BUSY, "scores were requested too often in this epoch");
@@ -77,7 +78,7 @@ async fn ask(
     validator: Hotkey,
     from: Epoch,
 ) -> Result<Vec<proto::ScoreRow>, RequestError> {
-    // Older nodes charge fault points for a request that they do not know.
+    // Check for support first, because older nodes penalise peers for unknown requests.
     let agent =
         timeout(TIME, agent(network, validator)).await.map_err(|_| RequestError::TimedOut)??;
     if !agent.split(' ').any(|word| word == AGENT_FEATURE) {
@@ -94,7 +95,8 @@ async fn ask(
     }
 }
 
-/// What `validator` says it runs. Connects to it if necessary, with a request that every release knows.
+/// Returns the agent string of `validator`. If necessary, connects to it first by sending a status
+/// request, which every release supports.
 async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestError> {
     let known = || network.peers().into_iter().find(|peer| peer.hotkey == validator)?.agent;
     if let Some(agent) = known() {
@@ -102,7 +104,7 @@ async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestEr
     }
     let request = Some(Request::Status(proto::StatusRequest::default()));
     network.ask(validator, proto::Request { request }, TIME).await?;
-    // The peer identifies itself on a stream of its own, perhaps after its answer.
+    // The agent string arrives on a separate stream, possibly after the response.
     loop {
         if let Some(agent) = known() {
             return Ok(agent);
@@ -121,7 +123,8 @@ mod tests {
 
     use super::*;
 
-    /// A node that has played the round of epoch 1, and has certified epoch 2. Only the miner 3 scored.
+    /// Starts a node that has run the round of epoch 1 and certified epoch 2. Only miner 3 has a
+    /// score.
     async fn node(number: u8, role: Role, bootnodes: Vec<String>) -> (View, Network) {
         let state = genesis(true);
         let view = View::new(hotkey(number), state.clone());

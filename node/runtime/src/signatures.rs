@@ -17,14 +17,16 @@ use ganglion_types::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Responses checked at a time, and as many are kept. The participant checks any further one itself.
+/// Maximum number of responses that are checked concurrently, and also of checked responses that
+/// are cached. The participant verifies any others itself.
 const RESPONSES_MAX: usize = 2;
 const THREADS_MAX: usize = 8;
 
 /// Epochs with valid signatures, each with the message that it was decoded from.
 type Checked = VecDeque<(proto::EpochBundle, EpochBundle)>;
 
-/// The epochs of the responses checked last, until the participant takes them.
+/// Cache of the verified epochs from the most recent responses. The participant removes them as it
+/// uses them.
 #[derive(Debug)]
 pub(crate) struct CheckedEpochs {
     responses: Mutex<VecDeque<Checked>>,
@@ -38,7 +40,8 @@ impl Default for CheckedEpochs {
 }
 
 impl SignatureCache for CheckedEpochs {
-    /// Epochs are looked up by their message, which saves encoding and hashing them.
+    /// Always returns `false`. Epochs are looked up by message with `take`, which avoids encoding
+    /// and hashing them.
     fn contains(&self, _fingerprint: &Digest) -> bool {
         false
     }
@@ -51,7 +54,8 @@ impl SignatureCache for CheckedEpochs {
     }
 }
 
-/// The epochs in a response, if there are enough for other threads to help.
+/// Returns the epochs in a response if there is more than one, so that parallel verification is
+/// worthwhile.
 pub(crate) fn epochs_of(response: &proto::Response) -> Option<&[proto::EpochBundle]> {
     match &response.response {
         Some(proto::response::Response::Epochs(fetched)) if fetched.epochs.len() > 1 => {
@@ -70,8 +74,8 @@ impl CheckedEpochs {
         Arc::clone(&self.permits).try_acquire_owned().ok()
     }
 
-    /// Keeps the certified epochs of a response if all their signatures are valid. Otherwise the
-    /// participant finds the first invalid one, and blames the sender. Blocks.
+    /// Caches a response's certified epochs if all their signatures are valid. Otherwise nothing is
+    /// cached, and the participant finds the first invalid signature and blames the sender. Blocks.
     pub(crate) fn check(&self, messages: &[proto::EpochBundle], state: &State) {
         let messages = &messages[..messages.len().min(limits::RESPONSE_EPOCHS)];
         let decoded = in_parallel(messages, |one| EpochBundle::from_proto(one.clone()).ok());
@@ -86,9 +90,9 @@ impl CheckedEpochs {
     }
 }
 
-/// How many leading epochs form a chain whose last cut is signed by more than a third of the stake
-/// in `state`. That cut commits to all their items, so a peer cannot waste this node's time with
-/// items of its own.
+/// Returns the number of leading epochs that form a chain whose last cut is signed by more than a
+/// third of the stake in `state`. That cut commits to all their items, so a peer cannot make this
+/// node spend time verifying fabricated items.
 fn certified_prefix(epochs: &Checked, state: &State) -> usize {
     let Some(committee) = committee_of(state) else { return 0 };
     let (mut count, mut last): (usize, Option<&Certificate>) = (0, None);
@@ -106,8 +110,8 @@ fn certified_prefix(epochs: &Checked, state: &State) -> usize {
     last.filter(|last| verify_signatures(last, state.subnet()).is_ok()).map_or(0, |_| count)
 }
 
-/// Whether [`ganglion_subnet::check_signatures`] accepts every epoch. Validators sign the same things
-/// in each, so their signatures are verified key by key.
+/// Returns whether [`ganglion_subnet::check_signatures`] would accept every epoch. The same
+/// validators sign in each epoch, so their signatures are grouped by key for verification.
 fn are_signed<'a>(epochs: impl Iterator<Item = &'a EpochBundle>) -> bool {
     let mut by_signer: BTreeMap<&[u8; 32], Vec<([u8; 32], Signature)>> = BTreeMap::new();
     let mut others: Vec<&Item> = Vec::new();
@@ -155,7 +159,7 @@ fn in_parallel<T: Sync, R: Send + Sync>(
     let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
     std::thread::scope(|scope| {
         for _ in 1..cores.min(THREADS_MAX).min(inputs.len()) {
-            // If the system refuses a thread, the others do its share.
+            // If a thread cannot be spawned, the other threads take over its work.
             let _ = std::thread::Builder::new().spawn_scoped(scope, work);
         }
         work();

@@ -1,7 +1,8 @@
-//! A miner's server for external tasks that come as requests, from nodes of a release without calls.
+//! A miner's server for external tasks that arrive as requests, from nodes whose release does not
+//! support calls.
 //!
-//! A request must be answered within seconds, but a model may take longer. Such a call is parked and
-//! answered with `PENDING`; the caller polls with the same nonce until the result is ready.
+//! A request must be answered within seconds, but a model may take longer. Such a call is parked
+//! and answered with `PENDING`; the caller polls with the same nonce until the result is ready.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -31,35 +32,37 @@ use crate::workers::{Workers, pack_of};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::task_server";
 
-/// Tasks from outside under way at once; more are refused as busy.
+/// Maximum number of external tasks in progress. Further ones are refused as busy.
 const CALLS: usize = 32;
-/// Of these, of one caller.
+/// Maximum number of external tasks in progress for one caller.
 const CALLS_EACH: usize = 8;
-/// Of these, of all callers without a uid together: a hotkey costs nothing.
+/// Maximum number of external tasks in progress for all callers without a uid together, since
+/// anyone can create hotkeys for free.
 const CALLS_UNREGISTERED: usize = 4;
-/// Longest time that a task from outside may take.
+/// Time limit for an external task.
 const CALL_LIMIT: Duration = Duration::from_secs(60);
-/// How long one request waits for the model: within the time that the network gives a response.
+/// Time for which one request waits for the model. It is shorter than the network's response
+/// timeout.
 const HOLD: Duration = Duration::from_millis(7_500);
-/// A parked call whose caller does not ask again within this time is dropped.
+/// A parked call is dropped if its caller does not poll again within this time.
 const PARKED: Duration = Duration::from_secs(5);
-/// Bytes of an answer: what one response holds.
+/// Maximum size of an answer, chosen so that it fits into one response.
 const OUTPUT_BYTES: usize = limits::RPC_BYTES - 4_096;
 
-/// What answers tasks from outside.
+/// The state needed to answer external tasks and the other peer requests that bypass the driver.
 #[derive(Clone)]
 pub struct Server {
-    /// Signs receipts.
+    /// The hotkey's signing key, used for receipts.
     pub key: SigningKey,
-    /// The subnet.
+    /// The subnet's id.
     pub subnet: SubnetId,
-    /// Task type that is served.
+    /// The task type that this node serves.
     pub task: String,
-    /// The model.
+    /// The worker that answers tasks.
     pub workers: Workers,
-    /// The registry, for callers' uids and stakes.
+    /// The node's shared status, used to look up callers' uids and stakes.
     pub view: View,
-    /// Large payloads.
+    /// The blobs and bundles that this node serves.
     pub blobs: Blobs,
     /// The log of anchors, if there is one.
     pub anchors: Option<Anchors>,
@@ -71,7 +74,7 @@ impl std::fmt::Debug for Server {
     }
 }
 
-/// Slots of the requests under way, by caller.
+/// Tracks the requests in progress by caller, to enforce the concurrency limits.
 #[derive(Clone, Debug, Default)]
 struct Permits {
     taken: Arc<Mutex<Vec<CallerSlots>>>,
@@ -83,7 +86,7 @@ struct CallerSlots {
     registered: bool,
 }
 
-/// A place, given back on drop.
+/// A slot for one request, released on drop.
 #[derive(Debug)]
 pub(crate) struct Permit {
     places: Permits,
@@ -118,19 +121,20 @@ impl Drop for Permit {
     }
 }
 
-/// A call that is being answered, with its place.
+/// A call in progress. The future owns the call's permit.
 type Running = BoxFuture<'static, Response>;
 
-/// The calls under way. Clones share them; each holds a place, which bounds their number.
+/// The calls in progress, shared between clones. Each call holds a permit, which bounds their
+/// number.
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
     places: Permits,
-    /// By caller and nonce.
+    /// Calls that wait to be polled again, keyed by caller and nonce.
     parked: Arc<Mutex<BTreeMap<(Hotkey, u64), Running>>>,
 }
 
 impl Calls {
-    /// A place for a request that takes work, if the caller may have one more.
+    /// Returns a permit for an expensive request, or `None` if a concurrency limit is reached.
     pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
         self.places.take(caller, registered)
     }
@@ -139,7 +143,7 @@ impl Calls {
         self.parked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a call, or goes on with a parked one.
+    /// Starts a call, or resumes the parked call with the same caller and nonce.
     pub(crate) async fn serve(
         self,
         server: Server,
@@ -166,7 +170,8 @@ impl Calls {
         }
         self.parked().insert(key, running);
         tokio::spawn(async move {
-            // A call that was asked for again is not parked before `HOLD` has passed, which is later.
+            // This timer cannot remove a call that was polled again: such a call is parked again
+            // only after `HOLD`, which is longer than `PARKED`.
             sleep(PARKED).await;
             self.parked().remove(&key);
         });
@@ -175,7 +180,7 @@ impl Calls {
 }
 
 impl Server {
-    /// A caller as the worker sees it.
+    /// Returns the caller's details in the form that the worker receives.
     pub(crate) fn caller(&self, from: Hotkey) -> WorkerCaller {
         let state = self.view.state();
         let uid = state.uid_of(&from);
@@ -235,7 +240,8 @@ impl Server {
         }
     }
 
-    /// One of this validator's latest tasks. They are public once their round has begun.
+    /// Answers with one of this validator's latest tasks, which are public once their round has
+    /// begun.
     pub(crate) async fn sample(self, asked: proto::SampleRequest, _permit: Permit) -> Response {
         match self.blobs.bundles.sample(asked.number, INPUT_BYTES).await {
             Ok(sample) => Response::Sample(sample),
@@ -244,8 +250,9 @@ impl Server {
     }
 }
 
-/// Logs a worker's error, and returns what the caller is told: never the worker's own words, which may
-/// show paths or secrets. They may also quote a prompt, so the caller chooses what is `logged`.
+/// Logs a worker error and returns the failure to send to the caller. The failure never includes
+/// the worker's message, which may reveal paths or secrets. That message may also quote a prompt,
+/// so the text to log is passed separately as `logged`.
 pub(crate) fn failure(caller: Hotkey, error: &WorkerError, logged: &str) -> Failure {
     let failure = match error {
         WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => Failure::Invalid,

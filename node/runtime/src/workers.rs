@@ -30,7 +30,8 @@ pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 /// How often an idle worker is asked for its health.
 const HEALTH_EVERY: Duration = Duration::from_secs(5);
 
-/// How to run `command` for a task: with its size limits and its parameters at genesis.
+/// Builds the worker specification for `command`, with the task's size limits and genesis
+/// parameters.
 #[must_use]
 pub fn worker_spec(
     command: Vec<String>,
@@ -47,7 +48,8 @@ pub fn worker_spec(
     spec
 }
 
-/// The limits and the task with which a submission runs in the next epoch; `None` outside a competition.
+/// Returns the resource limits and the task description with which a submission runs in the next
+/// epoch, or `None` outside a competition.
 pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
     let limits = limits_of(&state.hyperparameters().extensions.competition?);
     let (id, task) = (state.subnet().to_hex(), &state.manifest().task);
@@ -56,7 +58,7 @@ pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
     Some((limits, subnet))
 }
 
-/// The pack that a subnet uses, if it is one.
+/// Returns the built-in pack that implements `task`, if any.
 pub(crate) fn pack_of(task: &TaskSpec) -> Option<&'static dyn Pack> {
     models::pack_of(&task.task_type, Some(&task.scorer))
 }
@@ -72,7 +74,7 @@ pub fn server_options(settings: &Serving) -> Option<ServerOptions> {
     })
 }
 
-/// What a running node knows about its worker beyond the manifest.
+/// The inputs for starting a worker that do not come from the manifest.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Setup<'a> {
     pub(crate) role: Option<Role>,
@@ -86,16 +88,16 @@ pub(crate) struct Setup<'a> {
 /// Chooses the program that loads a competition's submissions.
 #[derive(Clone, Debug)]
 pub(crate) struct Runners {
-    /// With the runner of the settings.
+    /// The sandbox with the runner from the node's settings.
     own: Sandbox,
     packages: Option<Packages>,
 }
 
 impl Runners {
-    /// The sandbox for the next epoch, with the digest of the package if its runner is used.
+    /// Returns the sandbox for the next epoch, with the package's digest if its runner is used.
     ///
     /// # Errors
-    /// Why the package's code cannot run on this node.
+    /// Returns the reason why the package's code cannot run on this node.
     pub(crate) fn sandbox(&self, state: &State) -> Result<(Sandbox, Option<Digest>), String> {
         let packages = self.packages.as_ref().filter(|packages| packages.provides_runner());
         Ok(match packages.map(|packages| packages.sandbox(state)).transpose()?.flatten() {
@@ -105,14 +107,14 @@ impl Runners {
     }
 }
 
-/// The node's worker. Without one configured, a validator runs the scorer of the manifest; a node that becomes a validator
-/// while it runs begins to when it first has tasks to make.
+/// The node's worker. If none is configured, a validator runs the manifest's scorer. A node that
+/// becomes a validator while running starts that scorer when it first has to generate tasks.
 #[derive(Clone, Debug, Default)]
 pub struct Workers {
     running: Arc<OnceLock<WorkerHandle>>,
-    /// What runs if the node is a validator and nothing is configured.
+    /// The manifest's scorer, which runs if the node is a validator and no worker is configured.
     scorer: Option<Arc<WorkerSpec>>,
-    /// The server behind the worker, with `worker_url`.
+    /// The model server behind the worker, if `worker_url` is set.
     model_server: Option<Arc<ModelServer>>,
     admission: Admission,
     service: Arc<Service>,
@@ -122,12 +124,15 @@ pub struct Workers {
 }
 
 impl Workers {
-    /// The worker that the settings ask for, started, or else the scorer, started if `role` is validator.
+    /// Starts the configured worker. If there is none, uses the manifest's scorer, which starts
+    /// immediately only if `role` is validator.
     ///
-    /// `program` is the path of this binary, which built-in workers are commands of; `dir` is where a worker may keep state.
+    /// `program` is the path of this binary, which runs built-in workers as subcommands. `dir` is
+    /// the directory in which a worker may keep state.
     ///
     /// # Errors
-    /// The settings name a built-in that does not exist, or the manifest does and this is a validator.
+    /// Fails if the settings name an unknown built-in worker, or if the manifest does and this node
+    /// is a validator without a configured worker.
     pub fn new(
         worker: &Worker,
         manifest: &Manifest,
@@ -141,7 +146,7 @@ impl Workers {
         Self::start(worker, manifest, setup, program, dir)
     }
 
-    /// As [`Self::new`].
+    /// Like [`Self::new`], with the hotkey, current parameters and packages from `setup`.
     pub(crate) fn start(
         worker: &Worker,
         manifest: &Manifest,
@@ -160,7 +165,7 @@ impl Workers {
         };
         let idle = Self { packages: setup.packages.cloned(), ..Self::default() };
         let command = match worker {
-            // The word names the worker in logs.
+            // This placeholder command only names the worker in logs.
             _ if setup.packages.is_some_and(Packages::provides_worker) => vec!["package".into()],
             Worker::Builtin(name) => models::builtin_command(program, name)?,
             Worker::Command(command) => command.clone(),
@@ -179,8 +184,8 @@ impl Workers {
                 return Ok(if needed { workers.with_scorer() } else { workers });
             }
         };
-        // A command of a node without a uid starts as a miner, and is restarted if the node registers
-        // as a validator.
+        // On a node without a uid, a worker command starts as a miner. It is restarted if the node
+        // registers as a validator.
         let role = match (setup.role, worker) {
             (Some(Role::Validator), _) => worker::Role::Validator,
             (None, Worker::Builtin(name)) => models::builtin(name)?.role,
@@ -220,7 +225,7 @@ impl Workers {
         Self { sandbox, ..self }
     }
 
-    /// Where submissions run, in a competition.
+    /// Returns the selector of the runner for submissions, or `None` outside a competition.
     pub(crate) fn runners(&self) -> Option<Runners> {
         Some(Runners { own: self.sandbox.clone()?, packages: self.packages.clone() })
     }
@@ -230,7 +235,7 @@ impl Workers {
         self.submissions.as_ref()
     }
 
-    /// The users' calls that a miner is serving.
+    /// Returns the admission control for the users' calls that a miner serves.
     pub(crate) const fn admission(&self) -> &Admission {
         &self.admission
     }
@@ -251,7 +256,8 @@ impl Workers {
         self.running.get()
     }
 
-    /// The worker that makes and scores a validator's tasks; started now if the manifest's scorer is to do it.
+    /// Returns the worker that generates and scores a validator's tasks. Starts the manifest's
+    /// scorer if that is needed and not running yet.
     #[must_use]
     pub fn scorer(&self) -> Option<&WorkerHandle> {
         match &self.scorer {
@@ -260,7 +266,7 @@ impl Workers {
         }
     }
 
-    /// How it is, for `/readyz`.
+    /// Returns the worker's health, as `/readyz` reports it.
     #[must_use]
     pub fn health(&self) -> WorkerHealth {
         let Some(worker) = self.running() else { return WorkerHealth::None };

@@ -15,29 +15,30 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Bundle, Spool, SpoolError};
 
-/// Parts that are asked for at once, of all peers. They take turns.
+/// Maximum number of concurrent part requests across all peers. Further requests wait for a permit.
 const PARTS: usize = 32;
-/// Of these, of one peer.
+/// Maximum number of concurrent part requests for one bundle.
 const PARTS_EACH: usize = 2;
-/// A request that takes longer gives up its turn and goes on beside the others, so that slow peers
-/// cannot keep fast ones waiting.
+/// A request that runs longer than this releases its permit and continues without one, so that slow
+/// peers cannot delay fast ones.
 const TURN: Duration = Duration::from_millis(250);
-/// Parts at once of all fetches that have had a timeout. If the cause is this node's own slow link,
-/// fewer requests get through where many do not; if it is the peer, it holds up only its like.
+/// Maximum number of concurrent part requests across all fetches that have had a timeout. If this
+/// node's own link is slow, a few requests can succeed where many would all time out. If the peer
+/// is slow, it delays only other slow fetches.
 const SLOW_PARTS: usize = 4;
 const RETRY_MIN: Duration = Duration::from_millis(25);
 const RETRY_MAX: Duration = Duration::from_millis(500);
 
-/// A bundle as an item names it, and what the manifest lets it hold.
+/// A bundle to fetch: the reference from an item, and the limits that the bundle must satisfy.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted {
     pub(crate) peer: Hotkey,
     pub(crate) digest: Digest,
     pub(crate) size: u64,
     pub(crate) count: usize,
-    /// Bytes of one payload.
+    /// Maximum size of one payload, in bytes.
     pub(crate) limit: usize,
-    /// Bytes that it may take in the spool.
+    /// Maximum number of bytes that the bundle may occupy in the spool.
     pub(crate) allowance: u64,
     pub(crate) deadline: Instant,
 }
@@ -55,7 +56,7 @@ pub(crate) enum FetchError {
     Spool(#[from] SpoolError),
 }
 
-/// Fetches bundles. Clones share their turns.
+/// Fetches bundles from peers. Clones share the concurrency limits.
 #[derive(Clone, Debug)]
 pub(crate) struct Fetcher {
     network: Network,
@@ -116,7 +117,8 @@ impl Fetcher {
             match response {
                 Ok(proto::response::Response::Bundle(part)) => return Ok(part),
                 Ok(_) => return Err(FetchError::Mismatch),
-                // The last attempt is cut off by the deadline; the one before says more.
+                // The deadline cuts off the last attempt, so the previous error is more
+                // informative.
                 Err(RequestError::TimedOut) if reason.is_some() => {}
                 Err(error) => reason = Some(printable(error.to_string().as_bytes(), 120)),
             }

@@ -14,7 +14,7 @@ pub(crate) use serve::{Audience, Bundles};
 use spool::Body;
 pub(crate) use spool::{Spool, SpoolError};
 
-/// Bytes that a payload in an item takes beside its own.
+/// Encoding overhead of one inline payload in an item, in bytes.
 const FRAME_BYTES: usize = 5;
 
 /// A complete bundle.
@@ -25,17 +25,18 @@ pub(crate) struct Bundle {
 }
 
 impl Bundle {
-    /// Bytes of the payload of a task; 0 if there is none.
+    /// Returns the size in bytes of the payload for `task`, or 0 if there is none.
     pub(crate) fn len(&self, task: usize) -> usize {
         self.index.entry(task).map_or(0, |entry| entry.len())
     }
 
-    /// The payload of a task; empty if there is none.
+    /// Reads the payload for `task`. The result is empty if there is none.
     pub(crate) async fn read(&self, task: usize) -> io::Result<Vec<u8>> {
         self.body.read(self.index.entry(task).unwrap_or_default()).await
     }
 
-    /// Its payloads for an item, if they take at most `bytes` there or are all empty.
+    /// Returns the bundle's contents as inline payloads if they fit into `bytes` of an item,
+    /// framing included, or are all empty.
     pub(crate) async fn inline(&self, bytes: usize) -> io::Result<Option<Vec<Payload>>> {
         let (size, count) = (self.index.size(), self.index.count());
         if size > 0 && size + count * FRAME_BYTES > bytes {
@@ -57,13 +58,14 @@ pub(crate) struct BundleWriter {
 }
 
 impl BundleWriter {
-    /// For `count` payloads of at most `allowance` bytes together.
+    /// Creates a writer for `count` payloads with a total size of at most `allowance` bytes.
     pub(crate) fn new(spool: &Spool, count: usize, allowance: u64) -> Self {
         let allowance = allowance.min(ganglion_types::limits::BUNDLE_BYTES.into());
         Self { indexer: BundleIndexer::new(count), body: spool.body(allowance) }
     }
 
-    /// Adds the payload of a task. After an error that task has none, and the bundle is still sound.
+    /// Adds the payload for `task`. After an error that task has no payload, but the bundle remains
+    /// valid.
     pub(crate) async fn put(&mut self, task: usize, bytes: Vec<u8>) -> Result<(), SpoolError> {
         let bytes = self.body.append(bytes).await?;
         let indexed = self.indexer.append(task, &bytes);

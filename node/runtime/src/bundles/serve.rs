@@ -10,16 +10,18 @@ use tokio::time::{Instant, sleep_until};
 
 use super::{Bundle, Spool};
 
-/// A request that comes at most this early waits for the release instead of being refused.
+/// A request that arrives at most this long before a bundle's release waits instead of being
+/// refused.
 const EARLY: Duration = Duration::from_millis(500);
 
-/// Who may fetch a bundle.
+/// The peers that may fetch a bundle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Audience {
-    /// Tasks: every participant.
+    /// Every registered participant. Used for bundles of tasks.
     Participants,
-    /// Answers: validators with a permit, once no commit counts any more. They score what they have
-    /// fetched by `until`.
+    /// Validators with a permit, starting at `from`, when answer commitments are no longer
+    /// accepted. Used for bundles of answers. Validators score only bundles that they have fetched
+    /// by `until`.
     Validators { from: Instant, until: Instant },
 }
 
@@ -30,7 +32,8 @@ struct Offer {
     audience: Audience,
 }
 
-/// This node's bundles. Clones share them. A round has one offer per validator at most.
+/// The bundles that this node serves, at most one per validator and round. Clones share the same
+/// storage.
 #[derive(Clone, Debug)]
 pub(crate) struct Bundles {
     pub(crate) spool: Spool,
@@ -40,7 +43,7 @@ pub(crate) struct Bundles {
 #[derive(Debug, Default)]
 struct StoredBundles {
     offers: BTreeMap<Digest, Offer>,
-    /// A validator's latest tasks, which anybody may see samples of.
+    /// This validator's latest tasks, from which any peer may request samples.
     samples: Option<Arc<Bundle>>,
 }
 
@@ -59,7 +62,8 @@ impl Bundles {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Offers a bundle during an epoch; returns what stands for it in an item.
+    /// Serves `bundle` to `audience` until `epoch` is certified. Returns the payload that
+    /// references it in an item.
     pub(crate) fn offer(&self, epoch: Epoch, bundle: Arc<Bundle>, audience: Audience) -> Payload {
         let payload = bundle.index.payload();
         self.held().offers.insert(payload.digest(), Offer { epoch, bundle, audience });
@@ -75,7 +79,8 @@ impl Bundles {
         self.held().samples = Some(tasks);
     }
 
-    /// One of the latest tasks, by its number modulo their count, if it has at most `bytes_max`.
+    /// Returns one of this validator's latest tasks, selected by `number` modulo the task count.
+    /// Fails if the task is larger than `bytes_max`.
     pub(crate) async fn sample(
         &self,
         number: u32,
@@ -91,7 +96,8 @@ impl Bundles {
         Ok(proto::Sample { input, count })
     }
 
-    /// A part for a peer; `None` if there is no such part, or not for this peer, or not yet.
+    /// Answers a peer's request for part of a bundle. Returns `None` if the part does not exist,
+    /// the peer is not in the bundle's audience, or the bundle is not released yet.
     pub(crate) async fn part(
         &self,
         peer: Hotkey,

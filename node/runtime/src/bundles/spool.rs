@@ -11,13 +11,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use ganglion_base::units::show_bytes;
 
-/// Memory for all bodies.
+/// Memory budget for all bundle bodies together.
 const MEMORY_BYTES: u64 = 32 << 20;
-/// Memory for one body.
+/// Memory budget for one bundle body. A larger body moves to disk.
 const BODY_MEMORY_BYTES: u64 = 2 << 20;
-/// Disk for all bodies.
+/// Disk budget for all bundle bodies together.
 const DISK_BYTES: u64 = 64 << 30;
-/// Free disk space that is left to the store.
+/// Free disk space that the spool leaves for the node's store.
 const RESERVE_BYTES: u64 = 1 << 30;
 
 /// Why a payload could not be stored.
@@ -29,7 +29,7 @@ pub(crate) enum SpoolError {
     Io(#[from] io::Error),
 }
 
-/// Where bodies are kept. Clones share the budgets.
+/// Temporary storage for bundle bodies. Clones share the memory and disk budgets.
 #[derive(Clone, Debug)]
 pub(crate) struct Spool(Arc<Shared>);
 
@@ -45,7 +45,8 @@ impl Spool {
         Self(Arc::new(Shared { dir, in_memory: AtomicU64::new(0), on_disk: AtomicU64::new(0) }))
     }
 
-    /// Bytes that each of so many bodies may have, so that none crowds out another or the store.
+    /// Returns the size allowance in bytes for each of `bodies` bodies: an equal share of the
+    /// available space, so that no body crowds out another or the store.
     pub(crate) fn share(&self, bodies: usize) -> u64 {
         let free = fs4::available_space(&self.0.dir).unwrap_or(0);
         let disk = (free + self.0.on_disk.load(Ordering::Relaxed)).saturating_sub(RESERVE_BYTES);
@@ -62,7 +63,8 @@ impl Spool {
     }
 }
 
-/// Bytes that can be appended to and read.
+/// The concatenated payloads of a bundle: an append-only byte buffer in memory or in a temporary
+/// file.
 #[derive(Debug)]
 pub(super) struct Body {
     spool: Spool,
@@ -78,7 +80,7 @@ enum Location {
 }
 
 impl Body {
-    /// Appends `bytes` and gives them back. After an error the body is as it was.
+    /// Appends `bytes` and returns them to the caller. On error the body is unchanged.
     pub(super) async fn append(&mut self, bytes: Vec<u8>) -> Result<Vec<u8>, SpoolError> {
         let (offset, more) = (self.len, bytes.len() as u64);
         if offset + more > self.allowance {
@@ -99,7 +101,8 @@ impl Body {
         Ok(bytes)
     }
 
-    /// Its file; what is in memory moves there first.
+    /// Returns the body's backing file. If the body is still in memory, moves it to a new file
+    /// first.
     async fn file(&mut self) -> io::Result<Arc<File>> {
         let held = match &self.place {
             Location::File(file) => return Ok(Arc::clone(file)),

@@ -1,5 +1,5 @@
-//! A validator's audit of users' calls: it gets a sample from its own node and from each audit gateway,
-//! counts how the calls ended, and has its scorer verify a few answers.
+//! A validator's audit of users' calls. It collects samples of calls from its own node and from
+//! each audit gateway, records their outcomes, and has its scorer verify a few of the answers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,15 +19,17 @@ use super::outbound::Facts;
 use super::probes::{Prober, TIME_MIN, label};
 
 const LOG: &str = "ganglion::probes";
-/// Gateways are asked so many times per epoch, within these bounds.
+/// Number of sample queries per gateway and epoch. The resulting interval is clamped to the range
+/// from `EVERY_MIN` to `EVERY_MAX`.
 const QUERIES_PER_EPOCH: u32 = 16;
 const EVERY_MIN: Duration = Duration::from_millis(250);
 const EVERY_MAX: Duration = Duration::from_secs(5);
-/// Answers verified per miner and epoch, on average and at most.
+/// Upper bound on the average number of answers verified per miner and epoch.
 const ANSWERS_PER_EPOCH: u32 = 8;
-/// Answers taken from one reply.
+/// Maximum number of answers taken for verification from one gateway reply.
 const ANSWERS_EACH: usize = 4;
-/// After verifying, the reference rests for so many times as long.
+/// After each batch of verifications, the reference model is left idle for this multiple of the
+/// time that the batch took.
 const REST_FACTOR: u32 = 2;
 
 /// An answer that waits to be verified.
@@ -39,7 +41,7 @@ struct Pending {
     content: Content,
 }
 
-/// What is known of one gateway.
+/// The polling state of one gateway: the last call received, and whether the last query failed.
 #[derive(Clone, Copy, Default)]
 struct Cursor {
     after: Option<u64>,
@@ -61,7 +63,8 @@ impl Prober {
             let is_due = self.samples_calls && facts.is_validator && has_routes;
             let Some(worker) = self.workers.running().filter(|_| is_due) else { continue };
             for miner in verifying.try_join_next().and_then(Result::ok).unwrap_or_else(Vec::new) {
-                // Exponential, so that a miner cannot tell when its next answer is verified.
+                // The delay is exponentially distributed, so that a miner cannot predict which of
+                // its answers is verified next.
                 let pause = (epoch / ANSWERS_PER_EPOCH).mul_f64(-(1.0 - fastrand::f64()).ln());
                 resting.insert(miner, Instant::now() + pause);
             }
@@ -83,7 +86,8 @@ impl Prober {
         }
     }
 
-    /// Counts the new calls of one gateway, and returns their answers.
+    /// Queries one gateway for new calls, records their outcomes, and returns the answers to
+    /// verify.
     async fn collect(
         &self,
         source: usize,
@@ -111,7 +115,8 @@ impl Prober {
         for call in sample.calls {
             let is_miner = |key: &Hotkey| facts.subnet.miners.iter().any(|one| one.hotkey == *key);
             let Some(miner) = call.miner.parse().ok().filter(is_miner) else { continue };
-            // Two gateways' keys are different users.
+            // Offset the user number by the source, since equal numbers at two gateways are
+            // different users.
             let user = call.user.wrapping_add(u16::try_from(source).unwrap_or_default());
             call_audited(label(source), self.count(source, miner, user, &call, facts));
             let (kind, content) =
@@ -121,7 +126,8 @@ impl Prober {
         pending
     }
 
-    /// Records how a call ended, and returns the `result` label.
+    /// Records a call's outcome for the miner's service factor, and returns the metric's `result`
+    /// label.
     fn count(
         &self,
         source: usize,
@@ -145,8 +151,8 @@ impl Prober {
         if fault.is_some() { "unserved" } else { "served" }
     }
 
-    /// Returns the miners of which an answer could be judged. Nothing of an error is logged, since it
-    /// may quote the call.
+    /// Has the scorer verify the `pending` answers, and returns the miners whose answers got a
+    /// verdict. Errors are not logged, because they may quote the user's call.
     async fn verify(self: Arc<Self>, pending: Vec<Pending>, limit: Duration) -> Vec<Hotkey> {
         let (began, mut judged) = (Instant::now(), Vec::new());
         let Some(worker) = self.workers.running() else { return judged };
@@ -166,8 +172,11 @@ impl Prober {
     }
 }
 
-/// Some servers refuse tools for a model whose template has none. A miner of the earlier release refuses
-/// forms of requests that this one accepts, such as `max_tokens: -1`, and a user could send only those.
+/// Returns whether an honest miner might refuse this kind of call.
+///
+/// Some model servers refuse tools if the model's template does not support them. Miners on the
+/// earlier release refuse some requests that this release accepts, such as `max_tokens: -1`, and a
+/// user could send only such requests.
 fn may_refuse(kind: Kind, params: &Value, admits_earlier_release: bool) -> bool {
     admits_earlier_release || (kind == Kind::Tools && params["require_tools"] != true)
 }

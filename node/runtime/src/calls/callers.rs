@@ -1,4 +1,5 @@
-//! Whom a miner serves, and with which share of its capacity (`docs/spec/serving.md`).
+//! Determines which callers a miner serves, and each one's share of its capacity
+//! (`docs/spec/serving.md`).
 
 use std::collections::BTreeMap;
 
@@ -6,12 +7,12 @@ use ganglion_consensus::ledger::State;
 use ganglion_gateway::admission::Caller;
 use ganglion_types::{Hotkey, Uid};
 
-/// The callers of one epoch.
+/// The callers that a miner serves during one epoch.
 #[derive(Debug)]
 pub(super) struct Callers {
-    /// Those that have stake or a validator's authorisation.
+    /// Callers that have stake or are authorised by a validator.
     known: BTreeMap<Hotkey, Caller>,
-    /// Whether all others are served too.
+    /// Whether callers outside `known` are served too.
     is_open: bool,
 }
 
@@ -37,15 +38,19 @@ impl Callers {
         }
     }
 
-    /// How admission counts this hotkey's calls; `None` if they are not served.
+    /// Returns the identity and stake share under which admission control counts this hotkey's
+    /// calls, or `None` if the hotkey is not served.
     pub(super) fn get(&self, hotkey: Hotkey) -> Option<Caller> {
         let stranger = self.is_open.then_some(Caller { hotkey, stake: 0.0 });
         self.known.get(&hotkey).copied().or(stranger)
     }
 }
 
-/// A validator's gateways count as one caller, with half of its stake. Authorising more of them thus
-/// gains it no larger share, and their users cannot take the slot of its own probes.
+/// Assigns each permitted hotkey its identity and stake share for admission control.
+///
+/// All gateways of a validator count as one caller with half of its stake. Authorising more
+/// gateways therefore does not increase the validator's share, and their users cannot take the slot
+/// of its own probes.
 fn shares(
     validators: &BTreeMap<Uid, Caller>,
     callers: &BTreeMap<Hotkey, Uid>,

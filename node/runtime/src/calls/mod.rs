@@ -30,11 +30,13 @@ use self::service::FactorFile;
 use crate::node::NodeError;
 use crate::task_server::Server as Identity;
 
-/// How often the usage of API keys and the service factors are written to disk, at most.
+/// Minimum interval between writes of the API keys' usage, and between writes of the service
+/// factors.
 const SAVE_EVERY: Duration = Duration::from_secs(2);
 const TOKEN_CHARS_MIN: usize = 16;
 
-/// Everything about calls that a node runs.
+/// The node's components for users' calls: the gateway, the miner's call server and the validator's
+/// prober.
 pub(crate) struct Calls {
     pub(crate) gateway: Gateway,
     pub(crate) dispatcher: Dispatcher,

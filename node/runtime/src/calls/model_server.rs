@@ -1,5 +1,7 @@
-//! A miner's model server. Users' calls go to it straight from the node, which saves a process on the
-//! way and lets a slow client hold up its own call only. Round tasks go through the worker.
+//! A miner's model server.
+//!
+//! The node sends users' calls to it directly, which avoids a hop through the worker process and
+//! lets a slow client block only its own call. Round tasks go through the worker.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -15,12 +17,13 @@ use super::outbound::Outbound;
 use super::server_health::Traffic;
 
 const LOG: &str = "ganglion::calls";
-/// How often a server is asked what it runs: while it is down, and otherwise.
+/// Intervals between requests for the server's description: `ASK_SOON` while the server is down,
+/// otherwise `ASK_EVERY`.
 const ASK_SOON: Duration = Duration::from_millis(500);
 const ASK_EVERY: Duration = Duration::from_secs(15);
-/// How often a running round looks for calls in its way.
+/// Interval at which a running round checks whether users' calls are blocking it.
 const GUARD_EVERY: Duration = Duration::from_millis(250);
-/// The least time that a call gets for its first output.
+/// Minimum time that a call may wait for its first output before a round can evict it.
 const PATIENCE_MIN: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
@@ -28,9 +31,9 @@ pub(crate) struct ModelServer {
     pub(crate) options: ServerOptions,
     pub(super) server: Server,
     pub(super) traffic: Traffic,
-    /// What the server last said.
+    /// The server's most recent description of its model.
     described: RwLock<Option<Arc<Description>>>,
-    /// Batches that are being answered, and round tasks ended ever.
+    /// Number of batches being answered. `answers` counts all round tasks that have finished.
     batches: AtomicUsize,
     answers: AtomicU64,
 }
@@ -52,14 +55,15 @@ impl ModelServer {
         self.described.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Keeps the description current. `server_health` reports a server that is down.
+    /// Refreshes the server's description periodically. Outages are reported by `server_health`,
+    /// not here.
     pub(super) async fn watch(self: Arc<Self>, outbound: Arc<Outbound>) {
         while ganglion_openai::Route::ALL
             .iter()
             .any(|route| route.task() == outbound.facts().subnet.task)
         {
             let facts = outbound.facts();
-            // Like the worker, stays with its model when the server gains another.
+            // Like the worker, keep using the current model when the server adds another.
             let known = self.described();
             let preferred = known.as_ref().map_or(&facts.subnet.model, |known| &known.model);
             let asking = self.server.describe(self.options.model.as_deref(), preferred);
@@ -73,7 +77,8 @@ impl ModelServer {
         }
     }
 
-    /// What a caller is told about an error, which the operator sees in the log.
+    /// Maps a server error to the failure that the caller receives. If the server is at fault, also
+    /// logs the error for the operator and requests a health check.
     pub(super) fn failure(&self, error: &ServerError) -> Failure {
         let failure = match error.kind {
             ServerErrorKind::Busy => return Failure::Busy,
@@ -89,7 +94,7 @@ impl ModelServer {
         failure
     }
 
-    /// Records that a round's task has ended.
+    /// Records that a round task has finished. A failure also requests a health check.
     pub(crate) fn answered(&self, succeeded: bool) {
         self.answers.fetch_add(1, Relaxed);
         if !succeeded {
@@ -97,11 +102,11 @@ impl ModelServer {
         }
     }
 
-    /// Keeps users' calls out of the way of a batch that is due at `deadline`, until it is dropped.
+    /// Evicts users' calls that block a batch due at `deadline`. Runs until the future is dropped.
     ///
-    /// The reserved slots usually do that. But a server of unknown size may queue the round's tasks
-    /// behind users' calls, one with a single slot has none to reserve, and a call for several choices
-    /// may take the reserved ones.
+    /// The slots reserved for rounds usually prevent such blocking. But a server of unknown
+    /// capacity may queue round tasks behind users' calls, a server with a single slot has none to
+    /// reserve, and a call for several choices may occupy the reserved slots.
     pub(crate) async fn guard_round(
         &self,
         admission: &Admission,

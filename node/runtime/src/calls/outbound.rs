@@ -1,4 +1,4 @@
-//! Gives the gateway its view of the subnet and its way to miners.
+//! Provides the gateway with its view of the subnet and its transport to miners.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::callers::Callers;
 
-/// What calls need of one epoch's state, computed once.
+/// The values that calls need from the certified state, computed once per epoch.
 #[derive(Debug)]
 pub(super) struct Facts {
     epoch: Epoch,
@@ -24,10 +24,11 @@ pub(super) struct Facts {
     /// The task's parameters; null if it has none.
     pub(super) params: Value,
     pub(super) callers: Callers,
-    /// Why miners do not serve this node.
+    /// The reason why miners do not serve this node's calls; `None` if they do.
     refusal: Option<String>,
     pub(super) is_validator: bool,
-    /// Whether its rules let nodes of release 3beb3b8f take part.
+    /// Whether nodes of release 3beb3b8f can take part, which requires that the subnet uses no
+    /// extensions.
     pub(super) admits_earlier_release: bool,
 }
 
@@ -42,7 +43,8 @@ impl Facts {
         let params = state.task_params().map(params_json).unwrap_or_default();
         let miners =
             state.participants().filter(|(_, one)| one.role == Role::Miner).map(|(uid, one)| {
-                // After a restart there is no result yet, and a miner's emission is proportional to its incentive.
+                // After a restart there is no epoch result yet. A miner's emission is then used
+                // instead, since it is proportional to its incentive.
                 let incentive = match &now.result {
                     // The result still describes the uid's previous holder.
                     Some(result) if one.registered_at >= result.header.epoch => 0,
@@ -134,20 +136,22 @@ const fn failure(error: CallError) -> Failure {
     }
 }
 
-/// The next message of a call, and the memory that it has taken from `budget`.
+/// Receives the next message of a call, of at most `limit` bytes. Returns it with the memory
+/// reserved for it from `budget`.
 pub(super) async fn receive(
     call: &p2p::Call,
     limit: usize,
     budget: &Budget,
 ) -> Result<(Bytes, Held), Failure> {
-    /// A message must advance by so much in each period of silence.
+    /// Minimum number of bytes that must arrive in each `SILENCE` period, or the call counts as
+    /// disconnected.
     const PROGRESS_BYTES: usize = 16 << 10;
     let (mut held, mut allowed, mut arrived) = (budget.hold(), limit.min(FREE_BYTES), 0);
     loop {
         match tokio::time::timeout(SILENCE, call.receive(allowed)).await {
             Ok(Err(CallError::TooLarge)) if call.progress().1 <= limit => {
                 allowed = call.progress().1;
-                // It is parsed into about as much again.
+                // Reserve twice the size, because the parsed form needs about as much memory again.
                 held.grow_to(2 * allowed).then_some(()).ok_or(Failure::Overloaded)?;
             }
             Ok(message) => return Ok((message.map_err(failure)?, held)),
@@ -161,7 +165,8 @@ struct Wire(p2p::Call);
 
 impl Link for Wire {
     fn send<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, ()> {
-        // If the miner has ended the call, the next message says why.
+        // A send error is ignored. If the miner has ended the call, the next received message gives
+        // the reason.
         Box::pin(async move { self.0.send(message).await.unwrap_or_default() })
     }
 

@@ -1,5 +1,5 @@
-//! A validator's probes: calls like a user's, sent to each miner through its own gateway and through
-//! its audit gateways, at random times.
+//! A validator's probes: test calls that look like users' calls. They are sent to each miner at
+//! random times, through the validator's own gateway and through its audit gateways.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,11 +24,14 @@ use super::service::ProbeFailure;
 use crate::workers::Workers;
 
 const LOG: &str = "ganglion::probes";
-/// Probes under way at once; fewer than a scorer holds calls.
+/// Maximum number of concurrent probes. It is lower than the number of calls that a scorer can
+/// hold.
 const RUNNING_MAX: usize = 32;
-/// Attempts of one probe, an eighth of an epoch apart. Most must fail by the miner's fault.
+/// Attempts per probe, an eighth of an epoch apart. An unanswered probe counts against the miner
+/// only if a majority of the attempts fail through its fault.
 const ATTEMPTS: u32 = 3;
-/// Time for an answer or a verdict, if the epoch is shorter.
+/// Lower bound on the timeout for an answer or a verdict, which otherwise depends on the epoch
+/// length.
 pub(super) const TIME_MIN: Duration = Duration::from_secs(120);
 
 pub(super) struct Prober {
@@ -44,17 +47,19 @@ pub(super) struct Prober {
 
 /// Why a probe has no answer.
 enum Unanswered {
-    /// The miner is busy, throttles the gateway or is slow, as it is when others load it.
+    /// The miner is busy, throttles the gateway or is slow. Load from other callers can cause any
+    /// of these.
     Loaded(ProbeFailure, String),
     /// The miner failed or is unavailable.
     Failed(String),
-    /// Load from other callers may be the cause.
+    /// The failure does not count against the miner, because load from other callers may be the
+    /// cause.
     Excused,
-    /// The validator or its gateway failed, which says nothing about the miner.
+    /// The validator or its gateway failed, so the probe is no evidence about the miner.
     Skipped(String),
 }
 
-/// The `source` label of a gateway.
+/// Returns the `source` metric label for a gateway number. Number 0 is this node.
 pub(super) const fn label(source: usize) -> &'static str {
     if source == 0 { "own" } else { "audit" }
 }
@@ -70,8 +75,9 @@ struct Probe {
 }
 
 impl Probe {
-    /// Reasoning counts an eighth, so that most probes reach the content after it, and none waits
-    /// for reasoning that does not end.
+    /// Returns whether `output` is long enough to end the probe early. Reasoning counts at an
+    /// eighth of its length, so most probes reach the content that follows it, but none waits for
+    /// endless reasoning.
     fn has_enough(&self, output: &Output) -> bool {
         let mut choices = output.choices().iter();
         choices.any(|choice| choice.content.len() + choice.reasoning.len() / 8 >= self.cut_after)
@@ -105,7 +111,8 @@ impl Prober {
                 let (prober, worker, slots) =
                     (Arc::clone(&self), worker.clone(), Arc::clone(&slots));
                 let spacing = facts.subnet.epoch * 3 / 4 / count.max(1);
-                // A miner whose last probes still run gets no more.
+                // A miner gets no new probes through a gateway while its previous ones are still
+                // running.
                 running.entry((miner, source)).or_insert_with(|| {
                     tasks.spawn(async move {
                         for _ in 0..count {
@@ -119,7 +126,7 @@ impl Prober {
         }
     }
 
-    /// The audit gateway with this number; `None` for this node.
+    /// Returns the audit gateway numbered `source`, or `None` for 0, which is this node.
     pub(super) fn gateway(&self, source: usize) -> Option<&Server> {
         self.audits.get(source.checked_sub(1)?)
     }
@@ -128,7 +135,8 @@ impl Prober {
         self.hotkeys.lock().unwrap_or_else(PoisonError::into_inner).insert(source, hotkey);
     }
 
-    /// Whether miners guarantee that gateway one call at a time, whatever their load.
+    /// Returns whether the gateway `source` has enough stake that miners guarantee it one
+    /// concurrent call under any load.
     pub(super) fn is_guaranteed(&self, source: usize) -> bool {
         let facts = self.outbound.facts();
         let hotkeys = self.hotkeys.lock().unwrap_or_else(PoisonError::into_inner);
@@ -162,7 +170,8 @@ impl Prober {
         if let Some((_, reason)) = &failure {
             tracing::info!(target: LOG, %miner, gateway, reason, "a probe failed");
         }
-        // The round report is public, and must not give an audit gateway away.
+        // The gateway's URL is only logged: the round report is public and must not reveal audit
+        // gateways.
         self.workers.service().record(miner, source, failure.map_or(Ok(()), Err));
     }
 
@@ -184,7 +193,8 @@ impl Prober {
         Ok(Probe { miner, source, input: made.input, request, body, cut_after })
     }
 
-    /// The first answer to a probe. Each attempt has a new request, which a miner cannot recognise.
+    /// Sends probes until one is answered or the attempts run out. Each attempt uses a new request,
+    /// so that the miner cannot recognise a retry.
     async fn answered(
         &self,
         worker: &WorkerHandle,
@@ -211,7 +221,8 @@ impl Prober {
         Err(faults.pop().filter(|_| are_most).unwrap_or(Unanswered::Excused))
     }
 
-    /// The scorer's verdict on the miner's answer.
+    /// Probes a miner and returns the scorer's verdict. The inner error is the reason for a
+    /// rejection.
     async fn judged(
         &self,
         worker: &WorkerHandle,
@@ -260,10 +271,11 @@ impl Prober {
         let mut output = Output::new(&probe.request, self.dispatcher.subnet().output_limit);
         loop {
             let mut deltas = Vec::new();
-            // The gateway has checked the answer's form, so what cannot be read is the miner's doing.
+            // The gateway has already validated the answer's format, so an unreadable answer is the
+            // miner's fault.
             response.next(&mut output, &mut deltas).await.map_err(|error| match error.kind {
                 ServerErrorKind::Disconnected => Unanswered::Skipped(error.to_string()),
-                // The miner may have ended the call to make way for another.
+                // The miner may have evicted the call to admit another.
                 ServerErrorKind::Aborted | ServerErrorKind::Busy => broke_off(),
                 _ => Unanswered::Failed("its answer broke off or is too large".into()),
             })?;
@@ -302,7 +314,8 @@ impl From<ServerError> for Unanswered {
         match code.as_str() {
             "miners_busy" => Failure::Busy.into(),
             "overloaded" => Self::Excused,
-            // Miners throttle all callers without a uid together.
+            // Miners throttle all callers without a uid as a group, so another caller may be the
+            // cause.
             _ if message == Failure::Throttled.to_string() => Self::Excused,
             "timeout" => Self::Loaded(ProbeFailure::Unserved, message),
             code if blames_miner(code) => Self::Failed(message),

@@ -23,9 +23,11 @@ use super::model_server::ModelServer;
 use super::outbound::{self, Facts, Outbound};
 use crate::task_server::Server;
 
-/// Time in which a caller must read a message. A gateway drops a client that reads nothing sooner.
+/// Time within which a caller must read a message. Gateways drop clients that stop reading before
+/// this expires.
 const SEND_TIME: Duration = Duration::from_secs(60);
-/// Calls that may wait for a worker process, so that it is never idle between two.
+/// Bounds on the number of calls that may queue for a worker process. The queue keeps the worker
+/// from idling between calls.
 const WORKER_QUEUE: std::ops::RangeInclusive<usize> = 2..=32;
 
 pub(super) struct CallServer {
@@ -35,7 +37,7 @@ pub(super) struct CallServer {
     pub(super) budget: Budget,
     pub(super) time_limit: Duration,
     pub(super) conduct: Conduct,
-    /// The server of a two-faced miner's cheaper model.
+    /// The server of the cheaper model with which a miner cheats under `Conduct::TwoFaced`.
     pub(super) cheap: Option<Arc<ModelServer>>,
 }
 
@@ -55,7 +57,7 @@ impl Admitted<'_> {
     }
 
     async fn send_encoded(&self, message: &[u8]) -> Result<(), Failure> {
-        // A second more for each 16 KiB allows for slow links.
+        // Allow one extra second per 16 KiB for slow links.
         let time = SEND_TIME + Duration::from_secs((message.len() >> 14) as u64);
         timeout(time, self.call.send(message))
             .await
@@ -73,7 +75,7 @@ impl Admitted<'_> {
         self.send(&Reply::Deltas(std::mem::take(deltas))).await
     }
 
-    /// Awaits `work`, and meanwhile shows the caller that this node is alive.
+    /// Awaits `work` while sending heartbeats to the caller.
     pub(super) async fn during<T>(&self, work: impl Future<Output = T>) -> Result<T, Failure> {
         let mut work = std::pin::pin!(work);
         loop {
@@ -118,7 +120,8 @@ impl CallServer {
                         ganglion_worker::WorkerState::Ready(info) => {
                             (info.max_concurrency as usize / 2).max(1)
                         }
-                        // A task may wait for a restart, but a user is better served elsewhere.
+                        // An external task can wait for the worker to restart, but a user's call is
+                        // better served by another miner.
                         _ if head.route.is_none() => 1,
                         _ => return Err(Failure::NotReady),
                     };
@@ -148,7 +151,7 @@ impl CallServer {
             () = call.closed() => Err(Failure::Disconnected),
             () = admitted.permit.evicted() => Err(Failure::Busy),
         };
-        // First, so that the caller's next call finds the slot free.
+        // Release the slot before the final reply, so that the caller's next call finds it free.
         drop(admitted);
         miner_call_ended(result.as_ref().map(drop).map_err(|failure| *failure));
         let last =
@@ -220,7 +223,8 @@ impl CallServer {
     }
 }
 
-/// Relays the server's answer. Nothing more is read from it while the caller does not read.
+/// Sends the request to the model server and relays its answer. Applies backpressure: reading from
+/// the server pauses while the caller is not reading.
 async fn ask_server(
     model: &ModelServer,
     call: &Admitted<'_>,

@@ -1,7 +1,9 @@
 //! Checks that the server behind `worker_url` is up and can generate.
 //!
-//! Callers choose their requests, so a failed call proves nothing. It only prompts a check with a tiny
-//! request of the node's own, and that counts only while the node has no other call at the server.
+//! Callers control their requests, so a failed call does not prove that the server is broken. It
+//! only triggers a check with a minimal request of the node's own. A failed check counts only if
+//! the node had no other call at the server, or if the server is unreachable, is still loading or
+//! rejects the API key.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
@@ -14,28 +16,32 @@ use super::model_server::ModelServer;
 use super::outbound::Outbound;
 use crate::workers::Workers;
 
-/// The least time between checks.
+/// Minimum interval between checks.
 const TICK: Duration = Duration::from_secs(1);
-/// How often the server's port is tried, and a failed call may prompt a generation.
+/// Interval between reachability checks, and the minimum interval between generation checks that
+/// failed calls trigger.
 const REACH_EVERY: Duration = Duration::from_secs(5);
-/// How often it must generate without a failed call. Failures of a reference are not seen here.
+/// Intervals between routine generation checks. A validator's reference model is checked more
+/// often, because its failed calls are not visible here.
 const MINER_EVERY: Duration = Duration::from_secs(60);
 const REFERENCE_EVERY: Duration = Duration::from_secs(15);
 const ANSWER_TIME: Duration = Duration::from_secs(30);
 /// Failed checks in a row after which the server counts as unusable.
 const STRIKES: u32 = 3;
-/// How long it may be busy or silent without a call of this node, since it may have other users.
+/// Time for which an otherwise idle server must stay busy or unresponsive to count as unusable. It
+/// may have users other than this node.
 const OVERLOAD_TIME: Duration = Duration::from_secs(30);
 const OUTPUT_BYTES: usize = 1 << 20;
 
-/// What the node's other calls show of the server.
+/// Tracks the users' calls in progress at the server, and whether any call has failed since the
+/// last generation check.
 #[derive(Debug, Default)]
 pub(super) struct Traffic {
     calls: AtomicUsize,
     has_failed: AtomicBool,
 }
 
-/// A user's call that is at the server.
+/// Guard that counts a user's call as in progress at the server until it is dropped.
 pub(super) struct Running<'a>(&'a Traffic);
 
 impl Drop for Running<'_> {
@@ -50,13 +56,13 @@ impl Traffic {
         Running(self)
     }
 
-    /// Asks for a check, because a call has failed.
+    /// Requests a generation check because a call has failed.
     pub(super) fn failed(&self) {
         self.has_failed.store(true, Relaxed);
     }
 }
 
-/// The failed checks in a row.
+/// The number of consecutive failed checks and the time of the first.
 #[derive(Debug, Default)]
 struct Strikes(Option<(u32, Instant)>);
 
@@ -65,7 +71,8 @@ impl Strikes {
     fn add(&mut self, kind: ServerErrorKind, is_quiet: bool, now: Instant) -> bool {
         use ServerErrorKind::{Busy, Loading, Unauthorized, Unreachable};
         if !is_quiet && !matches!(kind, Unreachable | Loading | Unauthorized) {
-            // Overload has to be unbroken to count.
+            // An overload counts only if it is uninterrupted, so the node's own traffic resets the
+            // count.
             self.0 = self.0.filter(|_| kind != Busy);
             return false;
         }
@@ -75,7 +82,8 @@ impl Strikes {
     }
 }
 
-/// Asks for one token or one vector. A server that calls the request invalid is at work.
+/// Asks the server for one token or one embedding. A rejection of the request as invalid counts as
+/// success, since it shows that the server is working.
 async fn generate(server: &Server, task: &str, model: &str) -> Result<(), ServerError> {
     let input = match task {
         EMBEDDINGS => r#"{"input":["Hello"]}"#,
@@ -94,7 +102,7 @@ async fn generate(server: &Server, task: &str, model: &str) -> Result<(), Server
     }
 }
 
-/// Any response shows that the server is up.
+/// Checks that the server is reachable. Any response, even an error, counts as success.
 async fn reach(server: &Server) -> Result<(), ServerError> {
     match timeout(ANSWER_TIME, server.check()).await {
         Ok(Err(error)) if error.kind == ServerErrorKind::Unreachable => Err(error),
@@ -102,7 +110,8 @@ async fn reach(server: &Server) -> Result<(), ServerError> {
     }
 }
 
-/// Reports the state of the node's model server to its worker's handle, for ever.
+/// Checks the model server periodically and reports its health to the worker handle. Never returns
+/// unless the node has no worker.
 pub(super) async fn watch(
     model: Arc<ModelServer>,
     workers: Workers,
@@ -113,7 +122,7 @@ pub(super) async fn watch(
     let (traffic, mut strikes) = (&model.traffic, Strikes::default());
     let (mut reached, mut generated) = (Instant::now(), Instant::now());
     let is_quiet = || worker.is_idle() && traffic.calls.load(Relaxed) == 0;
-    // Whether the strikes are for generations, which only a generation can clear.
+    // Set while generation checks are failing. Only a successful generation clears those strikes.
     let mut is_mute = false;
     loop {
         sleep(TICK).await;
@@ -161,7 +170,8 @@ pub(super) async fn watch(
 mod tests {
     use super::*;
 
-    /// After how many checks, one each second, the server counts as unusable.
+    /// Returns the number of failed checks, one per second, after which the server counts as
+    /// unusable.
     fn checks(kind: ServerErrorKind, is_quiet: impl Fn(u32) -> bool) -> Option<u32> {
         let (mut strikes, start) = (Strikes::default(), Instant::now());
         (1..1_000).find(|at| strikes.add(kind, is_quiet(*at), start + TICK * *at))

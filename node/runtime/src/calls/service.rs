@@ -16,42 +16,48 @@ use tokio::sync::Notify;
 
 pub(super) use self::file::FactorFile;
 
-/// What a failed probe leaves of the factor.
+/// Multiplier applied to the service factor for each failed probe.
 const AFTER_FAILURE: f64 = 0.25;
-/// The part of the way back to 1 that a passed probe restores.
+/// Fraction of the gap between the service factor and 1 that each passed probe restores.
 const RECOVERY: f64 = 0.125;
-/// Above 0, so that miners that all fail alike keep their order.
+/// Lower bound of a service factor. It is above 0 so that miners keep their ranking if they all
+/// fail alike.
 const FACTOR_MIN: f64 = 0.001;
-/// A gateway through which every miner has fallen below this is taken to be broken, and starts afresh.
+/// If every miner's factor through a gateway falls to this level, the gateway is presumed broken
+/// and its factors are reset.
 const BROKEN_BELOW: f64 = 0.01;
-/// A factor from which a miner is no longer told of its failed probes.
+/// Service factor at or above which a miner is no longer notified of its failed probes.
 const RECOVERED: f64 = 0.99;
-/// The part of a forgiven outage that a passed probe earns.
+/// Grace earned by each passed probe. A grace of 1 forgives one unserved probe.
 const GRACE_EACH: f64 = 1.0 / 16.0;
-/// Users' calls that one outage can cost, however many arrive during it.
+/// Maximum number of users' calls that count against a miner during one outage.
 const OUTAGE_CALLS: u8 = 3;
-/// Calls per miner below which gateways are asked for all that they can sample.
+/// While there are fewer sampled calls than this per miner, gateways are asked for all the calls
+/// that they can sample.
 const CALLS_WANTED: usize = 16;
-/// Below this factor a miner's case is settled.
+/// A miner whose factor is below this is already penalised enough that no more evidence is urgently
+/// requested.
 const SETTLED_BELOW: f64 = 0.5;
 
-/// How a probe failed. A miner learns no more, or it could tell which call was the probe.
+/// The category of a probe failure. A miner learns only this, because details would reveal which
+/// call was the probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum ProbeFailure {
     Rejected,
-    /// The miner refused a call that it guarantees.
+    /// The miner refused a call as busy although it guarantees the caller a slot.
     Busy,
     Unserved,
 }
 
-/// A miner's probes through one gateway.
+/// The results of probing one miner through one gateway.
 #[derive(Debug)]
 struct Source {
     factor: f64,
     /// Why the last failed probe failed.
     reason: String,
-    /// At 1, an unserved probe is forgiven: somebody else may have crashed the miner's worker.
+    /// When this reaches 1, the next unserved probe is forgiven, since another caller may have
+    /// crashed the miner's worker.
     grace: f64,
 }
 
@@ -63,16 +69,18 @@ impl Default for Source {
 
 #[derive(Debug, Default)]
 struct Record {
-    /// How its probes have failed since its factor last recovered.
+    /// The kinds of probe failure since the miner's factor last recovered.
     failures: BTreeSet<ProbeFailure>,
-    /// By gateway; 0 is this node.
+    /// Probe results by gateway number. Number 0 is this node.
     sources: BTreeMap<usize, Source>,
-    /// Its users' calls, and what they showed at the last round.
+    /// Outcomes of users' calls to the miner. `finding` is the conclusion drawn from them in the
+    /// last round.
     evidence: Evidence,
     finding: Option<Finding>,
-    /// By gateway, the calls that found it unavailable since it last served one.
+    /// For each gateway, the number of calls that found the miner unavailable since it last served
+    /// one.
     outages: BTreeMap<usize, u8>,
-    /// Whether it answered in the last scored round; `None` before its first.
+    /// Whether the miner answered in the last scored round; `None` before its first round.
     answered: Option<bool>,
     has_ever_answered: bool,
 }
@@ -86,7 +94,8 @@ impl Record {
         self.worst_source().map_or(1.0, |source| source.factor)
     }
 
-    /// The finding, if it costs more than the probes.
+    /// Returns the factor and reason derived from users' calls, if that factor is lower than the
+    /// one from probes.
     fn deciding(&self) -> Option<(f64, String)> {
         let found = self.finding.filter(|found| found.factor < self.probe_factor())?;
         let what = match found.fault {
@@ -107,11 +116,11 @@ impl Record {
     }
 }
 
-/// The factors of all miners. They start at 1.
+/// The service factors of all miners. Each factor starts at 1.
 #[derive(Debug, Default)]
 pub(crate) struct Service {
     records: Mutex<BTreeMap<Hotkey, Record>>,
-    /// The state whose hotkeys `records` uses.
+    /// The ledger state to which the hotkeys in `records` refer.
     state: Mutex<Option<Arc<State>>>,
     /// Notified when this validator has made a round's tasks.
     pub(crate) round_began: Notify,
@@ -128,7 +137,8 @@ impl Service {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Moves the records to the hotkeys of `state`, so that a rotation does not reset a factor.
+    /// Re-keys the records by the hotkeys of `state`, so that a hotkey rotation does not reset a
+    /// factor. Drops the records of deregistered miners.
     pub(crate) fn follow(&self, state: &Arc<State>) {
         let mut last = self.state();
         if let Some(before) = last.replace(Arc::clone(state)) {
@@ -138,8 +148,8 @@ impl Service {
         }
     }
 
-    /// The `registered` miners that are worth probing. A miner that is absent from rounds already
-    /// scores 0, and should not lose twice for one outage.
+    /// Returns the `registered` miners that should be probed. A miner that missed the last round is
+    /// skipped: it already scores 0, and one outage should not be penalised twice.
     pub(super) fn due(&self, registered: impl Iterator<Item = Hotkey>) -> Vec<Hotkey> {
         let mut records = self.records();
         registered
@@ -147,7 +157,8 @@ impl Service {
             .collect()
     }
 
-    /// Resets the factors that probes gave, since no miner could recover while none are sent.
+    /// Resets the factors from probes. Called when this node cannot send probes, since no miner
+    /// could then recover.
     pub(super) fn forget_probes(&self) {
         self.records().values_mut().for_each(|record| record.sources.clear());
     }
@@ -177,7 +188,8 @@ impl Service {
         }
     }
 
-    /// Whether one more call that found the miner unavailable counts against it.
+    /// Records a call that found the miner unavailable, and returns whether it counts against the
+    /// miner. Only the first `OUTAGE_CALLS` of an outage do.
     pub(super) fn outage_counts(&self, miner: Hotkey, source: usize) -> bool {
         let mut records = self.records();
         let calls = records.entry(miner).or_default().outages.entry(source).or_default();
@@ -206,12 +218,12 @@ impl Service {
         self.records().entry(miner).or_default().evidence.add_answer(kind, user, passed);
     }
 
-    /// Whether any user's call is remembered.
+    /// Returns whether any miner has a recorded user's call.
     pub(crate) fn has_calls(&self) -> bool {
         self.records().values().any(|record| record.evidence.calls() > 0)
     }
 
-    /// What gateways are asked for.
+    /// Builds the query with which gateways are asked for samples of users' calls.
     pub(super) fn query(&self, miners: &[Miner]) -> Query {
         let (mut query, mut records) = (Query::default(), self.records());
         let (mut calls, mut wanted) = (0, 0);
@@ -229,8 +241,8 @@ impl Service {
         query
     }
 
-    /// What a miner is told while its scores are reduced. It names no call, time or gateway, and quotes
-    /// nothing.
+    /// Returns the explanation that a miner receives while its scores are reduced. It identifies no
+    /// call, time or gateway, and quotes no content.
     pub(crate) fn summary(&self, miner: &Hotkey) -> Option<String> {
         let mut records = self.records();
         let record = records.get_mut(miner)?;
@@ -254,8 +266,8 @@ impl Service {
         ))
     }
 
-    /// Notes who answered in a round, and compares the miners' calls. A miner that was still loading
-    /// its model starts afresh.
+    /// Records which miners answered in a round, and compares the miners by their users' calls. A
+    /// miner that has never answered may still be loading its model, so its record is reset.
     pub(crate) fn round_scored(&self, answered: impl Fn(&Hotkey) -> bool) {
         let mut records = self.records();
         let sources = records.values().flat_map(|record| &record.sources);
@@ -278,7 +290,7 @@ impl Service {
         self.changed.notify_one();
     }
 
-    /// A miner's lowest factor, and why it is below 1.
+    /// Returns a miner's lowest service factor and, if that is below 1, the reason.
     pub(crate) fn factor(&self, miner: &Hotkey) -> (f64, String) {
         let records = self.records();
         let lowest = records.get(miner).and_then(|record| {

@@ -10,8 +10,9 @@ use ganglion_gateway::{Dispatcher, Lease, Miner};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
 
-/// Asks `miners` miners, and replaces those that fail while time is left. Answers are in the order of
-/// their miners' incentive. There are none if most of the miners that were reached refuse the input.
+/// Sends a task to `miners` miners, replacing any that fail while time remains. Answers are sorted
+/// by descending incentive. If no miner answers, the result is an empty list when most of the
+/// reached miners refused the input, and an error otherwise.
 pub(crate) async fn ask(
     (client, dispatcher): (&TaskClient, &Dispatcher),
     input: &[u8],

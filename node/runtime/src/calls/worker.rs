@@ -39,7 +39,7 @@ pub(super) async fn ask(
     loop {
         let next = async {
             tokio::select! {
-                // Chunks first: they all come before the result.
+                // Poll chunks first, because they all precede the result.
                 biased;
                 Some(chunk) = chunks.recv() => Either::Left(chunk),
                 result = &mut forward => Either::Right(result),

@@ -1,4 +1,4 @@
-//! Feeds the monitor of the node's condition with what the driver receives.
+//! Feeds the driver's inputs to the monitor that assesses the node's condition.
 
 use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::{Input, Now, Phase};
@@ -10,12 +10,12 @@ use super::NodeHost;
 const ASSESS_MS: u64 = 400;
 
 impl NodeHost {
-    /// Notes connections and signs of life.
+    /// Reports connections, disconnections and peers' responses to the monitor.
     pub(crate) fn monitor_input(&mut self, now: Now, input: &Input) {
         match input {
             Input::Connected(peer) => self.monitor.connection(now, peer, true),
             Input::Disconnected(peer) => self.monitor.connection(now, peer, false),
-            // A refusal may come from this node itself.
+            // Refusals are ignored, because this node may have generated them itself.
             Input::Response { response: Some(answer), .. }
                 if !matches!(answer.response, None | Some(Response::Refused(_))) =>
             {
@@ -25,7 +25,8 @@ impl NodeHost {
         }
     }
 
-    /// Whether [`Self::monitor_progress`] is due. Lists are noted at once: the next input may close their epoch.
+    /// Returns whether [`Self::monitor_progress`] is due. A new inclusion list makes it due
+    /// immediately, because the next input may close the list's epoch.
     pub(crate) const fn wants_progress(&self, now: Now) -> bool {
         self.has_new_list || now.mono >= self.next_assessment
     }
@@ -36,7 +37,7 @@ impl NodeHost {
             return self.monitor.listen(now, progress);
         }
         self.next_assessment = now.mono.saturating_add(ASSESS_MS);
-        // The participant reports every phase but this one.
+        // The participant reports all phases except catching up, so that one is set here.
         let catching_up = Phase::CatchingUp.name();
         if progress.catching_up && self.view.read(|view| view.phase != catching_up) {
             self.metrics.phase(self.view.state().next_epoch(), catching_up);

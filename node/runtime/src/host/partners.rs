@@ -13,7 +13,8 @@ pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     }
 }
 
-/// A miner exchanges bundles with the committee; a committee member with the miners and the other members.
+/// Returns the peers with which `me` exchanges bundles or submissions. For a miner, these are the
+/// committee members. For a committee member, they are the miners and the other members.
 fn transfer_partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
     let Some(own) = state.uid_of(me).and_then(|uid| state.participant(uid)) else {
         return Vec::new();

@@ -8,27 +8,30 @@ use tokio::sync::Semaphore;
 
 use super::JobContext;
 
-/// Blobs of miners' answers fetched at once: half of the requests that the network has under way.
+/// Maximum number of concurrent fetches of answer blobs: half of the network's limit on requests in
+/// flight.
 const FETCHES: usize = 128;
-/// Of these, of one miner.
+/// Maximum number of concurrent blob fetches from one miner.
 const FETCHES_EACH: usize = 8;
-/// Bytes of the blobs of one round's answers. Each miner has an equal part, so that none crowds out others.
+/// Maximum total size in bytes of one round's answer blobs. Each miner gets an equal share, so that
+/// none can crowd out the others.
 const ANSWER_BLOBS: usize = 256 * 1024 * 1024;
 
-/// What all fetches of one round's answers have in common.
+/// The limits shared by all blob fetches of one round.
 #[derive(Clone, Copy, Debug)]
 struct Fetching<'a> {
     places: &'a Semaphore,
-    /// Fetches from one miner at once.
+    /// Maximum number of concurrent fetches from one miner.
     each: usize,
-    /// Bytes of blobs that one miner may have fetched.
+    /// Maximum total size of the blobs fetched from one miner.
     bytes: u64,
     deadline: tokio::time::Instant,
 }
 
 impl JobContext {
-    /// The answers of all miners to each task, in the order of `responses`. Miners are asked side by side, and
-    /// what one of them did not give by the deadline is no answer: nobody can hold up the others' scores.
+    /// Returns the answers indexed by task, then by miner in the order of `responses`. Miners are
+    /// fetched from concurrently, and a blob that has not arrived by `deadline` counts as no
+    /// answer, so no miner can delay the others' scores.
     pub(super) async fn answers(
         &self,
         responses: &[Response],
@@ -63,7 +66,7 @@ impl JobContext {
         answers
     }
 
-    /// One miner's answer to one task, its blob fetched.
+    /// Resolves one miner's answer to one task, fetching its blob if necessary.
     async fn answer(
         &self,
         response: &Response,
@@ -99,7 +102,8 @@ impl JobContext {
     }
 }
 
-/// What a miner answered to a task, if its blob still has room among those of the same miner.
+/// Returns a miner's payload for task `at`, and deducts a blob's size from `room`, the miner's
+/// remaining byte budget. Fails if there is no answer or the budget is exceeded.
 fn offered<'a>(
     response: &'a Response,
     at: usize,

@@ -1,7 +1,9 @@
-//! A validator's job in a competition: runs each submission on the round's tasks, and scores its answers.
+//! A validator's job in a competition: runs each submission on the round's tasks and scores its
+//! answers.
 //!
-//! A submission's fault gives it 0. This machine's fault voids the round, and no submission may be
-//! able to cause that for long (`docs/spec/competitions.md`, "A validator's round").
+//! A failure caused by a submission scores it 0. A failure of this machine voids the round, and no
+//! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
+//! round").
 
 use std::collections::BTreeSet;
 use std::io;
@@ -24,18 +26,19 @@ use crate::bundles::{Bundle, BundleWriter, SpoolError};
 use crate::submissions::Unavailable;
 use crate::workers::conditions;
 
-/// What a validator remembers from one round to the next.
+/// State that a validator carries from one competition round to the next.
 #[derive(Debug, Default)]
 pub(super) struct History {
-    /// Rounds in a row in which the leader's bytes were missing.
+    /// Number of consecutive rounds in which the leader's archive was missing.
     without_leader: u32,
-    /// Rounds in a row in which there were answers and the scorer gave no score.
+    /// Number of consecutive rounds that had answers but no scores.
     without_scores: u32,
-    /// Contestants whose answers the scorer did not finish. They go last, so that they delay no other.
+    /// Commitments of the submissions whose answers the scorer did not finish in time. They are
+    /// scored last, so that they delay no other submission.
     slow: BTreeSet<Digest>,
 }
 
-/// Why a round is void; `None` if the round report has the reason already.
+/// Why a round is void; `None` if the round report already contains the reason.
 struct Void(Option<(Cause, String)>);
 
 impl Void {
@@ -48,11 +51,12 @@ impl Void {
     }
 }
 
-/// One submission's round.
+/// One submission's answers and scores in the current round.
 struct Entry<'a> {
     submission: &'a Submission,
     response: Response,
-    /// `None` if it failed, and once they are handed to the scorer.
+    /// The submission's answers. `None` if its run failed, or after they have been passed to the
+    /// scorer.
     answers: Option<Bundle>,
     scores: Vec<Option<i64>>,
     problem: Option<String>,
@@ -65,12 +69,12 @@ impl Entry<'_> {
     }
 }
 
-/// Gives a runner the round's inputs, and keeps its answers.
+/// Feeds the round's inputs to a runner and collects its answers.
 struct Exchange<'a> {
     inputs: &'a Bundle,
     answers: BundleWriter,
     task: usize,
-    /// Why an answer was not kept.
+    /// The reason why an answer was dropped, if one was.
     dropped: Option<String>,
 }
 
@@ -88,7 +92,8 @@ impl Batch for Exchange<'_> {
         let Ok(output) = answer.output else { return Ok(()) };
         match self.answers.put(task, output).await {
             Err(SpoolError::Io(error)) => return Err(error),
-            // Large answers must not be a way to void the round.
+            // Drop only this answer: a submission must not be able to void the round with large
+            // answers.
             Err(full) => self.dropped = Some(format!("an answer was dropped: {full}")),
             Ok(()) => {}
         }
@@ -97,7 +102,8 @@ impl Batch for Exchange<'_> {
 }
 
 impl JobContext {
-    /// A row of scores for every contestant, or none if the round is void.
+    /// Runs and scores the contestants. Returns one row of scores for each, or no rows if the round
+    /// is void.
     pub(super) async fn evaluate(
         &self,
         made: JobId,
@@ -125,7 +131,7 @@ impl JobContext {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// One at a time, so that none can take processor time or memory from another.
+    /// Runs the submissions one at a time, so that none can take CPU time or memory from another.
     async fn run_all(
         &self,
         made: &Made,
@@ -191,8 +197,9 @@ impl JobContext {
         Ok(())
     }
 
-    /// Other validators have the leader's bytes, so their absence is this node's fault. The wait is
-    /// bounded, or a leader whose bytes were lost everywhere could never be replaced.
+    /// Voids the round if the leader's archive is missing. Other validators have it, so its absence
+    /// is this node's fault. At most `hold` consecutive rounds are voided, or a leader whose
+    /// archive was lost everywhere could never be replaced.
     fn wait_for_leader(&self, unavailable: Option<&Unavailable>) -> Result<(), Void> {
         let mut history = self.history();
         let Some(Unavailable::Missing(why)) = unavailable else {
@@ -208,8 +215,8 @@ impl JobContext {
         Err(Void::because(Cause::InputUnavailable, reason))
     }
 
-    /// Each in calls of its own and with an equal share of the time, so that an answer which breaks
-    /// the scorer costs no other submission its scores.
+    /// Scores each submission in separate calls and with an equal share of the time, so that an
+    /// answer that breaks the scorer does not affect other submissions' scores.
     async fn score_all(
         &self,
         made: &Made,
@@ -247,7 +254,7 @@ impl JobContext {
         if is_broken { Err(Void(None)) } else { Ok(()) }
     }
 
-    /// Returns whether the scorer finished.
+    /// Scores one submission's answers, and returns whether the scorer finished by `deadline`.
     async fn score_one(
         &self,
         made: &Made,
@@ -266,7 +273,7 @@ impl JobContext {
         Ok(is_finished)
     }
 
-    /// Records each result for its author.
+    /// Adds each submission's result to the report for its author, and returns all scores.
     fn conclude(&self, entries: Vec<Entry<'_>>) -> Scores {
         let leader = entries.iter().find(|one| one.submission.status == SubmissionStatus::Leading);
         let leader = leader.map(Entry::mean);

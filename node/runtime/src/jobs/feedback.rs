@@ -21,14 +21,14 @@ impl JobContext {
     }
 }
 
-/// Fractions of 65535 as the worker's protocol wants them.
+/// Converts a fraction of 65535 to the float from 0 to 1 that the worker protocol uses.
 fn share(value: u16) -> f64 {
     f64::from(value) / f64::from(u16::MAX)
 }
 
 fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
     let own = feedback.field.iter().find(|standing| standing.uid == feedback.uid)?;
-    // What validators think of a miner, in common: its weight against the best one's.
+    // A miner's score is its consensus weight relative to the highest consensus weight.
     let best = feedback.field.iter().map(|standing| standing.consensus).max().unwrap_or(0);
     let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
     let row = |standing: &ganglion_subnet::EpochPerformance| FieldRow {

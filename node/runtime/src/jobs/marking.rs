@@ -1,4 +1,4 @@
-//! A validator's jobs in cross-marking: draws another validator's tasks again, and scores a sample.
+//! A validator's jobs in cross-marking: regenerates another validator's tasks, and scores a sample.
 
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::{JobId, Response};
@@ -11,7 +11,9 @@ use super::scoring::Scores;
 use super::validating::Made;
 
 impl JobContext {
-    /// The digests of the tasks that a seed gives, as one bundle or one by one.
+    /// Regenerates another validator's tasks from `seed`. Returns one bundle reference if
+    /// `as_bundle` is set, and otherwise one digest per task. Returns `None` if the tasks cannot be
+    /// marked.
     pub(super) async fn redraw(
         &self,
         job: JobId,
@@ -43,7 +45,8 @@ impl JobContext {
         Some(payloads)
     }
 
-    /// Scores by miner and task; only the selected tasks have any.
+    /// Scores the answers to the selected `tasks`. The result is indexed by miner and task, with
+    /// `None` for all other tasks.
     pub(super) async fn mark(
         &self,
         made: JobId,

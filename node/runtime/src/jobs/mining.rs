@@ -24,14 +24,15 @@ struct Batch<'a> {
     /// The inputs, if they came as a bundle.
     bundle: Option<Bundle>,
     deadline: Instant,
-    /// Held until one of these tasks crashes the worker; the others then wait for the batches that
-    /// still hold theirs.
+    /// Read guard on `JobContext::batches`, held until one of this batch's tasks crashes the
+    /// worker. Its remaining tasks then wait for the batches that have not crashed the worker.
     harmless: Mutex<Option<OwnedRwLockReadGuard<()>>>,
     crashed: AtomicBool,
 }
 
-/// Inputs count this much less against the bytes under way than a scorer's answers: a model may need
-/// large batches, and one call holds one input.
+/// Divisor applied to an input's size when it is charged against the budget of bytes in flight.
+/// Inputs are charged less than a scorer's answers, because a model may need large batches and each
+/// call carries only one input.
 const INPUT_DISCOUNT: usize = 8;
 
 /// Why a task has no answer.
@@ -44,7 +45,7 @@ enum Failure {
 }
 
 impl JobContext {
-    /// The answers to a batch, as far as they are there by the deadline.
+    /// Answers a validator's batch of tasks, and returns the answers that are ready by `deadline`.
     pub(super) async fn answer_batch(
         &self,
         caller: &Caller,
@@ -87,12 +88,14 @@ impl JobContext {
         self.state.participants().filter(|(_, member)| member.permit).count().max(1)
     }
 
-    /// Each validator has a bundle of inputs and one of answers.
+    /// Returns the spool allowance for one bundle. A miner stores two per validator: inputs and
+    /// answers.
     fn allowance(&self) -> u64 {
         self.blobs.bundles.spool.share(2 * self.validators())
     }
 
-    /// Fetches the inputs and waits for the worker; says how many calls to keep under way.
+    /// Fetches the inputs and waits until the worker is ready. Returns the number of calls to keep
+    /// in flight.
     async fn prepare(
         &self,
         worker: &WorkerHandle,
@@ -190,7 +193,8 @@ impl JobContext {
         })
     }
 
-    /// The answers as they go into an item, which holds those to every validator.
+    /// Converts a batch's answers to inline payloads, blobs or a bundle reference. One item carries
+    /// the answers to all validators, so each batch gets an equal share of the inline space.
     async fn publishable(&self, answers: Bundle, due: Instant) -> std::io::Result<Vec<Payload>> {
         if !self.task().uses_bundles() {
             return self.as_blobs(&answers, SHARED_BYTES / self.validators()).await;
@@ -208,7 +212,7 @@ impl JobContext {
         Ok(vec![self.blobs.bundles.offer(self.epoch(), Arc::new(answers), audience)])
     }
 
-    /// Whether an outside call took the worker down within the last epoch length.
+    /// Returns whether an external call crashed or blocked the worker within the last epoch length.
     fn was_disturbed(&self) -> bool {
         let offence = self.workers.running().and_then(WorkerHandle::last_outside_offence);
         offence.is_some_and(|at| at.elapsed() < Duration::from_millis(self.schedule().epoch))

@@ -33,16 +33,17 @@ use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;
 use crate::workers::Workers;
 
-/// Jobs that wait. A round has one of each kind, one answer job per validator and one fetch per miner.
+/// Capacity of the job queue. A round has one job of each kind, plus one answer job per validator
+/// and one fetch job per miner.
 pub const JOBS_MAX: usize = 512 + ganglion_types::limits::UIDS;
-/// Bytes that all payloads of one item may take in line in round format 1: with their frames below the
-/// item's limit.
+/// Maximum total size of one item's inline payloads in round format 1. It leaves enough space for
+/// their framing within the item size limit.
 const SHARED_BYTES: usize = ganglion_types::limits::ITEM_BYTES / 2;
-/// Bytes of payloads in the calls under way; a larger call runs alone. Each exists about three times
-/// while it is sent.
+/// Budget for the payload bytes of all worker calls in flight. A larger call runs alone. Each
+/// payload exists in about three copies while it is sent.
 const CALL_BYTES: u32 = 32 << 20;
 
-/// Everything a job may need.
+/// The handles and shared state that jobs use. Each job gets a clone.
 #[derive(Clone, Debug)]
 struct JobContext {
     workers: Workers,
@@ -50,17 +51,20 @@ struct JobContext {
     network: Network,
     blobs: Blobs,
     fetcher: Fetcher,
-    /// A validator's tasks of the running round, and those that it has drawn again to mark them.
+    /// This validator's tasks for the current round, and other validators' tasks that it has
+    /// regenerated for cross-marking.
     made: Arc<Mutex<Vec<Arc<Made>>>>,
-    /// Held exclusively while a scorer is given one answer alone, so that a crash has one suspect.
+    /// Write-locked while the scorer handles a single answer in isolation, so that a crash can be
+    /// attributed to that answer. Other scoring calls take the read lock.
     alone: Arc<RwLock<()>>,
     call_bytes: Arc<Semaphore>,
-    /// Held for reading by each batch that a miner is answering and that has not crashed the worker.
+    /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
+    /// worker.
     batches: Arc<RwLock<()>>,
-    /// In a competition, what a validator remembers of earlier rounds.
+    /// A validator's state from earlier rounds of a competition.
     history: Arc<Mutex<evaluating::History>>,
     view: View,
-    /// The state in which the job began.
+    /// The certified state at the time when the job started.
     state: Arc<State>,
 }
 
@@ -90,7 +94,7 @@ pub async fn run(
         view,
         state,
     };
-    // Aborted when this function ends, so that they keep no worker alive.
+    // These tasks are aborted when this function ends, so that they do not keep the worker alive.
     let mut beside = tokio::task::JoinSet::new();
     beside.spawn(context.clone().check_features());
     beside.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
@@ -176,8 +180,9 @@ impl JobContext {
         self.state.hyperparameters().extensions.competition.is_some()
     }
 
-    /// The job's deadline, or with cross-marking and in a competition a little earlier: a score that
-    /// reaches the participant after the weights are due is lost there.
+    /// Returns the deadline for scoring. With cross-marking or in a competition it is slightly
+    /// before the job's `deadline`, because scores that reach the participant after the weights are
+    /// due are discarded.
     fn scoring_deadline(&self, deadline: Instant) -> Instant {
         let spare = Duration::from_millis((self.schedule().epoch / 100).max(20));
         deadline
@@ -195,7 +200,7 @@ impl JobContext {
         Schedule::new(timing.epoch_ms, &timing.phases)
     }
 
-    /// Changes the report of this job's round.
+    /// Applies `change` to the report of this job's round.
     fn report(&self, change: impl FnOnce(&mut Round)) {
         self.view.rounds().update(self.epoch(), change);
     }
@@ -204,41 +209,45 @@ impl JobContext {
         self.report(|round| round.problem(cause, message));
     }
 
-    /// Reports why the worker takes no calls.
+    /// Records in the round report why the worker is not accepting calls.
     fn worker_problem(&self) {
         let (cause, message) = ganglion_services::rounds::worker_problem(self.workers.running())
             .unwrap_or_else(|| (Cause::Loading, "the worker was not ready in time".into()));
         self.problem(cause, message);
     }
 
-    /// Round format 1: payloads that share `inline` bytes of an item; larger ones become blobs.
+    /// Converts a bundle to round format 1 payloads. Each gets an equal share of `inline` bytes,
+    /// and one that exceeds its share becomes a blob.
     async fn as_blobs(&self, bundle: &Bundle, inline: usize) -> std::io::Result<Vec<Payload>> {
         let count = bundle.index.count();
         let mut payloads = Vec::with_capacity(count);
         for task in 0..count {
-            // The worker's limit is far below that of a blob.
+            // Wrapping cannot fail, because the worker's payload limit is far below the blob size
+            // limit.
             let payload = self.blobs.wrap(bundle.read(task).await?, inline / count);
             payloads.push(payload.unwrap_or(Payload::EMPTY));
         }
         Ok(payloads)
     }
 
-    /// Waits until a call with so many bytes of payloads may be under way.
+    /// Waits until `bytes` of the budget for payloads in flight are available, and reserves them.
     async fn reserve(&self, bytes: usize) -> Option<SemaphorePermit<'_>> {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(CALL_BYTES);
         self.call_bytes.acquire_many(bytes).await.ok()
     }
 }
 
-/// Waits for the worker, and says how many calls a job keeps under way: one more than it takes at once.
-/// The worker's queue is first in, first out, so jobs that run side by side take turns.
+/// Waits until the worker is ready, and returns the number of calls that a job should keep in
+/// flight: the worker's concurrency plus one. The worker's queue is FIFO, so concurrent jobs
+/// alternate.
 async fn calls_at_once(worker: &WorkerHandle, deadline: Instant) -> Result<usize, WorkerError> {
     let info = worker.ready(deadline.saturating_duration_since(Instant::now())).await?;
     Ok(info.max_concurrency as usize + 1)
 }
 
-/// Tells the participant what it asked for, if it is still the one that asked: one that was taken up again counts its jobs from
-/// the start, and would take this for the answer to another.
+/// Sends a job's result to the participant, unless the node was suspended after the job started;
+/// `since` is the suspension count at that start. A resumed participant reuses job ids, and would
+/// mistake the result for that of another job.
 fn hand_over(driver: &Driver, view: &View, since: u32, done: Input) {
     if view.read(|view| view.suspensions) == since {
         driver.input(done);

@@ -1,6 +1,8 @@
-//! The reasons for a round's scores that each miner is told, beside those of the scorer.
+//! The explanations of a round's scores that the node gives each miner, in addition to the scorer's
+//! own.
 //!
-//! These texts leave the node. They never quote the scorer's errors, which may contain a task's secret.
+//! These texts are sent to peers. They never quote the scorer's errors, which may contain a task's
+//! secret.
 
 use std::collections::BTreeMap;
 
@@ -57,7 +59,7 @@ impl JobContext {
     }
 }
 
-/// How many miners gave each answer to each task.
+/// Counts the miners that gave each distinct answer, keyed by task and answer digest.
 fn givers(responses: &[Response]) -> BTreeMap<(usize, Digest), usize> {
     let mut counts = BTreeMap::new();
     for (task, output) in responses.iter().flat_map(|response| response.outputs.iter().enumerate())

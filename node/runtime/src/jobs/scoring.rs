@@ -1,7 +1,7 @@
 //! A validator's last job of a round: has the worker score every answer.
 //!
-//! Answers are read from their bundles one call at a time. A call that fails is repeated with each of
-//! its answers alone, so that one miner's answer cannot cost the others their scores.
+//! Answers are read from their bundles one call at a time. If a call fails, each of its answers is
+//! retried separately, so that one miner's answer cannot cost the others their scores.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -22,43 +22,43 @@ use super::validating::Made;
 use super::{JobContext, calls_at_once};
 use crate::bundles::Bundle;
 
-/// Bytes that an answer takes in a call beside its own.
+/// Overhead in bytes that each answer adds to a `score` call.
 const FRAME_BYTES: usize = 640;
 
 /// Each miner's scores by task, in millionths.
 pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 
-/// The scoring of one batch.
+/// The state of scoring one batch of tasks.
 struct Scoring<'a> {
     context: &'a JobContext,
     worker: &'a WorkerHandle,
     made: &'a Made,
     responses: &'a [Response],
     bundles: BTreeMap<Hotkey, Bundle>,
-    /// Round format 1: all answers, by task and miner.
+    /// In round format 1, all answers, indexed by task and then by miner. Empty otherwise.
     fetched: Vec<Vec<Answer>>,
     deadline: Instant,
     tally: Mutex<Tally>,
 }
 
-/// Miners are numbered by their place in `responses`.
+/// The scoring results for one batch. Miners are identified by their index in `responses`.
 #[derive(Default)]
 pub(super) struct Tally {
-    /// By miner and task.
+    /// Scores in millionths, indexed by miner and then by task.
     pub(super) scores: Vec<Vec<Option<i64>>>,
-    /// By miner: what it is told about its scores.
+    /// For each miner, the explanations of its scores that it can request.
     pub(super) reasons: Vec<Reasons>,
-    /// Miners whose answer crashed the scorer; it is given no more of theirs.
+    /// Miners whose answer crashed the scorer. Their remaining answers are not scored.
     excluded: BTreeSet<usize>,
-    /// Miners whose answer made a call fail; theirs go in calls of their own from then on.
+    /// Miners whose answer made a call fail. Their remaining answers are scored in separate calls.
     pub(super) failing: BTreeSet<usize>,
-    /// By task: calls that have not ended in time.
+    /// For each task, the number of scoring calls that have not finished.
     open: Vec<usize>,
     /// Miners that lose all their scores of this round.
     disqualified: BTreeSet<usize>,
     /// Why the scorer cannot judge this round.
     void: Option<String>,
-    /// How long the scorer had.
+    /// The time that was available for scoring.
     time: Duration,
 }
 
@@ -69,7 +69,8 @@ impl Tally {
 
     pub(super) fn into_scores(mut self, responses: &[Response]) -> Scores {
         self.disqualified.iter().for_each(|miner| self.scores[*miner].fill(Some(0)));
-        // Which miners' answers to an unfinished task were reached is chance, so it counts for none.
+        // An unfinished task counts for no miner, because it is arbitrary whose answers were scored
+        // in time.
         let unfinished: Vec<usize> = self.unfinished().collect();
         for row in &mut self.scores {
             unfinished.iter().for_each(|task| row[*task] = None);
@@ -97,8 +98,9 @@ impl ScoreError {
 }
 
 impl JobContext {
-    /// Scores of the validator's own tasks, as far as they are there by the deadline. With
-    /// cross-marking the service factors are returned beside them, and otherwise multiplied in.
+    /// Scores the answers to the validator's own tasks until `deadline`. With cross-marking, the
+    /// service factors are returned separately, in millionths. Otherwise the scores are multiplied
+    /// by them.
     pub(super) async fn score(
         &self,
         made: JobId,
@@ -117,7 +119,8 @@ impl JobContext {
         let mut scores = tally.into_scores(responses);
         let scored =
             (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
-        // A worker that weighs may keep answers without a score until their truth arrives.
+        // A worker that sets its own weights may leave answers unscored until the ground truth is
+        // known.
         let has_pending = self.weigher().is_some() && !responses.is_empty();
         self.report(|round| round.scored(if has_pending { finished } else { scored }));
         if finished < tasks {
@@ -138,7 +141,8 @@ impl JobContext {
         (scores, Vec::new())
     }
 
-    /// Has the worker score the answers to `tasks`; `None` if it is down or declares the round void.
+    /// Has the worker score the answers to `tasks`. Returns `None` if the worker is down or
+    /// declares the round void.
     pub(super) async fn tally(
         &self,
         made: &Made,
@@ -148,7 +152,7 @@ impl JobContext {
     ) -> Option<Tally> {
         let worker = &self.workers.running()?.in_epoch(self.epoch().get());
         let (count, started) = (made.inputs.index.count(), Instant::now());
-        // The blobs of all tasks are fetched, or a miner would see which ones are marked.
+        // Fetch the blobs of all tasks. Otherwise a miner could see which tasks are being marked.
         let fetched = match self.task().uses_bundles() || self.is_competition() {
             true => Vec::new(),
             false => self.answers(responses, count, started + (deadline - started) / 2).await,
@@ -165,9 +169,10 @@ impl JobContext {
             self.worker_problem();
             return None;
         };
-        // One at a time, or a miner could choose the sample by making other answers slow to read.
+        // A sampling scorer gets one call at a time. Otherwise a miner could choose the sample by
+        // making its other answers slow to read.
         let at_once = if worker.has_feature(SAMPLING) { 1 } else { at_once };
-        // What is not finished by then shows in the tally.
+        // A timeout needs no handling, because the tally records the unfinished tasks.
         let _ = timeout_at(deadline, scoring.run(tasks, at_once)).await;
         let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
         if let Some(reason) = &tally.void {
@@ -181,7 +186,8 @@ impl JobContext {
         Some(tally)
     }
 
-    /// The service factor of each response; none without probes and users' calls.
+    /// Updates the service factors and returns one per response. The list is empty if the scorer
+    /// has no probes and no users' calls are recorded.
     fn service_factors(&self, responses: &[Response]) -> Vec<(Hotkey, f64)> {
         let service = self.workers.service();
         let has_probes = self.workers.running().is_some_and(|worker| worker.has_feature(PROBES));
@@ -220,15 +226,16 @@ impl Scoring<'_> {
         self.tally.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the round report, which is about the validator's own tasks.
+    /// Applies `change` to the round report, unless these are another validator's tasks.
     fn report(&self, change: impl FnOnce(&mut Round)) {
         if self.made.is_own {
             self.context.report(change);
         }
     }
 
-    /// With cross-marking, an answer that could not be fetched has no score. A miner could otherwise
-    /// make two validators disagree by serving only one of them.
+    /// Returns whether, with cross-marking, the miner referenced an answer that could not be
+    /// fetched. Such an answer gets no score, or a miner could make two validators disagree by
+    /// serving only one of them.
     fn is_withheld(&self, task: usize, miner: usize) -> bool {
         let failed = self.fetched.get(task).is_some_and(|row| row[miner].error.is_some());
         let offered = self.responses[miner].outputs.get(task).is_some_and(|one| !one.is_empty());
@@ -257,7 +264,8 @@ impl Scoring<'_> {
 
     async fn run(&self, mut tasks: Vec<usize>, at_once: usize) {
         if self.worker.has_feature(SAMPLING) {
-            // Seeded by the system: a miner that knew the order would know which answers are verified.
+            // Shuffle with OS randomness: a miner that knew the order would know which answers are
+            // verified.
             fastrand::Rng::with_seed(getrandom::u64().unwrap_or_else(|_| fastrand::u64(..)))
                 .shuffle(&mut tasks);
         }
@@ -284,7 +292,7 @@ impl Scoring<'_> {
         self.made.inputs.len(task) + self.made.secrets.len(task)
     }
 
-    /// Splits the answers to a task into calls that fit a line.
+    /// Splits the answers to a task into calls that each fit the worker protocol's line limit.
     fn calls(&self, task: usize) -> Vec<(usize, Vec<usize>)> {
         let room = self.worker.payloads().line().saturating_sub(4_096 + self.task_bytes(task));
         let (mut calls, mut used) = (Vec::<(usize, Vec<usize>)>::new(), 0);
@@ -302,7 +310,8 @@ impl Scoring<'_> {
         calls
     }
 
-    /// Scores some answers to a task; false if time ran out.
+    /// Scores the answers of `miners` to a task, retrying each separately if the joint call fails.
+    /// Returns `false` if time ran out.
     async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
         let is_failing = |miner: &usize| self.tally().failing.contains(miner);
         let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
@@ -330,7 +339,8 @@ impl Scoring<'_> {
         true
     }
 
-    /// Scores one answer; false if time ran out. After a crash no other call runs beside it.
+    /// Scores one answer in its own call, and returns `false` if time ran out. After a scorer
+    /// crash, the call runs with no other call in flight.
     async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
         let mut result = None;
         if !after_crash {
@@ -366,7 +376,8 @@ impl Scoring<'_> {
         true
     }
 
-    /// One `score` call, without the miners that are excluded by now.
+    /// Makes one `score` call and records its results. Miners that have been excluded meanwhile are
+    /// left out.
     async fn call(&self, task: usize, miners: &[usize]) -> Result<(), ScoreError> {
         let included = |miner: &usize| !self.tally().excluded.contains(miner);
         let miners: Vec<usize> = miners.iter().copied().filter(included).collect();

@@ -19,7 +19,7 @@ use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wan
 #[derive(Debug)]
 pub(super) struct Made {
     job: JobId,
-    /// False for another validator's tasks, which the round report is not about.
+    /// `false` for another validator's tasks, which the round report does not cover.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
     pub(super) secrets: Bundle,
@@ -47,7 +47,8 @@ pub(super) enum MakeError {
 }
 
 impl JobContext {
-    /// The inputs of a round's tasks; none if the worker made none.
+    /// Generates the round's tasks and returns their inputs as payloads. The list is empty on
+    /// failure.
     pub(super) async fn make_tasks(
         &self,
         job: JobId,
@@ -55,7 +56,7 @@ impl JobContext {
         count: u32,
         deadline: Instant,
     ) -> Vec<Payload> {
-        // The last round's bundles give their room back first.
+        // Free the spool space of the previous round's bundles first.
         self.made().clear();
         let Some(worker) = self.workers.scorer() else {
             self.worker_problem();
@@ -79,7 +80,8 @@ impl JobContext {
         })
     }
 
-    /// Inputs and secrets. A worker that can is asked for as many at a time as fit into memory.
+    /// Has the worker generate tasks from a seed, and returns the bundles of inputs and of secrets.
+    /// A worker that supports task ranges is asked for chunks that fit the memory budget.
     pub(super) async fn draw(
         &self,
         worker: &WorkerHandle,
@@ -91,7 +93,8 @@ impl JobContext {
         if let Some(conflict) = feature_conflict(worker, self.state.hyperparameters()) {
             return Err(MakeError::Conflict(conflict));
         }
-        // Tasks are drawn again within their own epoch, so a marker passes the author's.
+        // Tasks are regenerated within their own epoch, so a marking validator passes the same
+        // epoch as their author did.
         let worker = worker.in_epoch(self.epoch().get());
         let each = worker.payloads().input + worker.payloads().secret();
         let step = if worker.makes_task_ranges() { CALL_BYTES as usize / each } else { usize::MAX };
@@ -145,7 +148,7 @@ impl JobContext {
         self.problem(cause, message);
     }
 
-    /// The batches that share the spool in a round.
+    /// Returns the number of task batches that share the spool in one round.
     fn batches_scored(&self) -> usize {
         if self.is_marking() { 1 + AUTHORS } else { 1 }
     }
@@ -154,17 +157,18 @@ impl JobContext {
         self.made.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Keeps tasks until the next round.
+    /// Stores generated tasks until the next round starts.
     pub(super) fn keep_made(&self, made: Made) {
         self.made().push(Arc::new(made));
     }
 
-    /// The tasks that `job` made, if they are those of the running round.
+    /// Returns the tasks that `job` generated, if they belong to the current round.
     pub(super) fn made_by(&self, job: JobId) -> Option<Arc<Made>> {
         self.made().iter().rfind(|made| made.job == job).cloned()
     }
 
-    /// Fetches a miner's bundle for scoring. Returns digest and size of each answer, or nothing.
+    /// Fetches a miner's bundle of answers for scoring. Returns each answer's digest and size, or
+    /// an empty list on failure.
     pub(super) async fn fetch_answers(
         &self,
         made: JobId,
@@ -181,7 +185,7 @@ impl JobContext {
             size,
             count: made.inputs.index.count(),
             limit: self.task().output_limit() as usize,
-            // The other half is for tasks and secrets.
+            // Answers get half of the spool. The other half is for tasks and secrets.
             allowance: self.blobs.bundles.spool.share(2 * miners * self.batches_scored()),
             deadline,
         };

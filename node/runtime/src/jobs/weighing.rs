@@ -1,5 +1,5 @@
-//! The end of a validator's round with a worker that sets its own weights, and the subnets that
-//! cannot use such a worker.
+//! Asks a worker that sets its own weights for them at the end of a validator's round, and detects
+//! subnet rules that conflict with a worker's features.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,8 @@ use super::scoring::Scores;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::jobs::weighing";
 
-/// Why a validator's worker that has answered `hello` cannot serve a subnet with these rules.
+/// Returns the reason why a validator's worker cannot be used under `rules`, if any. The worker
+/// must have answered `hello`, which declares its features.
 #[must_use]
 pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Option<&'static str> {
     let is_marking = rules.active_marking().is_some();
@@ -45,7 +46,7 @@ pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Optio
     }
 }
 
-/// The end of scoring, if `weigh` must end by `deadline`: a quarter of the time is left for it.
+/// Returns the deadline for scoring that leaves a quarter of the time until `deadline` for `weigh`.
 pub(super) fn scoring_ends(deadline: Instant) -> Instant {
     deadline - deadline.saturating_duration_since(Instant::now()) / 4
 }
@@ -124,7 +125,8 @@ impl JobContext {
         means.into_iter().flatten().map(|(hotkey, _, mean)| (hotkey, mean)).collect()
     }
 
-    /// The call, and the hotkeys that its result may name, by address.
+    /// Builds the `weigh` call. Also returns the hotkeys that its result may contain, keyed by
+    /// address.
     fn weigh_call(&self, means: &BTreeMap<Hotkey, i64>) -> (Weigh, BTreeMap<String, Hotkey>) {
         let (mut miners, mut hotkeys) = (Vec::new(), BTreeMap::new());
         for (uid, one) in self.state.participants().filter(|(_, one)| one.role == Role::Miner) {
@@ -141,7 +143,7 @@ impl JobContext {
     }
 }
 
-/// A checked table in the state machine's fixed point.
+/// Converts the worker's validated weights to the participant's fixed-point format.
 fn scaled(
     table: &[(String, f64)],
     hotkeys: &BTreeMap<String, Hotkey>,

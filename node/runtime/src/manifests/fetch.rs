@@ -15,13 +15,14 @@ use tokio::time::{Instant, sleep};
 
 use super::BYTES_MAX;
 
-/// Time for one request.
+/// Timeout for one request.
 const ANSWER: Duration = Duration::from_secs(10);
-/// How often a request is sent to a peer that is busy or reconnecting, and the pause in between.
+/// Maximum number of attempts per request to a busy or reconnecting peer. The delay between them
+/// grows by `PAUSE` each time.
 const ATTEMPTS: u32 = 4;
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// A manifest that matches its id.
+/// A fetched manifest whose hash matches the subnet id.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Fetched {
@@ -31,20 +32,20 @@ pub struct Fetched {
     pub is_pruned: bool,
 }
 
-/// Why there is no manifest.
+/// An error from fetching a manifest.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FetchError {
     /// The network did not start.
     #[error("{0}")]
     Network(#[from] p2p::StartError),
-    /// No peer answered; the reason of each.
+    /// No peer sent the manifest. The text gives the reason for each peer.
     #[error("cannot fetch the subnet's manifest: {0}")]
     Unreachable(String),
-    /// The same, and at least one peer sent another manifest.
+    /// No peer sent the right manifest, and at least one sent a different one.
     #[error("cannot fetch the subnet's manifest: {0}")]
     Mismatch(String),
-    /// The bytes match the id, and this version cannot read them.
+    /// The bytes match the subnet id, but this version cannot decode them.
     #[error("cannot read the subnet's manifest: {0}")]
     Unreadable(String),
 }
@@ -82,11 +83,13 @@ enum PeerError {
     Request(#[from] RequestError),
 }
 
-/// Asks the peers of `invitation` in turn, as they connect within `patience`. `key` is the identity
-/// for these connections. `warn` is told of each peer that fails.
+/// Requests the manifest from the peers of `invitation`, one at a time, waiting up to `patience`
+/// for them to connect. `key` is the identity for these connections. `warn` is called for each peer
+/// that fails.
 ///
 /// # Errors
-/// If no peer sends the manifest whose hash is the subnet id.
+/// Fails if the network does not start, if no peer sends a manifest whose hash is the subnet id, or
+/// if that manifest cannot be decoded.
 pub async fn fetch(
     invitation: &Invitation,
     key: SigningKey,
@@ -139,7 +142,7 @@ pub async fn fetch(
     Ok(Fetched { manifest, is_pruned })
 }
 
-/// The place and the peer id of an address.
+/// Splits a multiaddr into its transport address and its peer id.
 fn split(address: &str) -> (&str, &str) {
     address.rsplit_once("/p2p/").unwrap_or((address, ""))
 }
@@ -156,7 +159,8 @@ fn explain(bootnodes: &[String], failed: &BTreeMap<&str, PeerError>) -> FetchErr
     }
 }
 
-/// The bytes are hashed before anything decodes them.
+/// Downloads the manifest's bytes from `peer`, and verifies their hash before anything decodes
+/// them.
 async fn download(
     network: &p2p::Handle,
     peer: Hotkey,

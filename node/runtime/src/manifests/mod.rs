@@ -15,18 +15,19 @@ use ganglion_types::{Canonical as _, submission};
 /// The largest manifest that is fetched, in canonical bytes.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// The part that a request asks for, if it asks for the manifest.
+/// Returns the requested part number if `request` is a manifest request.
 pub(crate) fn part_asked(request: &proto::Request) -> Option<u32> {
     let Some(Request::Extension(extension)) = &request.request else { return None };
     extension.manifest.as_ref().map(|asked| asked.part)
 }
 
-/// The manifest's bytes, encoded when they are first asked for.
+/// Serves the manifest to peers. Its bytes are encoded on the first request and then cached.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ManifestServer(Arc<OnceLock<Vec<u8>>>);
 
 impl ManifestServer {
-    /// The network bounds the requests that wait for an answer.
+    /// Answers a request for one part on a blocking thread. The number of such threads is bounded,
+    /// because the network limits unanswered requests.
     pub(crate) fn serve(
         &self,
         network: &p2p::Handle,

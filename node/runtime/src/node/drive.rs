@@ -3,10 +3,10 @@
 //!
 //! ```text
 //!            ┌──────────────── running ◄───────────────────────────────┐
-//!            │ a write failed: full, over quota, read-only             │ opened as at a start
+//!            │ a write failed: full, over quota, read-only             │ opened as at startup
 //!            ▼                                                         │
 //!        suspended ── every 2 s: can a file be written and synced? ──► reopening
-//!        signs nothing, reads are answered                             store closed, files renewed
+//!        signs nothing, reads are answered                             store closed, files rewritten
 //! ```
 //! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
 
@@ -33,14 +33,15 @@ use crate::signatures::CheckedEpochs;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::drive";
 
-/// Pause between two tries to write.
+/// Interval between checks of whether the disk is writable again.
 const PROBE_EVERY: Duration = Duration::from_secs(2);
-/// Tries to open the store while answers are under way, a fifth of a second each.
+/// Maximum number of attempts to open the store while readers still hold it open. Each takes
+/// 200 ms.
 const READERS_TRIES: u32 = 50;
-/// The log says at most this often that it still waits.
+/// Minimum interval between warnings that the disk is still not writable.
 const LOG_EVERY: Duration = Duration::from_secs(60);
 
-/// What the driver begins again with.
+/// The state that the driver thread needs to reopen the store and restart the participant.
 pub(super) struct Drive {
     pub(super) dir: PathBuf,
     pub(super) manifest: Arc<Manifest>,
@@ -52,19 +53,19 @@ pub(super) struct Drive {
     pub(super) history_epochs: Option<u64>,
 }
 
-/// How waiting ended.
+/// The outcome of waiting for the disk to become writable.
 enum Waited {
-    /// There is room.
+    /// The disk is writable again.
     Room,
     /// The node is asked to stop.
     Stop,
 }
 
 impl Drive {
-    /// Runs until the node is told to stop or must not go on.
+    /// Runs the participant until the node is asked to stop or a fatal error occurs.
     ///
     /// # Errors
-    /// Why it must not go on.
+    /// Returns the fatal error: a halt, or a store failure other than a disk that rejects writes.
     pub(super) fn run(self, participant: Participant, host: NodeHost) -> Result<(), NodeError> {
         let (mut participant, mut host) = (participant, host);
         loop {
@@ -84,14 +85,16 @@ impl Drive {
                     return Ok(());
                 }
                 drop(reading.take());
-                // First: the room may be gone again at once, and reads need some.
+                // Reserve the ballast first: the disk may fill up again at once, and reads need
+                // some space.
                 take_ballast(&self.dir);
                 match self.reopen(rest)? {
                     Ok(again) => break again,
                     Err((given_back, error)) => {
                         tracing::warn!(target: LOG, %error, "cannot reopen the store yet");
                         rest = given_back;
-                        // Whoever still reads gets to an end only where nobody else begins.
+                        // If readers still lock the old store, admit no new ones, or the lock might
+                        // never be released.
                         if !matches!(error, NodeError::Open(OpenError::Locked { .. })) {
                             reading = self.open_to_read(&rest.view);
                         }
@@ -101,8 +104,9 @@ impl Drive {
         }
     }
 
-    /// Opens the store anew to be read: sled, once a write of its failed, refuses reads that would tidy a page up. That
-    /// takes a little room, which is kept back for this. On a read-only medium the old reader stays, as good as it is.
+    /// Reopens the store for reading. After a failed write, sled refuses any read that would
+    /// rewrite a page. Reopening needs a little disk space, which deleting the ballast file frees.
+    /// If that is not possible, as on a read-only medium, the existing reader is kept.
     fn open_to_read(&self, view: &View) -> Option<Store> {
         let has_room = Repair::drop_ballast(&self.dir).unwrap_or(false);
         if !has_room && self.library.reader().is_some() {
@@ -116,7 +120,7 @@ impl Drive {
                     self.library.open(store.reader().clone());
                     return Some(store);
                 }
-                // Somebody still reads.
+                // A reader still holds the old store open.
                 Err(NodeError::Open(OpenError::Locked { .. })) => {}
                 Err(error) => {
                     tracing::warn!(target: LOG, %error, "the store cannot be read until the disk is writable");
@@ -127,7 +131,8 @@ impl Drive {
         None
     }
 
-    /// Until a file can be written, at least one pause. What arrives meanwhile is answered or let go.
+    /// Waits until a file can be written, for at least `PROBE_EVERY`. Messages that arrive
+    /// meanwhile are refused or dropped.
     fn wait(&self, rest: &Rest) -> Waited {
         let (mut tried, mut told) = (Instant::now(), Instant::now());
         loop {
@@ -154,7 +159,8 @@ impl Drive {
         }
     }
 
-    /// Opens the store as at a start. Gives `rest` back if it is worth another try.
+    /// Opens the store and restores the participant as at startup. The inner error is transient,
+    /// and returns `rest` for another attempt. The outer error is fatal.
     #[expect(
         clippy::type_complexity,
         reason = "either the resumed participant or the state for a retry"
@@ -190,7 +196,8 @@ impl Drive {
         });
         self.library.open(reader);
         metrics::suspended(false);
-        // What it shows may be a moment old, and who came in that moment was let go.
+        // Wait for a fresh peer list. The current one may omit a peer whose connect event was
+        // dropped during the suspension.
         rest.runtime.block_on(rest.network.peers_changed());
         let connected: Vec<_> =
             rest.network.peers().into_iter().filter(|peer| peer.connected).collect();
@@ -203,21 +210,22 @@ impl Drive {
     }
 }
 
-/// Writes what may hang in the air anew, and opens the store as at a start: while it was closed, its signing history may have
-/// been given away.
+/// Rewrites the files that a failed write may have left unsynced, then opens the store with the
+/// startup checks. Its slashing-protection data may have been exported while it was closed.
 fn open_renewed(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
     Repair::open(dir, *subnet.as_bytes())?.renew()?;
     open_to_sign(dir, subnet, me)
 }
 
-/// Keeps some room back; without it a full disk also stops reads.
+/// Reserves disk space in a ballast file. Without it, a full disk would also prevent reads.
 pub(super) fn take_ballast(dir: &Path) {
     if let Err(error) = Repair::take_ballast(dir) {
         tracing::warn!(target: LOG, %error, "cannot reserve space for reading on a full disk");
     }
 }
 
-/// Whether another try may succeed: somebody still reads, or the room is gone again.
+/// Returns whether `error` is transient: a reader in this process still locks the store, or the
+/// disk rejects writes again.
 fn may_pass(error: &NodeError) -> bool {
     match error {
         NodeError::Open(OpenError::Locked { pid, .. }) => *pid == Some(std::process::id()),
@@ -245,7 +253,8 @@ fn suspend(rest: &Rest, reason: &str) {
     });
 }
 
-/// Says no to whoever waits for an answer.
+/// Handles a message during a suspension: refuses requests and submissions, and ignores everything
+/// else.
 fn decline(rest: &Rest, mail: DriverMessage) {
     match mail {
         DriverMessage::Gossip { token, .. } => rest.network.verdict(token, p2p::Verdict::Ignore),
@@ -255,7 +264,7 @@ fn decline(rest: &Rest, mail: DriverMessage) {
             rest.network.respond(token, proto::Response { response: Some(response) });
         }
         DriverMessage::Submit { reply, .. } => {
-            // Whoever asked may be gone.
+            // The submitter may have stopped waiting.
             let _ = reply.send(Err("this node's disk is temporarily not writable".into()));
         }
         DriverMessage::Input(_) | DriverMessage::Response { .. } | DriverMessage::Stop => {}
@@ -272,7 +281,8 @@ mod tests {
     use super::*;
     use crate::node::parts;
 
-    /// To open it to go on closes what was there to read, and needs more room than to read.
+    /// An attempt to resume closes the existing reader, and can then fail because it needs more
+    /// disk space than reading does.
     #[test]
     fn a_store_that_could_not_be_opened_again_is_read_all_the_same() {
         let dir = tempfile::tempdir().unwrap();

@@ -21,13 +21,13 @@ pub enum NodeError {
     /// The store failed.
     #[error("{0}")]
     Store(#[from] StoreError),
-    /// What the store holds cannot be gone on from.
+    /// The node cannot restart from its stored state.
     #[error("{0}")]
     Restart(#[from] RestartError),
-    /// Joining by a snapshot failed.
+    /// Joining from a snapshot failed.
     #[error("{0}")]
     Join(#[from] JoinError),
-    /// The signing history was given away.
+    /// The slashing-protection data was exported, so the key may be signing on another machine.
     #[error(
         "cannot start: this node's slashing-protection data was exported, so its key may be signing elsewhere"
     )]
@@ -35,48 +35,48 @@ pub enum NodeError {
     /// The network did not start.
     #[error("{0}")]
     Network(#[from] p2p::StartError),
-    /// The HTTP address cannot be used.
+    /// The API cannot listen on its address.
     #[error("the API cannot listen at {address}: {source}")]
     Api {
-        /// The address.
+        /// The configured address.
         address: SocketAddr,
-        /// What the system said.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The API's token cannot be had.
+    /// The API token cannot be read or created.
     #[error("{0}")]
     Token(#[from] TokenError),
-    /// A built-in worker that does not exist.
+    /// The settings or the manifest name a built-in worker that does not exist.
     #[error("{0}")]
     Worker(#[from] models::UnknownBuiltin),
-    /// A setting names something that cannot be used.
+    /// A setting refers to a file, URL or address that cannot be used.
     #[error("{setting} cannot be used: {reason}")]
     Setting {
-        /// Its key.
+        /// The setting's name.
         setting: &'static str,
-        /// Why.
+        /// The reason why its value cannot be used.
         reason: String,
     },
-    /// The process cannot do something basic.
+    /// A basic operating system call failed, such as starting a thread.
     #[error("{what}: {source}")]
     System {
-        /// What.
+        /// A description of the operation that failed.
         what: &'static str,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// What was certified cannot be reproduced here.
+    /// This node's result for an epoch differs from the certified result.
     #[error("{0}")]
     CannotReproduce(String),
-    /// The driver stopped: going on would be wrong.
+    /// The participant halted because continuing would be unsafe.
     #[error("{0}")]
     Stopped(String),
-    /// A task ended that should not.
+    /// A task that should run as long as the node ended unexpectedly.
     #[error("the {task} ended: {reason}")]
     Ended {
-        /// Which.
+        /// The task's name.
         task: &'static str,
-        /// Why.
+        /// The reason why the task ended.
         reason: String,
     },
 }

@@ -24,7 +24,7 @@ use super::NodeError;
 use super::listeners::Listeners;
 use crate::snapshots::{Checkpoint, join};
 
-/// What a joining node answers to whoever wants more than to look.
+/// The error message for submissions and external tasks while the node is joining.
 const NOT_YET: &str =
     "this node is still joining from a snapshot; `ganglion status` shows its progress";
 
@@ -46,7 +46,7 @@ impl http::AskMiners for NotYet {
     }
 }
 
-/// Who joins, and by what.
+/// The components that a node needs to join from a snapshot.
 pub(super) struct Joining<'a> {
     pub(super) store: &'a mut Store,
     pub(super) network: &'a p2p::Handle,
@@ -56,11 +56,12 @@ pub(super) struct Joining<'a> {
     pub(super) metrics: PrometheusHandle,
 }
 
-/// The state that a node joined with, and the peers it had by then.
+/// The state that a node starts from, and the peers already connected at that point.
 pub(super) type Begun = (State, BTreeSet<Hotkey>);
 
 impl Joining<'_> {
-    /// Joins, and stores what it joined with; `None` if `shutdown` is done before.
+    /// Fetches a snapshot and initialises the store from it. Returns `None` if `shutdown` completes
+    /// first.
     pub(super) async fn run(
         self,
         listeners: &Listeners,
@@ -91,7 +92,8 @@ impl Joining<'_> {
             () = mismatches => Err(network_ended()),
         };
         drop(stop);
-        // It holds the reader, and so the directory: it has to be gone before this process may end or go on.
+        // The server holds a store reader and thus the directory lock, so it must stop before the
+        // node continues or exits.
         let _ = serving.await;
         let Some(((loaded, parts), connected)) = joined? else { return Ok(None) };
         restart::begin_with(self.store, &loaded, &parts)?;
@@ -127,7 +129,7 @@ fn context(
         metrics,
         anchors: None,
         registry: None,
-        // Nothing can be changed before there is a state.
+        // No token is set, because nothing can be changed before the node has a state.
         token: None,
         hosts: Vec::new(),
     }

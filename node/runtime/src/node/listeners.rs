@@ -13,7 +13,8 @@ use super::{LOG, NodeError};
 use crate::calls::unusable;
 use crate::workers::Workers;
 
-/// The sockets stay open while one server ends and the next begins, so no client is refused.
+/// The node's listening HTTP sockets. They stay open when the server used for joining is replaced
+/// by the main one, so that no client is refused.
 pub(super) struct Listeners {
     api: TcpListener,
     pub(super) api_address: SocketAddr,
@@ -63,7 +64,8 @@ impl Listeners {
         Ok(Self { api, api_address, gateway, explorer, api_hosts, gateway_hosts, publishing })
     }
 
-    /// Starts a server on these sockets. Without `gateway`, its socket waits for a later server.
+    /// Starts a server on these sockets. If `gateway` is `None`, connections to the gateway socket
+    /// wait for a later server.
     pub(super) fn serve(
         &self,
         mut context: http::Context,

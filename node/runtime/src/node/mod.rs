@@ -62,30 +62,33 @@ use crate::workers::Workers;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node";
 
-/// Peer records that wait for the store.
+/// Capacity of the queue of peer records to be stored.
 const RECORDS: usize = 256;
-/// Task-seed chains of a hotkey that a node tries, in order. Almost always the first is the right one.
+/// Number of a hotkey's task-seed chains that a node tries, in order. The first is almost always
+/// the right one.
 const SEED_CHAINS: u32 = 8;
-/// How long the driver gets to say why it ended, once something that hangs on it has.
+/// Time to wait for the driver's exit reason after another task has ended, since the driver may be
+/// the cause.
 const DRIVER_WORD: Duration = Duration::from_secs(1);
 
-/// What a node is started with.
+/// The inputs for starting a node.
 #[derive(Debug)]
 pub struct Start {
-    /// Its settings.
+    /// The node's settings.
     pub config: Config,
-    /// Its subnet.
+    /// The manifest of the node's subnet.
     pub manifest: Manifest,
-    /// Its hotkey.
+    /// The node's hotkey pair.
     pub hotkey: KeyPair,
-    /// Honest, but in a testnet.
+    /// The participant's behaviour, which is always honest outside a testnet.
     pub behaviour: Behaviour,
 }
 
-/// A store, what was found in it, and why its database was put aside to be made anew from the certificate log, if it was.
+/// An open store, its contents at startup and, if the database had to be rebuilt from the
+/// certificate log, the error that caused this.
 type Opened = (Store, Found, Option<OpenError>);
 
-/// Opens the store. A damaged database is put aside and made anew from the certificate log.
+/// Opens the store. A damaged database is quarantined and rebuilt from the certificate log.
 fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
     let open = || Store::open_for(dir, *subnet.as_bytes(), me.as_bytes());
     match open() {
@@ -102,34 +105,36 @@ fn open_store(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, Node
     }
 }
 
-/// The same, unless the key may sign elsewhere.
+/// Like `open_store`, but fails if the slashing-protection data was exported, because the key may
+/// then be signing elsewhere.
 fn open_to_sign(dir: &Path, subnet: &SubnetId, me: &Hotkey) -> Result<Opened, NodeError> {
     let opened = open_store(dir, subnet, me)?;
     if opened.1.standing.is_retired() { Err(NodeError::Retired) } else { Ok(opened) }
 }
 
-/// What a start finds before anything is sent or taken.
+/// The state that a node recovers from disk at startup, before it sends or receives any message.
 #[derive(Debug)]
 pub struct Resumed {
     /// The open store.
     pub store: Store,
-    /// What was found in it.
+    /// The store's contents at startup.
     pub found: Found,
-    /// Why the tables were put aside and made anew from the certificate log, if they were.
+    /// The error that caused the database to be quarantined and rebuilt from the certificate log,
+    /// if any.
     pub rebuilt: Option<OpenError>,
     /// The last certified epoch.
     pub epoch: u64,
-    /// Epochs known to have two certified cuts.
+    /// The number of epochs known to have two certified cuts.
     pub forks: usize,
-    /// What goes on.
+    /// The restored participant.
     pub participant: Participant,
 }
 
-/// Opens a node's files as a start does, and goes no further: no network, no interface. For whoever tries what files can
-/// be recovered from.
+/// Opens and recovers a node's data directory as at startup, without starting the network or the
+/// API. Intended for testing whether a node can recover from given files.
 ///
 /// # Errors
-/// Why the node could not start.
+/// Returns the error that would prevent the node from starting.
 pub fn resume(
     dir: &Path,
     manifest: &Arc<Manifest>,
@@ -143,7 +148,8 @@ pub fn resume(
     Ok(Resumed { store, found, rebuilt, epoch, forks: forks.len(), participant })
 }
 
-/// The participant as it was when its process ended.
+/// Restores the participant to its state when the previous process ended, and returns it with the
+/// known forks.
 fn take_up(
     store: &Store,
     found: Found,
@@ -158,10 +164,10 @@ fn take_up(
     Ok((participant, forks))
 }
 
-/// Runs a node until `shutdown` is done.
+/// Runs a node until `shutdown` completes.
 ///
 /// # Errors
-/// Why it could not start, or had to stop.
+/// Returns the error that prevented the node from starting or forced it to stop.
 pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Result<(), NodeError> {
     run_with(start, |_| http::Router::new(), shutdown).await
 }
@@ -170,7 +176,7 @@ pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Res
 /// lets a program add a gateway or web pages without the runtime depending on them.
 ///
 /// # Errors
-/// Why the node could not start, or had to stop.
+/// Returns the error that prevented the node from starting or forced it to stop.
 pub async fn run_with(
     start: Start,
     routes: impl FnOnce(&http::Context) -> http::Router + Send,
@@ -214,8 +220,9 @@ struct Assembly {
     beside: Beside,
 }
 
-/// Puts a node together; `None` if `shutdown` is done while it waits for peers to join by. Nothing else waits long, and what
-/// is wrong with a store is said before an end that was asked for meanwhile.
+/// Builds a node's components. Returns `None` if `shutdown` completes while the node is joining
+/// from a snapshot. No other step waits long, so none checks `shutdown`, and a store error is
+/// reported even if a shutdown was requested meanwhile.
 async fn assemble(
     start: Start,
     exporter: PrometheusHandle,
@@ -288,7 +295,8 @@ async fn assemble(
     }))
 }
 
-/// The cut that a node joins by: one with epochs of its own goes on from them.
+/// Returns the checkpoint to join from. A node with stored epochs ignores it and resumes from
+/// those.
 fn checkpoint_for(config: &Config, found: &Found) -> Option<Checkpoint> {
     let checkpoint = config.checkpoint?;
     if restart::is_fresh(found) {
@@ -328,7 +336,7 @@ impl Assembly {
         std::thread::Builder::new()
             .name("driver".into())
             .spawn(move || {
-                // Whoever waits for it lives as long as the node.
+                // The receiver lives as long as the node, so a send error can be ignored.
                 let _ = ended.send(drive.run(participant, host));
             })
             .map_err(|source| NodeError::System {
@@ -363,7 +371,7 @@ impl Assembly {
 }
 
 impl Running {
-    /// Waits for the end that was asked for, or for a task that should not end.
+    /// Waits until `shutdown` completes or a task ends unexpectedly.
     async fn until(&mut self, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
         let text = |error: tokio::task::JoinError| error.to_string();
         let (bridge, serving, jobs) = (&mut self.bridge, &mut self.serving, &mut self.jobs);
@@ -391,7 +399,8 @@ impl Running {
         }
     }
 
-    /// HTTP first, then the driver, after what it is doing, the worker, the network.
+    /// Stops the node in order: the HTTP server, the driver after its current step, the worker, the
+    /// network.
     async fn end(mut self) {
         if let Some(stop) = self.stop_serving.take() {
             // The server may have ended by itself.
@@ -417,17 +426,17 @@ impl Running {
     }
 }
 
-/// Why a node ends that nobody asked to.
+/// The cause of an unrequested node stop.
 #[derive(Debug, PartialEq, Eq)]
 enum Cause<T> {
-    /// The driver ended with this; none if it panicked.
+    /// The driver ended with this result; `None` if it panicked.
     Driver(Option<T>),
-    /// Another task ended: its name, and how.
+    /// Another task ended. Contains its name and the reason.
     Other(&'static str, String),
 }
 
-/// Waits for the driver, or for another task. When the driver ends, what hangs on it ends as well, and
-/// may be seen first: then the driver is the cause all the same.
+/// Waits for the driver or another task to end. Tasks that depend on the driver end with it and may
+/// be observed first, so the driver counts as the cause if it ends within `patience` of them.
 async fn cause<T>(
     driver: &mut oneshot::Receiver<T>,
     other: impl Future<Output = (&'static str, String)>,
@@ -506,7 +515,7 @@ mod tests {
         };
         let (found, ()) = tokio::join!(cause(&mut driver, other(), Duration::MAX), late);
         assert_eq!(found, Cause::Driver(Some("halted")));
-        // One that goes on is not.
+        // A driver that keeps running is not the cause.
         let (going_on, mut driver) = oneshot::channel::<&str>();
         let found = cause(&mut driver, other(), Duration::ZERO).await;
         assert_eq!(found, Cause::Other("worker's task", "Ok(())".into()));

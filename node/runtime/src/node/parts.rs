@@ -41,7 +41,7 @@ use crate::workers::{Setup, Workers, conditions, server_options};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
 
-/// Tasks that nothing in the subnet waits for.
+/// Background tasks on which the subnet's progress does not depend.
 pub(super) struct Beside {
     anchoring: Option<anchors::Task>,
     exchange: Option<Exchange>,
@@ -61,7 +61,8 @@ impl Beside {
     }
 }
 
-/// Makes them, and tells what answers peers and the API of them.
+/// Creates the background tasks, and gives the peer request server and the HTTP context access to
+/// them.
 pub(super) fn beside(
     config: &Config,
     manifest: &Manifest,
@@ -87,8 +88,7 @@ pub(super) fn beside(
     }
 }
 
-/// Everything the participant acts on.
-/// Epochs of history to keep; `None` for all.
+/// Returns the number of epochs of history to keep, or `None` to keep all.
 pub(super) fn history_epochs(
     config: &Config,
     store: &mut Store,
@@ -185,7 +185,7 @@ pub(super) fn workers(
         what: "cannot determine the path of this executable",
         source,
     })?;
-    // A package's program has another working directory.
+    // A package's program runs in another working directory, so it needs an absolute path.
     let dir = config.data_dir.join("worker");
     let dir =
         std::path::absolute(&dir).ok().filter(|_| config.package_worker().is_some()).unwrap_or(dir);
@@ -276,7 +276,8 @@ pub(super) fn context(
     }
 }
 
-/// What brings epochs to a chain. Without it the node runs as well, and says so.
+/// Creates the task that anchors certified epochs, if one is configured. On failure, logs the error
+/// and lets the node run without anchoring.
 fn anchors(
     config: &Config,
     hotkey: &KeyPair,
@@ -292,7 +293,9 @@ fn anchors(
     }
 }
 
-/// What tells the subnet of the chain that registers its participants, if there is one and this node may ask a node of it.
+/// Creates the task that reports an external chain's registrations to the subnet. Returns `None` if
+/// the subnet has no external registry, `registry_rpc` is not set, or the registry cannot be
+/// opened.
 fn start_registry_watcher(
     config: &Config,
     manifest: &Manifest,

@@ -1,4 +1,4 @@
-//! Tells the operator of a successor what the subnet waits for.
+//! Notifies the operator that a relaunched subnet is waiting for validators to move to it.
 
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;

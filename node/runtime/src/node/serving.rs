@@ -38,7 +38,8 @@ impl http::Submit for Driver {
     }
 }
 
-/// The task client of a node that may be a validator, with samples of its own.
+/// Handles the API's external tasks. Samples come from this node's own tasks if it has any, and
+/// otherwise from a peer.
 pub(super) struct Tasks {
     pub(super) client: TaskClient,
     pub(super) dispatcher: ganglion_gateway::Dispatcher,

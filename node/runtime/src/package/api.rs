@@ -17,7 +17,7 @@ use super::schedule::{Schedule, Upgrade};
 use super::{Known, Packages};
 use crate::submissions::{AppendError, Entry, blocking, lock};
 
-/// Adds what `ganglion.toml` says.
+/// Copies the fields of `ganglion.toml` into `status`.
 pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
     let line = |words: &[String]| {
         let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();

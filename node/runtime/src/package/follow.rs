@@ -1,5 +1,5 @@
-//! Follows the ledger and the operator's consent: keeps a task on each package, steers the worker,
-//! updates the notices, and deletes what is no longer needed.
+//! Follows the ledger and the operator's consent: runs a task for each package, selects the
+//! worker's program, updates the notices, and deletes packages that are no longer needed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -25,29 +25,30 @@ use crate::sandbox::check_sandbox;
 use crate::submissions::{blocking, lock};
 use crate::workers::conditions;
 
-/// Longest time between two looks at the record of consent.
+/// Maximum interval between reads of the consent file.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Pause before a failed step is tried again. It doubles up to the maximum.
 const RETRY_MIN: Duration = Duration::from_secs(30);
 const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
-/// Epochs that a syncing node may be behind and still act on its state.
+/// Maximum number of epochs by which a syncing node may lag and still act on its state.
 const LAG_EPOCHS: u64 = 5;
-/// Uploads that are kept without a revision, and for how long.
+/// Number of uploaded packages that are kept although no revision refers to them. Each is kept for
+/// `UPLOAD_KEPT_MS`.
 const UPLOADS_KEPT: usize = 4;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 const MEMORY_BYTES_MAX: u64 = 4 * 1024;
 
-/// What a node remembers across restarts.
+/// Package state that persists across restarts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Memory {
     last_run: Option<String>,
-    /// Digests, oldest first.
+    /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
 }
 
 impl Memory {
-    /// The package whose miner ran last.
+    /// Returns the digest of the package whose miner program ran last.
     pub(super) fn last_run(&self) -> Option<Digest> {
         Digest::from_hex(self.last_run.as_ref()?)
     }
@@ -59,7 +60,7 @@ impl Memory {
     }
 }
 
-/// What a task does about a package.
+/// A step in making a package ready to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     /// Fetch and unpack it.
@@ -69,7 +70,7 @@ enum Step {
 }
 
 impl Packages {
-    /// Runs for as long as the node does.
+    /// Keeps the packages in line with the ledger and the operator's consent. Never returns.
     pub(crate) async fn follow_ledger(self) {
         let mut certified = self.0.view.certified();
         let mut tasks = JoinSet::new();
@@ -79,7 +80,7 @@ impl Packages {
             let consent_changed = blocking(move || this.read_consent()).await;
             let due = if self.is_syncing() { BTreeSet::new() } else { self.plan() };
             running.retain(|key, task| {
-                // Giving the consent again retries a failed step at once.
+                // Renewing the consent retries a failed step immediately.
                 let is_retried = consent_changed && self.has_failed(&key.1.digest);
                 let stays = due.contains(key) && !is_retried && !task.is_finished();
                 if !stays {
@@ -98,7 +99,7 @@ impl Packages {
             blocking(move || this.tidy()).await;
             let woken = async {
                 tokio::select! {
-                    // A syncing node certifies many epochs a second.
+                    // Ignore new epochs while syncing, when many are certified per second.
                     _ = certified.changed(), if !self.is_syncing() => {}
                     () = self.0.wake.notified() => {}
                 }
@@ -107,7 +108,8 @@ impl Packages {
         }
     }
 
-    /// Whether the state is too old to act on. A peer's claim alone does not make it so.
+    /// Returns whether the state is too old to act on. A peer's claim to be ahead is not enough:
+    /// the ledger's time must also lag behind the clock.
     fn is_syncing(&self) -> bool {
         self.0.view.read(|now| {
             let lag = now_ms().saturating_sub(now.state.chain().time);
@@ -119,7 +121,8 @@ impl Packages {
         lock(&self.0.known).progress.get(digest).is_some_and(|known| known.failure.is_some())
     }
 
-    /// Registers the packages that this node should hold, and returns the steps that are due.
+    /// Starts tracking the packages that this node should store, and returns the steps that are
+    /// due.
     fn plan(&self) -> BTreeSet<(Step, PackageId)> {
         let (state, mut known) = (self.0.view.state(), lock(&self.0.known));
         let situation = self.situation(&state, &known, None);
@@ -173,7 +176,8 @@ impl Packages {
 
     async fn acquire(&self, id: PackageId) -> Result<(), String> {
         let (entry, dir) = (self.fetch(id).await, self.dir_of(id));
-        // An archive that was damaged on disk is fetched again, while its programs keep their files.
+        // Unpack only once. An archive damaged on disk is refetched without touching the files of
+        // running programs.
         if self.project(id).is_none() {
             let project = Arc::new(blocking(move || install::unpack(&entry, &dir)).await?);
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
@@ -190,7 +194,8 @@ impl Packages {
         let state = self.0.view.state();
         let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
         let runs_submissions = self.0.hosts_leader || is_validator;
-        // The runner of an upgrade may depend on params that are not in force yet.
+        // Check only the current package: an upgrade's runner may depend on params that are not in
+        // force yet.
         if let Some((sandbox, conditions)) = installed.sandbox.clone().zip(conditions(&state))
             && runs_submissions
             && super::of(&state) == Some(id)
@@ -201,7 +206,7 @@ impl Packages {
         Ok(())
     }
 
-    /// Updates the notices, and starts the next program early.
+    /// Updates the package notices, and preloads the program of an imminent upgrade.
     fn announce(&self) {
         let (state, known, worker) =
             (self.0.view.state(), lock(&self.0.known), self.0.worker.get());
@@ -210,7 +215,8 @@ impl Packages {
             let remedy = "Remove the file, then run `ganglion package allow` again.";
             (Level::Problem, format!("No package is allowed: {problem}. {remedy}"))
         });
-        // A worker without a uid loses nothing yet, and `ganglion join` is about to ask.
+        // Missing consent is only informational for a node without a uid: it loses nothing yet, and
+        // `ganglion join` is about to ask for consent.
         let is_newcomer =
             self.provides_worker() && state.uid_of(&self.0.network.local_hotkey()).is_none();
         let needs_consent = situation.upgrade_needs_consent();
@@ -231,7 +237,7 @@ impl Packages {
         }
     }
 
-    /// Returns whether the record changed. Blocks.
+    /// Rereads the consent file, and returns whether the consents changed. Blocks on disk I/O.
     fn read_consent(&self) -> bool {
         let (read, mut known) = (Consents::read(&self.0.data_dir), lock(&self.0.known));
         known.consent_problem = read.as_ref().err().map(ToString::to_string);
@@ -245,14 +251,15 @@ impl Packages {
         self.0.data_dir.join("packages/memory.json")
     }
 
-    /// Reads what an earlier run remembered, and the consent. Blocks.
+    /// Loads the persisted package state and the consent file. Blocks on disk I/O.
     pub(super) fn recall(&self) {
         let text = files::read_text(&self.memory_file(), MEMORY_BYTES_MAX).unwrap_or_default();
         lock(&self.0.known).memory = serde_json::from_str(&text).unwrap_or_default();
         self.read_consent();
     }
 
-    /// Blocks if the memory changes.
+    /// Applies `change` to the persisted package state. Blocks on a disk write if the state
+    /// changes.
     pub(super) fn remember(&self, change: impl FnOnce(&mut Memory)) {
         let _writing = lock(&self.0.writing);
         let memory = {
@@ -269,7 +276,7 @@ impl Packages {
         }
     }
 
-    /// Deletes the packages that nothing names any more. Blocks.
+    /// Deletes the packages that are no longer referenced. Blocks on disk I/O.
     fn tidy(&self) {
         if self.is_syncing() {
             return;
@@ -298,7 +305,7 @@ impl Packages {
         });
         for found in fs::read_dir(self.installed_dir()).into_iter().flatten().flatten() {
             if !wanted.contains(&*found.file_name().to_string_lossy()) {
-                // What cannot be deleted now is met again.
+                // A failed deletion is retried on the next pass.
                 let _ = install::remove_dir(&found.path());
             }
         }

@@ -23,15 +23,17 @@ use crate::submissions::{Entry, blocking, require_space};
 
 const FILES: &str = "files";
 const VENV: &str = "venv";
-/// Exists in the environment once the requirements are installed.
+/// Marker file that is created in the virtual environment once the requirements are installed.
 const COMPLETE: &str = "ganglion-complete";
-/// For each command; large frameworks take minutes to download.
+/// Timeout for each installer command. Large frameworks take minutes to download.
 const COMMAND_TIME: Duration = Duration::from_secs(60 * 60);
-/// How much of a command's output is kept, and how much of that is quoted.
+/// Bytes kept from the end of a command's output. An error quotes its last `QUOTED_LINES` lines,
+/// each cut to `LINE_CHARS`.
 const OUTPUT_BYTES: usize = 16 * 1024;
 const QUOTED_LINES: usize = 8;
 const LINE_CHARS: usize = 240;
-/// Makes the SDK beside the node importable in the environment, unless that has its own.
+/// Python script that makes the SDK installed with the node importable in a virtual environment,
+/// unless the environment has its own copy.
 const LINK_SDK: &str = include_str!("link_sdk.py");
 
 /// The programs of a package that is ready to run.
@@ -39,12 +41,13 @@ const LINK_SDK: &str = include_str!("link_sdk.py");
 pub(super) struct Installed {
     validator: Option<Arc<Program>>,
     miner: Option<Arc<Program>>,
-    /// With the package's runner, if it has one.
+    /// The sandbox configured with the package's runner, if the package has one.
     pub(super) sandbox: Option<Sandbox>,
 }
 
 impl Installed {
-    /// `dir` holds the files and the environment; `sandbox` is what the node's settings say.
+    /// Resolves the project's commands. `dir` contains the unpacked files and the virtual
+    /// environment, and `sandbox` comes from the node's settings.
     pub(super) fn new(project: &Project, dir: &Path, sandbox: &Settings) -> Result<Self, String> {
         let (files, venv) = (dir.join(FILES), dir.join(VENV));
         let venv = project.requirements.as_ref().map(|_| venv.as_path());
@@ -86,7 +89,7 @@ fn path_entries() -> Vec<PathBuf> {
     std::env::split_paths(&path).collect()
 }
 
-/// The variables that put a program into a virtual environment.
+/// Returns the environment variables that activate the virtual environment `venv`.
 fn activation(venv: &Path) -> Vec<(String, String)> {
     let path = std::env::join_paths([venv.join("bin")].into_iter().chain(path_entries()));
     let variables =
@@ -94,7 +97,8 @@ fn activation(venv: &Path) -> Vec<(String, String)> {
     variables.map(|(name, value)| (name.into(), value.to_string_lossy().into_owned())).collect()
 }
 
-/// Extracts a complete archive below `dir`, in place of what an earlier run left. Blocks.
+/// Extracts a complete archive below `dir`, replacing any files from an earlier run. Blocks on disk
+/// I/O.
 pub(super) fn unpack(entry: &Entry, dir: &Path) -> Result<Project, String> {
     let (files, size) = (dir.join(FILES), entry.index.size());
     let has_room = remove_dir(&files)
@@ -159,7 +163,8 @@ fn word(text: &str) -> &OsStr {
     OsStr::new(text)
 }
 
-/// Runs a command to its end. The error is `what`, followed by the command's last lines.
+/// Runs a command to completion. The error text is `what`, followed by the last lines of the
+/// command's output.
 pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let name = command.as_std().get_program().to_string_lossy().into_owned();
@@ -183,7 +188,7 @@ pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> 
     Err(format!("{what}:{}", last.into_iter().rev().collect::<String>()))
 }
 
-/// The end of what comes out of a pipe.
+/// Reads a pipe to its end, and returns the last `OUTPUT_BYTES` of it.
 async fn tail(pipe: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
     let (mut kept, mut buffer) = (Vec::new(), vec![0; 4_096]);
     let Some(mut pipe) = pipe else { return kept };

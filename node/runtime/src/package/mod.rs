@@ -1,9 +1,9 @@
-//! Makes, fetches, serves and runs the subnet's package (`docs/spec/packages.md`).
+//! Builds, fetches, serves and runs the subnet's package (`docs/spec/packages.md`).
 //!
-//! All of it bypasses the driver and follows the certified state. `schedule` reads the packages from
-//! the ledger, and `follow` keeps a task on each: `transfer` gets its archive, and `install` unpacks it
-//! and, with consent, installs its requirements. `policy` decides what the worker runs and what the
-//! operator is told.
+//! This module bypasses the driver and follows the certified state. `schedule` reads the packages
+//! from the ledger, and `follow` runs a task for each: `transfer` fetches its archive, and
+//! `install` unpacks it and, with consent, installs its requirements. `policy` decides which
+//! program the worker runs and which notices the operator sees.
 
 mod api;
 mod follow;
@@ -41,13 +41,13 @@ use crate::submissions::{Store, lock};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::package";
 
-/// The package of the next epoch.
+/// Returns the package that is in force in the epoch after `state`, if any.
 #[must_use]
 pub fn of(state: &State) -> Option<PackageId> {
     state.task_params().and_then(PackageId::of)
 }
 
-/// A node's packages. Clones share everything.
+/// A node's packages. Clones share the same state.
 ///
 /// ```text
 /// packages/
@@ -60,7 +60,7 @@ pub(crate) struct Packages(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
-    /// Absolute, since a package's programs have their own working directory.
+    /// An absolute path, because a package's programs have their own working directory.
     data_dir: PathBuf,
     home: PathBuf,
     view: View,
@@ -68,32 +68,33 @@ struct Shared {
     store: Store,
     /// The setting `package_worker`.
     package_worker: Option<Role>,
-    /// The role of a hotkey that is not registered yet.
+    /// The role that the hotkey is meant to have, used until it is registered.
     intended_role: Option<Role>,
     /// Whether the node hosts a competition's leader and has no runner of its own.
     hosts_leader: bool,
     sandbox: Settings,
-    /// With the command of the settings, if the worker is the operator's own.
+    /// The node's worker, with the command from the settings. The command matters only if the
+    /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
     known: Mutex<Known>,
-    /// Held while the memory is changed and written.
+    /// Serialises updates to `Known::memory` and writes of its file.
     writing: Mutex<()>,
-    /// Asks `follow` to look again.
+    /// Wakes the `follow` loop for another pass.
     wake: Notify,
 }
 
 #[derive(Debug, Default)]
 struct Known {
     consents: Consents,
-    /// Why their record cannot be read. Nothing is allowed then.
+    /// Why the consent file cannot be read. No package is allowed while this is set.
     consent_problem: Option<String>,
     progress: BTreeMap<Digest, Progress>,
     memory: Memory,
 }
 
 impl Packages {
-    /// Opens the store, unless the node can never meet a package. Nothing is fetched until
-    /// [`Self::follow_ledger`] runs.
+    /// Opens the package store, or returns `None` if this node can never have a package. Nothing is
+    /// fetched until [`Self::follow_ledger`] runs.
     pub(crate) fn open(config: &Config, view: &View, network: &Network) -> Option<Self> {
         if view.state().task_params().is_none() && config.package_worker().is_none() {
             return None;
@@ -130,7 +131,8 @@ impl Packages {
         self.provides_worker() || self.0.hosts_leader
     }
 
-    /// Starts the node's worker, which from then on follows the package and the consent to it.
+    /// Starts the node's worker. Its program then follows the current package and the operator's
+    /// consent.
     pub(crate) fn spawn_worker(&self, spec: WorkerSpec) -> WorkerHandle {
         let (state, command) = (self.0.view.state(), spec.command.clone());
         let launch = self.situation(&state, &lock(&self.0.known), Some(&command)).launch();
@@ -139,21 +141,21 @@ impl Packages {
         worker
     }
 
-    /// Makes the worker run what the certified state asks for. Jobs call this before they begin, so no
-    /// round meets the program of another epoch.
+    /// Switches the worker to the program that the certified state requires. This is called before
+    /// each job, so that no round runs with another epoch's program.
     pub(crate) fn steer_worker(&self) {
         let Some((worker, command)) = self.0.worker.get() else { return };
-        // The state is read under the lock, so that a slower caller cannot bring back an older one.
+        // Read the state under the lock, so that a slower caller cannot apply an older state.
         let known = lock(&self.0.known);
         let state = self.0.view.state();
         worker.set_launch(self.situation(&state, &known, Some(command)).launch());
     }
 
-    /// The sandbox with the runner of the package in force, and that package's digest. `None` if the
-    /// package has no runner.
+    /// Returns the sandbox with the current package's runner, and that package's digest. Returns
+    /// `None` if there is no package or it has no runner.
     ///
     /// # Errors
-    /// Why the package's code cannot run on this node.
+    /// Returns the reason why the package's code cannot run on this node.
     pub(crate) fn sandbox(&self, state: &State) -> Result<Option<(Sandbox, Digest)>, String> {
         let Some(id) = of(state) else { return Ok(None) };
         let known = lock(&self.0.known);
@@ -164,7 +166,8 @@ impl Packages {
         }
     }
 
-    /// `command` is that of the node's worker, if it has one.
+    /// Collects the inputs for policy decisions. `command` is the command of the node's worker, if
+    /// any.
     fn situation<'a>(
         &self,
         state: &State,
@@ -191,7 +194,7 @@ impl Packages {
         }
     }
 
-    /// Changes what is known of a package, unless it is no longer wanted.
+    /// Updates a package's progress, unless it is no longer tracked, and wakes the `follow` loop.
     fn note(&self, digest: &Digest, change: impl FnOnce(&mut Progress)) {
         lock(&self.0.known).progress.get_mut(digest).map(change);
         self.0.wake.notify_one();

@@ -12,9 +12,9 @@ use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 /// A package in memory. Equal files give an equal digest on every machine.
 #[non_exhaustive]
 pub struct Packed {
-    /// What its `ganglion.toml` says.
+    /// The parsed `ganglion.toml`.
     pub project: Project,
-    /// The files that it has, and those that it lacks.
+    /// The project's files that were included and those that were left out.
     pub selection: Selection,
     /// The index of its archive.
     pub index: SubmissionIndex,
@@ -25,7 +25,8 @@ impl Packed {
     /// Packs the project in `dir`.
     ///
     /// # Errors
-    /// If `ganglion.toml` or a chosen file breaks a rule, or the archive is too large.
+    /// Fails if `ganglion.toml` is invalid, a selected file may not be packed, or the archive is
+    /// too large.
     pub fn of(dir: &Path) -> Result<Self, PackageError> {
         let project = Project::read(dir)?;
         let programs = [&project.validator, &project.miner, &project.runner];
@@ -41,13 +42,13 @@ impl Packed {
         Ok(Self { project, selection, index, bytes })
     }
 
-    /// What the ledger stores.
+    /// Returns the package's digest and size, as the ledger stores them.
     #[must_use]
     pub fn id(&self) -> PackageId {
         PackageId::of_index(&self.index)
     }
 
-    /// What a node would say of it, apart from its progress and consent.
+    /// Returns the status that a node would report for this package, without progress or consent.
     #[must_use]
     pub fn status(&self) -> PackageStatus {
         let mut status = PackageStatus::new(self.id(), false);
@@ -60,10 +61,10 @@ impl Packed {
         parts(&self.bytes)
     }
 
-    /// Saves the archive where the nodes with this home directory find it, and returns its path.
+    /// Saves the archive where nodes with this home directory look for it, and returns its path.
     ///
     /// # Errors
-    /// If it cannot be written.
+    /// Fails if the file cannot be written.
     pub fn save(&self, home: &Path) -> Result<PathBuf, PackageError> {
         let path = saved_archive(home, &self.id().digest);
         path.parent().map(files::create_private_dir).transpose()?;
@@ -82,7 +83,7 @@ pub(super) fn parts(archive: &[u8]) -> impl Iterator<Item = (u32, &[u8])> {
     (0..).zip(archive.chunks(PART_BYTES as usize))
 }
 
-/// `None` for no bytes.
+/// Computes an archive's index. Returns `None` if the archive is empty.
 pub(super) fn index_of(archive: &[u8]) -> Option<SubmissionIndex> {
     let hashes = parts(archive).map(|(_, part)| SubmissionIndex::hash_part(part)).collect();
     SubmissionIndex::new(archive.len() as u64, hashes).ok()

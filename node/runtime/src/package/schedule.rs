@@ -14,12 +14,12 @@ pub(super) struct Upgrade {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Schedule {
-    /// The epoch that is running.
+    /// The current epoch, which is not certified yet.
     pub(super) epoch: u64,
     pub(super) epoch_ms: u64,
     pub(super) genesis: Option<PackageId>,
     pub(super) current: Option<PackageId>,
-    /// The decided ones in their order, then the proposals.
+    /// The approved upgrades in order of taking effect, followed by the proposed ones.
     pub(super) upgrades: Vec<Upgrade>,
 }
 
@@ -42,7 +42,7 @@ impl Schedule {
         }
     }
 
-    /// The next upgrade that is decided.
+    /// Returns the next approved upgrade.
     pub(super) fn upcoming(&self) -> Option<&Upgrade> {
         self.upgrades.first().filter(|upgrade| upgrade.is_decided)
     }
@@ -59,7 +59,8 @@ impl Schedule {
     }
 }
 
-/// A revision of the task params. The fields are in the order of precedence.
+/// A pending revision of the task params. The field order defines the sort order: approved
+/// revisions first, then by epoch and revision number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Pending {
     is_proposal: bool,
@@ -73,7 +74,7 @@ fn upgrades(current: Option<PackageId>, mut pending: Vec<Pending>) -> Vec<Upgrad
     let (mut in_force, mut upgrades) = (current, Vec::new());
     for (at, one) in pending.iter().enumerate() {
         let Pending { is_proposal, from_epoch, revision, package } = *one;
-        // Of the revisions that are due in one epoch, the ledger keeps the newest.
+        // If several revisions take effect in the same epoch, the ledger keeps only the newest.
         let next = pending.get(at + 1).filter(|next| !next.is_proposal);
         if package == in_force || next.is_some_and(|next| next.from_epoch == from_epoch) {
             continue;

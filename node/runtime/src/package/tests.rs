@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 
 use super::*;
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// Timeout for test conditions, with ample margin for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Subnet {
@@ -41,7 +41,7 @@ struct Node {
 enum Conduct {
     /// Has the archive in its home directory.
     Founder,
-    /// The same, but changes one byte of what it sends.
+    /// Like `Founder`, but corrupts one byte of each response.
     Lying,
     Newcomer,
 }
@@ -130,7 +130,7 @@ fn project(files: &[(&str, &str)]) -> TempDir {
     dir
 }
 
-/// Without the checks of [`Packed::of`].
+/// Builds an archive without the checks of [`Packed::of`].
 fn archive_of(files: &[(&str, &str)]) -> Vec<u8> {
     let mut bytes = Vec::new();
     archive::pack(project(files).path(), &mut bytes, u64::MAX).unwrap();

@@ -1,4 +1,4 @@
-//! Gets a package's archive from the home directory or from peers, and serves it to anyone.
+//! Fetches a package's archive from the home directory or from peers, and serves it to any peer.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,24 +20,26 @@ use crate::submissions::{AppendError, Entry, Store, blocking};
 /// Parts in flight to one peer.
 const WINDOW: usize = 2;
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// Time after which the next peer gets its turn, so that a slow one cannot hold up the transfer.
+/// Time after which the transfer moves on to the next peer, so that a slow peer cannot stall it.
 const TURN_TIME: Duration = Duration::from_secs(10);
-/// Peers that one pass asks: validators, and others, who may include the proposer's node.
+/// Number of validators asked in one pass. `OTHERS_ASKED` other peers are asked too, since they may
+/// include the proposer's node.
 const VALIDATORS_ASKED: usize = 4;
 const OTHERS_ASKED: usize = 12;
 /// Pause after a pass without progress. It doubles up to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(100);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// Time without progress after which the operator is told.
+/// Time without progress after which the transfer is reported to the operator as stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(60);
-/// Peers that are skipped for sending other bytes; then the list starts again.
+/// Maximum number of peers that are skipped for sending wrong bytes. The list is cleared when it is
+/// full.
 const SKIPPED_MAX: usize = 256;
 
 /// Why a source did not deliver.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Miss {
     Absent,
-    /// Its bytes do not match the digest.
+    /// The received bytes do not match the digest.
     Mismatch,
     Disk(String),
 }
@@ -52,7 +54,8 @@ impl From<AppendError> for Miss {
     }
 }
 
-/// The entry for an index that a peer or a file gave. Blocks.
+/// Verifies an index from a peer or a file against `id`, and creates its store entry. Blocks on
+/// disk I/O.
 pub(super) fn accept(
     store: &Store,
     id: PackageId,
@@ -63,12 +66,13 @@ pub(super) fn accept(
 }
 
 impl Packages {
-    /// The entry of a package. Its index is checked, because an earlier run may have left it.
+    /// Returns a package's store entry. The index is checked against the digest, because it may
+    /// have been loaded from disk.
     pub(super) fn entry(&self, digest: &Digest) -> Option<Arc<Entry>> {
         self.0.store.get(digest).filter(|entry| entry.index.digest() == *digest)
     }
 
-    /// A verified part, or without a number the index.
+    /// Returns a verified part of the archive, or the encoded index if `part` is `None`.
     pub(super) async fn content(&self, digest: Digest, part: Option<u32>) -> Option<Vec<u8>> {
         let entry = self.entry(&digest)?;
         let Some(number) = part else { return Some(entry.index.to_bytes()) };
@@ -79,7 +83,7 @@ impl Packages {
         .await
     }
 
-    /// Answers a peer.
+    /// Answers a peer's package request. The content is empty if this node does not have it.
     pub(crate) async fn answer(&self, asked: proto::PackageRequest) -> proto::PackageResponse {
         let mut response = proto::PackageResponse::default();
         if let Ok(digest) = <[u8; 32]>::try_from(asked.digest) {
@@ -89,7 +93,7 @@ impl Packages {
         response
     }
 
-    /// Returns once this node holds the whole archive.
+    /// Fetches the package's archive, retrying until it is completely stored.
     pub(super) async fn fetch(&self, id: PackageId) -> Arc<Entry> {
         let entry = || self.entry(&id.digest).filter(|entry| entry.index.size() == id.size);
         let held = || entry().map_or(0, |entry| entry.held());
@@ -141,7 +145,8 @@ impl Packages {
         }
     }
 
-    /// Takes what an earlier run stored, or else the archive in the home directory. Blocks.
+    /// Verifies the archive that an earlier run stored. If that is incomplete, imports the one in
+    /// the home directory. Blocks on disk I/O.
     fn import(&self, id: PackageId) -> Result<(), Miss> {
         if self.entry(&id.digest).inspect(|entry| entry.verify()).is_some_and(|e| e.is_complete()) {
             return Ok(());

@@ -17,27 +17,28 @@ use tokio::time::Instant;
 
 use super::Checkpoint;
 
-/// What joining works with.
+/// The components needed to join a subnet from a snapshot.
 #[derive(Debug)]
 pub struct Joiner<'a> {
-    /// The network.
+    /// The handle to the network.
     pub network: &'a p2p::Handle,
-    /// Where chunks are kept meanwhile.
+    /// Storage for the snapshot's chunks during the download.
     pub files: SnapshotFiles,
-    /// The subnet.
+    /// The subnet's manifest.
     pub manifest: &'a Arc<Manifest>,
-    /// Where it shows how far it is.
+    /// The node's shared status, in which progress is reported.
     pub view: View,
-    /// The cut that is trusted.
+    /// The trusted cut.
     pub checkpoint: Checkpoint,
 }
 
 impl Joiner<'_> {
-    /// Fetches and checks the newest snapshot that follows from the checkpoint; with it, the peers that are connected
-    /// by then. `None` if the network ends before.
+    /// Fetches and verifies the newest snapshot that descends from the checkpoint. Returns it with
+    /// the peers connected at that point, or `None` if the network stops first. Waits indefinitely
+    /// for the first peer.
     ///
     /// # Errors
-    /// See [`JoinError`]. Waits without end for a first peer.
+    /// Returns a [`JoinError`] if no snapshot can be fetched and verified.
     pub async fn join(
         &self,
         events: &mut mpsc::Receiver<p2p::Event>,
@@ -64,7 +65,7 @@ impl Joiner<'_> {
     }
 }
 
-/// The world of a node that joins.
+/// Provides the join protocol with the real network, clock and status view.
 struct Network<'a> {
     network: &'a p2p::Handle,
     view: &'a View,
@@ -104,7 +105,8 @@ impl Network<'_> {
         self.connected.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes events until the network ends. A node that is still joining answers nothing.
+    /// Handles network events until the network stops. A joining node refuses all requests and
+    /// ignores gossip.
     async fn pump(&self, events: &mut mpsc::Receiver<p2p::Event>, records: &mpsc::Sender<Item>) {
         while let Some(event) = events.recv().await {
             match event {
@@ -122,7 +124,7 @@ impl Network<'_> {
                     self.network.respond(token, proto::Response { response });
                 }
                 p2p::Event::Record { record } => {
-                    // It comes again.
+                    // The record is dropped if the queue is full. The peer sends it again later.
                     let _ = records.try_send(record);
                 }
                 p2p::Event::Stopped { .. } => return,

@@ -16,7 +16,8 @@ fn holding(entry: &Entry) -> Holding {
 }
 
 impl Submissions {
-    /// The recorded submission of this node. After a rotation its author is the former hotkey.
+    /// Returns this node's submission as recorded in the ledger. After a hotkey rotation, its
+    /// author is the former hotkey.
     fn own_row(&self) -> Option<Submission> {
         let state = self.0.view.state();
         state.submissions().get(&state.uid_of(&self.0.me)?).cloned()
@@ -78,7 +79,7 @@ impl SubmissionStore for Submissions {
     }
 
     fn part<'a>(&'a self, row: &'a Submission, number: u32) -> BoxFuture<'a, Option<Vec<u8>>> {
-        // A download that is under way keeps what was fetched for it.
+        // Refresh the demand, so that the archive is not deleted during a download.
         if let Some(asked) = lock(&self.0.demands).get_mut(&reports::key(row)) {
             *asked = Instant::now();
         }

@@ -1,6 +1,6 @@
-//! One submission or package on disk: its index, and as much of its archive as has arrived, from the start.
+//! One submission or package on disk: its index, and the prefix of its archive that has arrived.
 //!
-//! Every part is verified when it is written and whenever it is read. Methods that touch the disk
+//! Every part is verified when it is written and whenever it is read. Methods that access the disk
 //! block.
 
 use std::fs::{self, File};
@@ -23,7 +23,8 @@ const INDEX: &str = "index";
 const ARCHIVE: &str = "archive.tar";
 /// Free disk space that is left to the ledger's store.
 pub(crate) const RESERVE_BYTES: u64 = 1 << 30;
-/// Parts between two syncs. One sync of a whole archive would hold up those of the agreement log.
+/// Number of parts between two syncs. Syncing an entire archive at once would delay the syncs of
+/// the agreement log.
 const SYNC_PARTS: u32 = 16;
 
 /// Why a part was not stored.
@@ -51,12 +52,12 @@ pub(crate) struct Entry {
     pub(crate) commitment: Digest,
     pub(crate) index: SubmissionIndex,
     content: Digest,
-    /// Verified bytes. Changed only while `stage` is locked.
+    /// Length of the archive's verified prefix, in bytes. Changed only while `stage` is locked.
     held: AtomicU64,
     /// When its index was last stored, in unix milliseconds.
     stored_at_ms: AtomicU64,
     stage: Mutex<Stage>,
-    /// The unpacked files, or what is wrong with the archive.
+    /// The cached result of unpacking: the files, or the reason why the archive is invalid.
     unpacked: Mutex<Option<Result<Arc<Unpacked>, String>>>,
 }
 
@@ -73,7 +74,7 @@ impl Unpacked {
 impl Drop for Unpacked {
     fn drop(&mut self) {
         let dir = std::mem::take(&mut self.0);
-        // What is left over is deleted at the next start.
+        // If the removal fails, the next startup deletes the leftovers.
         let remove = move || drop(fs::remove_dir_all(dir));
         match tokio::runtime::Handle::try_current() {
             Ok(runtime) => drop(runtime.spawn_blocking(remove)),
@@ -96,7 +97,7 @@ impl Entry {
         }
     }
 
-    /// What an earlier run left in `dir`, which is named by the commitment.
+    /// Loads the entry that an earlier run stored in `dir`, whose name is the commitment in hex.
     pub(crate) fn load(dir: &Path) -> Option<Self> {
         let commitment = Digest::from_hex(dir.file_name()?.to_str()?)?;
         let bytes = files::read_bytes(&dir.join(INDEX), INDEX_BYTES_MAX as u64).ok()?;
@@ -123,14 +124,16 @@ impl Entry {
         commitment(author, &self.content) == self.commitment
     }
 
-    /// Whether these are the bytes of `row`. A rival's row with the same commitment has none.
+    /// Returns whether this entry is the archive of `row`. A row whose author copied another
+    /// miner's commitment never matches.
     pub(crate) fn matches(&self, row: &Submission) -> bool {
         self.commitment == row.commitment
             && self.index.size() == row.size
             && self.is_by(&row.author)
     }
 
-    /// Verified bytes; 0 until [`Self::verify`] has run.
+    /// Returns the length of the archive's verified prefix in bytes, which is 0 until
+    /// [`Self::verify`] has run.
     pub(crate) fn held(&self) -> u64 {
         self.held.load(Ordering::Acquire)
     }
@@ -143,7 +146,8 @@ impl Entry {
         fs::metadata(self.dir.join(ARCHIVE)).map_or(0, |file| file.len())
     }
 
-    /// Finds out how much of the file is intact. Only the first call reads it.
+    /// Determines the length of the stored archive's intact prefix. Only the first call reads the
+    /// file.
     pub(crate) fn verify(&self) {
         let mut stage = lock(&self.stage);
         if *stage == Stage::Found {
@@ -162,7 +166,8 @@ impl Entry {
         self.index.verifies(number, &bytes).then_some(bytes).ok_or_else(damaged)
     }
 
-    /// A part, if it is held. A damaged one no longer counts as held, and neither do those after it.
+    /// Reads and verifies a part, or returns `None` if it is not stored. If the part is damaged, it
+    /// and all later parts are marked as missing.
     pub(crate) fn read(&self, number: u32) -> io::Result<Option<Vec<u8>>> {
         use io::ErrorKind::{InvalidData, NotFound, UnexpectedEof};
         let Some(part) = self.index.part(number).filter(|part| part.end <= self.held()) else {
@@ -180,7 +185,7 @@ impl Entry {
         })
     }
 
-    /// Stores the next part. One that is held already changes nothing.
+    /// Verifies and stores the next part. Appending a part that is already stored has no effect.
     pub(crate) fn append(&self, number: u32, bytes: &[u8]) -> Result<(), AppendError> {
         let part = self.index.part(number).filter(|_| self.index.verifies(number, bytes));
         let part = part.ok_or(AppendError::Mismatch(number))?;
@@ -198,7 +203,8 @@ impl Entry {
         let path = self.dir.join(ARCHIVE);
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
         file.write_all_at(bytes, part.start)?;
-        // The author goes offline once this node says that it holds everything.
+        // The last part must be durable, because the author may go offline once this node reports
+        // the archive as complete.
         let is_last = part.end == self.index.size();
         if is_last || (number + 1).is_multiple_of(SYNC_PARTS) {
             file.sync_data()?;
@@ -210,7 +216,8 @@ impl Entry {
         Ok(())
     }
 
-    /// The unpacked files of a complete archive. Unless they exist, they are put into `dir`.
+    /// Returns the unpacked files of a complete archive, unpacking it into `dir` unless that has
+    /// been done already.
     pub(crate) fn unpack(&self, dir: PathBuf) -> Result<Arc<Unpacked>, Unavailable> {
         let mut known = lock(&self.unpacked);
         known.take_if(|known| known.as_ref().is_ok_and(|files| !files.path().is_dir()));
@@ -236,12 +243,13 @@ impl Entry {
         Parts { entry: self, next: 0, current: io::Cursor::default() }
     }
 
-    /// Whether unpacking has come to a result. Does not block.
+    /// Returns whether a result of unpacking, successful or not, is cached. Does not block.
     pub(crate) fn is_unpacked(&self) -> bool {
         self.unpacked.try_lock().is_ok_and(|known| known.is_some())
     }
 
-    /// Lets the unpacked files go once nobody uses them. Does not block.
+    /// Drops the cached result of unpacking, so that the files are deleted once no longer in use.
+    /// Does not block.
     pub(crate) fn release_unpacked(&self) {
         if let Ok(mut known) = self.unpacked.try_lock() {
             *known = None;

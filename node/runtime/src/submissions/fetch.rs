@@ -2,7 +2,7 @@
 //!
 //! A *run* asks one peer for a few consecutive parts. Most runs go to the fastest peer so far; the
 //! others try the miner and the validators in turn. Each submission has its own task, so a peer
-//! that withholds, stalls or lies holds up only the runs that ask it.
+//! that withholds parts, stalls or sends wrong bytes delays only the runs that use it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,28 +20,30 @@ use tokio::time::{Instant, sleep, timeout};
 use super::entry::{AppendError, Entry};
 use super::{Submissions, blocking};
 
-/// Parts in one run, and the time after which it asks for no more.
+/// Maximum number of parts in one run. A run also stops requesting parts after `RUN_TIME`.
 const RUN_PARTS: usize = 16;
 const RUN_TIME: Duration = Duration::from_secs(2);
-/// One of so many runs tries another peer than the fastest.
+/// One in this many runs tries a peer other than the fastest.
 const EXPLORE_EVERY: u32 = 4;
-/// Parts in flight to a proven peer; a peer accepts no more.
+/// Number of parts in flight to a peer that has proved fast. Peers accept no more than this.
 const WINDOW: usize = 4;
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// Runs at once for submissions that are far from their trial. A run gives up its turn after
-/// [`RUN_TIME`] and goes on beside the others.
+/// Maximum number of concurrent runs for submissions whose trial is not imminent. A run releases
+/// its permit after [`RUN_TIME`] and continues without one.
 const TURNS: usize = 4;
-/// Of these, runs with a peer whose last run took twice that time. If this node's own link is the
-/// cause, fewer requests get through where many do not; if the peer is, it delays only other slow ones.
+/// Maximum number of concurrent non-urgent runs with peers whose last run took more than twice
+/// `RUN_TIME`. If this node's own link is slow, a few requests can succeed where many would all
+/// time out. If the peer is slow, it delays only other slow runs.
 const SLOW_TURNS: usize = 2;
 /// Pause after a run without progress. It doubles up to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(25);
 const URGENT_PAUSE_MAX: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
-/// How long a failure of the disk, and not the miner, counts as the reason for missing bytes.
+/// Time after a disk failure during which missing bytes are attributed to the disk rather than the
+/// miner.
 const DISK_BLAMED: Duration = Duration::from_secs(60);
 
-/// The turns that all fetches share.
+/// The concurrency limits shared by all non-urgent fetches.
 #[derive(Debug)]
 pub(super) struct Turns {
     all: Semaphore,
@@ -71,15 +73,16 @@ enum Miss {
 #[derive(Debug)]
 struct Sources {
     miner: Hotkey,
-    /// The fastest peer that has more than this node, and its time per part.
+    /// The fastest peer so far that can supply missing parts, and its time per part.
     best: Option<(Hotkey, Duration)>,
     runs: u32,
     tries: usize,
-    /// Random, so that validators do not all ask the same one first.
+    /// Random starting position in the list of validators, so that nodes do not all ask the same
+    /// one first.
     offset: usize,
 }
 
-/// Whom a run asks, and how.
+/// The peer for one run, the number of parts in flight, and the timeout per request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Choice {
     peer: Hotkey,
@@ -100,7 +103,8 @@ impl Sources {
                 let window = if cost < RUN_TIME / 2 { WINDOW } else { 1 };
                 Choice { peer, window, limit: REQUEST_TIME }
             }
-            // A peer that is much slower than the best is not worth the wait.
+            // Use a short timeout, since a peer much slower than the fastest is not worth waiting
+            // for.
             (Some((_, cost)), Some(peer)) => {
                 Choice { peer, window: 2, limit: (cost * 4).clamp(RUN_TIME / 2, REQUEST_TIME) }
             }
@@ -110,7 +114,7 @@ impl Sources {
         }
     }
 
-    /// The miner and the next validator, alternately.
+    /// Returns the next peer to try, alternating between the miner and successive validators.
     fn next_try(&mut self, validators: &[Hotkey]) -> Hotkey {
         self.tries += 1;
         if self.tries % 2 == 1 || validators.is_empty() {
@@ -119,7 +123,8 @@ impl Sources {
         validators[(self.offset + self.tries / 2) % validators.len()]
     }
 
-    /// `cost` is the time per part of a run that ended well.
+    /// Updates the fastest peer after a run. `cost` is the run's time per part, or `None` if it
+    /// failed.
     fn note(&mut self, peer: Hotkey, cost: Option<Duration>) {
         self.best = match (self.best, cost) {
             (Some((best, _)), cost) if best == peer => cost.map(|cost| (peer, cost)),
@@ -131,7 +136,8 @@ impl Sources {
 }
 
 impl Submissions {
-    /// Returns once this node holds all of `row`. An urgent fetch never waits for a turn.
+    /// Fetches the archive of `row`, retrying until it is completely stored. An urgent fetch
+    /// bypasses the concurrency limits.
     pub(super) async fn fetch(&self, row: &Submission, miner: Hotkey, is_urgent: bool) {
         let offset = fastrand::usize(..1 << 16);
         let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset };
@@ -158,9 +164,9 @@ impl Submissions {
                     disk_failed = Some(Instant::now());
                     self.set_machine_problem(row, Some(&problem));
                 }
-                // This node's own limit says nothing about the miner.
+                // This node reached its own request limit, which is not the miner's fault.
                 Miss::Request(RequestError::Busy) => {}
-                // The miner's node may get the certificate a moment later.
+                // The miner's node may not have received the certificate yet.
                 Miss::NotHeld if pause < URGENT_PAUSE_MAX => {}
                 _ if disk_failed.is_some_and(|at| at.elapsed() < DISK_BLAMED) => {}
                 _ if choice.peer == miner => {
@@ -202,7 +208,7 @@ impl Submissions {
         ended
     }
 
-    /// Returns the time per part.
+    /// Performs one run, and returns its average time per part.
     async fn run(&self, row: &Submission, choice: Choice) -> Result<Duration, Miss> {
         let entry = match self.0.store.of(row) {
             Some(entry) => entry,

@@ -1,7 +1,8 @@
 //! Stores, fetches and serves the submissions of a competition (`docs/spec/submissions.md`).
 //!
-//! All of it bypasses the driver and follows the certified state. [`plan`] decides what the node
-//! should hold, [`fetch`] gets it into the [`store`], and [`peers`] and [`api`] hand it out.
+//! This module bypasses the driver and follows the certified state. [`plan`] decides which
+//! submissions the node needs, [`fetch`] downloads them into the [`store`], and [`peers`] and
+//! [`api`] serve them.
 
 mod api;
 mod entry;
@@ -31,24 +32,24 @@ pub(crate) use self::store::Store;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
-/// How the text of [`Unavailable::Missing`] begins.
+/// The prefix of every [`Unavailable::Missing`] message.
 const NOT_ARRIVED: &str = "the submission has not arrived";
 
 /// Why the files of a submission are not available.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Unavailable {
-    /// Its bytes have not arrived.
+    /// The archive has not arrived completely.
     #[error("{0}")]
     Missing(String),
-    /// Its archive is at fault.
+    /// The archive is invalid, which is its author's fault.
     #[error("{0}")]
     Invalid(String),
-    /// This machine is at fault.
+    /// This machine cannot store or unpack the archive.
     #[error("{0}")]
     Machine(String),
 }
 
-/// The settings that matter here.
+/// The node's settings for submissions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Options {
     /// `submission_quota`; `None` is `auto`.
@@ -56,7 +57,7 @@ pub(crate) struct Options {
     pub(crate) host_leader: bool,
 }
 
-/// A node's submissions. Clones share everything.
+/// A node's submissions. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(crate) struct Submissions(Arc<Shared>);
 
@@ -71,14 +72,15 @@ struct Shared {
     reports: Reports,
     /// When a download last asked for a row, by [`reports::key`].
     demands: Mutex<BTreeMap<String, Instant>>,
-    /// Why this machine cannot hold a row, by the same key.
+    /// Why this machine cannot store a row's archive, keyed by `reports::key`.
     machine_problems: Mutex<BTreeMap<String, String>>,
-    /// Asks for a new plan.
+    /// Wakes the `plan` loop for another pass.
     wake: Notify,
     turns: fetch::Turns,
-    /// After a restart, submissions far from their trial are verified one at a time.
+    /// Ensures that after a restart, submissions whose trial is not imminent are verified one at a
+    /// time.
     verifying: Semaphore,
-    /// Requests for validators' reports that are in flight.
+    /// Limits the number of requests in flight for validators' reports.
     asking: Semaphore,
 }
 
@@ -103,7 +105,8 @@ impl Submissions {
         }))
     }
 
-    /// The files of a submission. They are normally unpacked before its trial begins. Cancel safe.
+    /// Returns a submission's unpacked files, unpacking them if necessary. Normally that has
+    /// happened before its trial begins. Cancel safe.
     pub(crate) async fn unpacked(
         &self,
         submission: &Submission,
@@ -116,7 +119,8 @@ impl Submissions {
             };
             let unpacked = this.0.store.unpack(&entry);
             let problem = unpacked.as_ref().err().map(ToString::to_string);
-            // A damaged part is fetched again, and until then the author is not to blame.
+            // A part damaged on disk counts as this machine's fault, not the author's, until it is
+            // refetched.
             let is_machine = matches!(unpacked, Err(Unavailable::Machine(_)));
             this.set_machine_problem(&row, problem.as_deref().filter(|_| is_machine));
             this.0.reports.set_transfer_problem(&row, problem.as_deref());
@@ -146,7 +150,8 @@ impl Submissions {
         problem: Option<String>,
     ) {
         let (state, epoch) = (self.0.view.state(), epoch.get());
-        // A rival can repeat a commitment, but its bytes never arrive.
+        // Several rows can share a commitment if a rival copied it, but the rival's archive never
+        // arrives. Use that to pick the row to which this result belongs.
         let is_missing = problem.as_ref().is_some_and(|problem| problem.contains(NOT_ARRIVED));
         let rows = state.submissions().values().filter(|row| row.commitment == commitment);
         let row = rows.min_by_key(|row| {
@@ -163,7 +168,7 @@ impl Submissions {
         lock(&self.0.machine_problems).get(&reports::key(row)).cloned()
     }
 
-    /// Says why this machine cannot hold `row`, or that it can again.
+    /// Sets or clears the reason why this machine cannot store the archive of `row`.
     fn set_machine_problem(&self, row: &Submission, problem: Option<&str>) {
         let (mut problems, key) = (lock(&self.0.machine_problems), reports::key(row));
         let before = match problem {
@@ -188,7 +193,7 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send 
     match tokio::task::spawn_blocking(work).await {
         Ok(result) => result,
         Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        // The runtime is shutting down, and drops this task too.
+        // The runtime is shutting down and will drop this task too.
         Err(_) => std::future::pending().await,
     }
 }

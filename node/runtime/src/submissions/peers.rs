@@ -13,14 +13,15 @@ use tokio::time::{Instant, timeout_at};
 use super::reports::bounded;
 use super::{Submissions, blocking};
 
-/// Requests for reports in flight.
+/// Maximum number of report requests in flight.
 pub(super) const REPORT_REQUESTS: usize = 32;
-/// Time for one validator to send its report, and for all of them.
+/// Timeout for one validator's report. `REPORTS_TIME` is the timeout for collecting all reports.
 const REPORT_TIME: Duration = Duration::from_secs(3);
 const REPORTS_TIME: Duration = Duration::from_secs(7);
 
 impl Submissions {
-    /// Answers a peer. Without a row in the certified state, this node admits to holding nothing.
+    /// Answers a peer's submission request. The response is empty unless the certified state has a
+    /// matching row.
     pub(crate) async fn answer(
         &self,
         asked: proto::SubmissionRequest,
@@ -79,11 +80,11 @@ impl Submissions {
         }
     }
 
-    /// What each member of the committee says of `row`.
+    /// Collects each committee member's report on `row`.
     pub(super) async fn validator_reports(&self, row: &Submission) -> Vec<ValidatorReport> {
         let (state, deadline) = (self.0.view.state(), Instant::now() + REPORTS_TIME);
         let mut committee = state.committee();
-        // If time runs out, the least stake is left unasked.
+        // Ask in order of descending stake, so that a timeout omits the members with the least.
         committee.sort_by_key(|member| std::cmp::Reverse(member.stake));
         let asked = committee.iter().map(|member| {
             timeout_at(deadline, async {

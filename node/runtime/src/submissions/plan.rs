@@ -1,4 +1,4 @@
-//! Decides which submissions this node fetches, unpacks and deletes, and keeps a task on each.
+//! Decides which submissions this node fetches, unpacks and deletes, and runs a task for each.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,17 +14,18 @@ use super::{LOG, Submissions, blocking, lock, reports};
 
 /// Longest time between two plans.
 const REPLAN: Duration = Duration::from_secs(5);
-/// The least quota that `auto` stands for.
+/// Lower bound of the quota when `submission_quota` is `auto`.
 const AUTO_QUOTA: u64 = 64 << 30;
-/// Own uploads that are kept without a record, and for how long. The time is the ledger's, so a node
-/// that catches up meets the record first.
+/// Number of this node's uploads that are kept without a ledger record, each for `UPLOAD_KEPT_MS`.
+/// Their age is measured in ledger time, so a syncing node sees an upload's record before the
+/// upload expires.
 const UPLOADS_KEPT: usize = 2;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long a submission is kept after a download last asked for it.
 const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
 const NO_ROOM: &str = "the node has no room for it";
 
-/// What this node does about one submission.
+/// The work that this node has to do for one submission.
 #[derive(Clone, Debug)]
 struct Job {
     row: Submission,
@@ -99,12 +100,13 @@ impl Submissions {
             self.0.wake.notify_one();
         }
         if steps.unpack {
-            // A failure is in the report, and is met again by whoever needs the files.
+            // A failure is recorded in the report, and is returned again when the files are needed.
             let _ = self.unpacked(&row).await;
         }
     }
 
-    /// Deletes what is no longer needed, and returns the jobs by the key of their rows. Blocks.
+    /// Deletes submissions that are no longer needed, and returns the jobs keyed by `reports::key`.
+    /// Blocks on disk I/O.
     fn plan(&self) -> BTreeMap<String, Job> {
         let state = self.0.view.state();
         self.0.reports.update(&state);
@@ -135,12 +137,13 @@ impl Submissions {
         jobs
     }
 
-    /// The submissions that this node should hold, most important first.
+    /// Returns a job for each submission that this node should store, most important first.
     fn wanted(&self, state: &State, rules: &Competition) -> Vec<Job> {
         let own = state.uid_of(&self.0.me);
         let role = own.and_then(|uid| state.participant(uid)).map(|me| me.role);
         let (queue, trials) = (state.queue(), usize::from(rules.trials));
-        // A validator prepares those that the ledger has scheduled, and a host those on trial.
+        // A validator unpacks the submissions that the ledger has scheduled. A node that hosts the
+        // leader unpacks only those on trial.
         let (prepared, fetched) = match (role, self.0.host_leader) {
             (Some(Role::Validator), _) => (2 * trials, queue.len()),
             (_, true) => (trials, trials),
@@ -160,7 +163,7 @@ impl Submissions {
             let (row, miner) = (state.submissions().get(&uid)?, state.participant(uid)?.hotkey);
             let (unpack, is_demanded) =
                 (prepared.contains(&uid), demands.contains_key(&reports::key(row)));
-            // A miner that lost its files gets them back only if it needs them.
+            // A miner refetches its own lost archive only to unpack it or to serve a download.
             let fetch = Some(uid) != own || unpack || is_demanded;
             let is_urgent = unpack || is_demanded || Some(uid) == own;
             Some(Job {
@@ -171,14 +174,15 @@ impl Submissions {
         all.filter(|uid| seen.insert(*uid)).filter_map(job).collect()
     }
 
-    /// Stops the jobs that do not fit, and returns the commitments that may stay on disk.
+    /// Disables fetching for the jobs that do not fit on disk, and returns the commitments that may
+    /// be kept.
     ///
-    /// Room is reserved in order, by the recorded size, and twice for the unpacked copy. What was
-    /// admitted therefore stays admitted, whatever the miners ahead of it do.
+    /// Space is reserved in order, at twice the recorded size to allow for the unpacked copy. An
+    /// admitted submission therefore stays admitted, whatever the miners ahead of it do.
     fn admit(&self, jobs: &mut [Job], rules: &Competition, used: u64) -> BTreeSet<Digest> {
         let least = rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
         let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
-        // Every write checks the disk again.
+        // If the free space is unknown, assume that it is unlimited. Every write checks it again.
         let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
         let room = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
         let full = match room == quota {
@@ -194,7 +198,7 @@ impl Submissions {
             let archive = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
             let archive = if is_admitted { size } else { archive };
             let bytes = if job.steps.unpack { 2 * archive } else { archive };
-            // One that was admitted earlier keeps its bytes for as long as there is room for them.
+            // A submission that is no longer admitted keeps its stored bytes while they fit.
             let stays = is_admitted || needed + bytes <= room;
             needed += if stays && !is_own { bytes } else { 0 };
             kept.extend(entry.filter(|_| stays).map(|entry| entry.commitment));
@@ -210,7 +214,7 @@ impl Submissions {
         kept
     }
 
-    /// This node's uploads whose records may still land.
+    /// Returns this node's recent uploads whose records may still be included in the ledger.
     fn recent_uploads(&self, state: &State) -> Vec<Digest> {
         let recorded = state.uid_of(&self.0.me).and_then(|uid| state.submissions().get(&uid));
         let mut own = self.0.store.all();

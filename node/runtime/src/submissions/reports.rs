@@ -1,5 +1,5 @@
-//! What this node has to tell the author of each submission. It survives restarts, and lasts as
-//! long as the ledger's row.
+//! This node's reports to the authors of submissions. A report survives restarts, and is kept as
+//! long as the ledger has the submission's row.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{LOG, lock};
 
-/// Bytes of each text in a report.
+/// Maximum size of each text in a report, in bytes.
 const TEXT_BYTES: usize = 512;
-/// Bytes of the file: 4,096 reports with every text at its limit.
+/// Size limit of the file: enough for 4,096 reports with every text at its maximum size.
 const FILE_BYTES: u64 = 32 << 20;
 
 /// One evaluation. Scores are millionths.
@@ -49,7 +49,7 @@ struct Report {
     score: Mean,
     leader_score: Mean,
     last_epoch: u64,
-    /// With its epoch.
+    /// The most recent problem in an evaluation, with its epoch.
     problem: Option<(u64, String)>,
     /// Rounds whose weights are still secret. Their scores would let others copy the weights.
     unrevealed: Vec<Round>,
@@ -83,13 +83,14 @@ pub(super) struct Reports {
     table: Mutex<Table>,
 }
 
-/// Names a row of the ledger. The same bytes submitted again get a new report.
+/// Returns the key that identifies a ledger row. It includes the submission's epoch, so
+/// resubmitting the same bytes starts a new report.
 pub(super) fn key(row: &Submission) -> String {
     let (author, commitment) = (hex::encode(row.author.as_bytes()), row.commitment.to_hex());
     format!("{author}/{commitment}/{}", row.submitted_at)
 }
 
-/// `text` on one line and within the limit of a report.
+/// Converts `text` to a single printable line of at most `TEXT_BYTES` bytes.
 pub(super) fn bounded(text: &str) -> String {
     let mut text = printable(text.as_bytes(), TEXT_BYTES);
     text.truncate(text.floor_char_boundary(TEXT_BYTES));
@@ -108,7 +109,7 @@ impl Reports {
         lock(&self.table).reports.get(&key(row))?.transfer_problem.clone()
     }
 
-    /// Says why `row` is not fetched or unpacked, or that nothing hinders it.
+    /// Sets or clears the reason why the archive of `row` cannot be fetched or unpacked.
     pub(super) fn set_transfer_problem(&self, row: &Submission, problem: Option<&str>) {
         let problem = problem.map(bounded);
         if self.transfer_problem(row) != problem {

@@ -23,7 +23,8 @@ use super::{LOG, Unavailable, lock};
 
 const UNPACKED: &str = "unpacked";
 
-/// The getters do not block; everything else does.
+/// A directory of archives, keyed by commitment. The getters do not block; all other methods block
+/// on disk I/O.
 #[derive(Debug)]
 pub(crate) struct Store {
     dir: PathBuf,
@@ -34,8 +35,8 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// Finds what earlier runs left. A disk that fails is reported with each submission that it
-    /// affects, and does not stop the node.
+    /// Loads the entries that earlier runs stored. A disk failure does not stop the node; it is
+    /// reported with each submission that it affects.
     pub(crate) fn open(dir: PathBuf) -> Self {
         if let Err(error) = files::create_private_dir(&dir) {
             tracing::warn!(target: LOG, %error, "cannot store archives");
@@ -60,7 +61,7 @@ impl Store {
         lock(&self.entries).get(commitment).cloned()
     }
 
-    /// The entry with the bytes of `row`.
+    /// Returns the entry that contains the archive of `row`.
     pub(crate) fn of(&self, row: &Submission) -> Option<Arc<Entry>> {
         self.get(&row.commitment).filter(|entry| entry.matches(row))
     }
@@ -73,7 +74,8 @@ impl Store {
         lock(&self.entries).values().cloned().collect()
     }
 
-    /// The verified entry for an index that is known to match `commitment`.
+    /// Creates or reuses the entry for `index`, and verifies its stored parts. The caller must have
+    /// checked that `index` matches `commitment`.
     pub(crate) fn insert(
         &self,
         commitment: Digest,
@@ -91,7 +93,7 @@ impl Store {
         Ok(entry)
     }
 
-    /// Deletes the entries that `keep` refuses.
+    /// Deletes the entries for which `keep` returns `false`.
     pub(crate) fn retain(&self, keep: impl Fn(&Entry) -> bool) {
         let _changing = lock(&self.changing);
         for entry in self.all().into_iter().filter(|entry| !keep(entry)) {
@@ -102,7 +104,7 @@ impl Store {
 
     pub(crate) fn unpack(&self, entry: &Entry) -> Result<Arc<Unpacked>, Unavailable> {
         let number = self.unpackings.fetch_add(1, Ordering::Relaxed);
-        // With the time, so that it cannot meet a directory that startup failed to delete.
+        // The timestamp prevents a collision with a directory that startup failed to delete.
         let name = format!("{}-{number}", ganglion_base::units::now_ms());
         entry.unpack(self.dir.join(UNPACKED).join(name))
     }

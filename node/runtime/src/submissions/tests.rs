@@ -21,7 +21,7 @@ use tokio::task::JoinSet;
 use super::*;
 
 const PART: usize = PART_BYTES as usize;
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// Timeout for test conditions, with ample margin for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Validators 1 and 2, and miners 3 to 6.
@@ -277,7 +277,7 @@ async fn a_restarted_validator_fetches_only_what_is_missing_or_damaged() {
     let (mut subnet, [a, b]) = (Subnet::new(), dirs());
     let (miner, bytes) = (subnet.honest(3, &a).await, archive(7));
     let row = subnet.submit(3, &miner, &bytes).await;
-    // As after a crash: one whole part, one that did not reach the disk, and leftovers.
+    // Simulate a crash: one intact part, one that did not reach the disk, and leftover files.
     let (entry, leftover) = (stored(&b, &row.commitment), b.path().join("submissions/unpacked/1"));
     [&entry, &leftover].iter().for_each(|dir| fs::create_dir_all(dir).unwrap());
     fs::write(entry.join("index"), index_of(&bytes).to_bytes()).unwrap();

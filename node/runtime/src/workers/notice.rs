@@ -10,7 +10,7 @@ use super::Workers;
 const EVERY: Duration = Duration::from_secs(1);
 
 impl Workers {
-    /// Runs for ever.
+    /// Updates the notice from the worker's health once per second. Never returns.
     pub(crate) async fn report_faults(self, view: View) {
         let hint = match self.model_server {
             Some(_) => "Read the server's log and restart it; the node resumes by itself.",

@@ -1,4 +1,4 @@
-//! Keeps the service factors in the data directory, so that a restart forgives nothing.
+//! Persists the service factors in the data directory, so that a restart does not clear penalties.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,16 +15,16 @@ use super::{FACTOR_MIN, ProbeFailure, Record, Service, Source};
 const LOG: &str = "ganglion::probes";
 const FILE: &str = "service-factors.json";
 const VERSION: u32 = 1;
-/// Twice what 4,096 miners with full records take.
+/// Size limit of the file: twice the size of 4,096 full miner records.
 const FILE_BYTES: u64 = 64 << 20;
-/// Stands for the validator's own node among the gateways' URLs.
+/// Placeholder for the validator's own node in the list of gateway URLs.
 const OWN: &str = "own";
 
 #[derive(Serialize, Deserialize)]
 struct Stored {
     version: u32,
     subnet: String,
-    /// The URLs of the gateways, by which the miners' `sources` are numbered.
+    /// The gateways' URLs. The keys of each miner's `sources` are indices into this list.
     gateways: Vec<String>,
     miners: Vec<StoredMiner>,
 }
@@ -32,7 +32,7 @@ struct Stored {
 #[derive(Serialize, Deserialize)]
 struct StoredMiner {
     hotkey: String,
-    /// These two find the miner after a rotation.
+    /// Together with `registered_at`, identifies the miner after a hotkey rotation.
     uid: u16,
     registered_at: u64,
     /// The factor and the grace of each gateway.
@@ -41,7 +41,7 @@ struct StoredMiner {
     evidence: Evidence,
 }
 
-/// The file of a node with certain audit gateways.
+/// The service factor file, with the node's current list of gateways.
 #[derive(Clone, Debug)]
 pub(in crate::calls) struct FactorFile {
     path: PathBuf,
@@ -64,7 +64,8 @@ impl FactorFile {
         }
     }
 
-    /// Gives `service` the stored records of the miners of `state`. A file that cannot be used is reported.
+    /// Loads the stored records of the miners in `state` into `service`. An unreadable file is
+    /// logged and ignored.
     pub(in crate::calls) fn restore(&self, service: &Service, state: &Arc<State>) {
         service.follow(state);
         let stored = match self.path.exists().then(|| self.read()) {
@@ -100,7 +101,7 @@ impl FactorFile {
         }
     }
 
-    /// Replaces the file. Blocks.
+    /// Replaces the file atomically with the current records. Blocks on disk I/O.
     pub(in crate::calls) fn save(&self, service: &Service) {
         let Some(state) = service.state().clone() else { return };
         let miner = |(hotkey, record): (_, &Record)| {

@@ -1,4 +1,5 @@
-//! Decides what the worker runs, and what the operator is told. No function here has an effect.
+//! Decides which program the worker runs and which notices the operator sees. Nothing in this
+//! module has side effects.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,17 +18,17 @@ use super::schedule::Schedule;
 const PRELOAD_EPOCHS: u64 = 3;
 const BEING_FETCHED: &str = "the subnet's package is being fetched";
 
-/// How far the node is with one package.
+/// The node's progress in fetching and installing one package.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Progress {
-    /// Present once it is unpacked.
+    /// The parsed `ganglion.toml`, set once the package is unpacked.
     pub(super) project: Option<Arc<Project>>,
-    /// Present once its programs can run.
+    /// The package's programs, set once they can run.
     pub(super) installed: Option<Arc<Installed>>,
     pub(super) is_preparing: bool,
-    /// Why its bytes do not arrive.
+    /// Why the archive cannot be fetched.
     pub(super) transfer_problem: Option<String>,
-    /// Why the last attempt to unpack or install it failed.
+    /// Why the last attempt to unpack or install the package failed.
     pub(super) failure: Option<String>,
 }
 
@@ -39,7 +40,7 @@ pub(super) enum Worker<'a> {
     Own { command: &'a Vec<String>, is_validator: bool },
 }
 
-/// Everything that the decisions depend on.
+/// The inputs to all package policy decisions.
 #[derive(Debug)]
 pub(super) struct Situation<'a> {
     pub(super) schedule: Schedule,
@@ -47,7 +48,7 @@ pub(super) struct Situation<'a> {
     pub(super) hosts_leader: bool,
     pub(super) consents: &'a Consents,
     pub(super) progress: &'a BTreeMap<Digest, Progress>,
-    /// The package whose miner ran last.
+    /// The package whose miner program ran last.
     pub(super) last_run: Option<Digest>,
 }
 
@@ -62,20 +63,23 @@ impl Situation<'_> {
         self.hosts_leader || matches!(self.worker, Worker::Package(_))
     }
 
-    /// The package whose miner keeps running until the current one can.
+    /// Returns the previous package, whose miner program keeps running until that of the current
+    /// package can.
     pub(super) fn fallback(&self) -> Option<Digest> {
         let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
         self.last_run.filter(|digest| is_miner && self.consents.allows(digest))
     }
 
-    /// Whether a package's requirements are to be installed. That runs its code.
+    /// Returns whether a package's requirements should be installed. Installing them runs the
+    /// package's code.
     pub(super) fn prepares(&self, digest: &Digest) -> bool {
         let is_due = self.schedule.decided().any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
         self.runs_package() && is_needed && self.consents.allows(digest)
     }
 
-    /// A package whose code may and can run; otherwise what the worker does instead.
+    /// Returns the package's programs if it has consent and is installed. Otherwise the error
+    /// specifies whether the worker waits or refuses calls.
     pub(super) fn runnable(&self, id: PackageId) -> Result<&Installed, Launch> {
         let digest = id.digest.to_hex();
         if !self.consents.allows(&id.digest) {
@@ -116,7 +120,8 @@ impl Situation<'_> {
         is_validator && !is_known && project.is_none_or(|project| !project.validator.is_empty())
     }
 
-    /// Whether a package is on its way, so that what it asks of this node is not known yet.
+    /// Returns whether a package is still being fetched without problems, so that its contents are
+    /// not known yet.
     fn is_arriving(&self, id: PackageId) -> bool {
         self.progress(id).is_none_or(|known| {
             known.project.is_none() && known.failure.is_none() && known.transfer_problem.is_none()
@@ -146,7 +151,8 @@ impl Situation<'_> {
             }
             (Worker::Own { command, is_validator }, current) => {
                 let mut program = Program::new(command.clone());
-                // An upgrade restarts it, so that its operator can replace its files in advance.
+                // An upgrade changes the version and so restarts a validator's worker. The operator
+                // can therefore replace its files in advance.
                 let version = current.filter(|_| is_validator).map(|id| id.digest.to_hex());
                 program.version = version.unwrap_or_default();
                 Launch::Run(Arc::new(program))
@@ -208,7 +214,7 @@ impl Situation<'_> {
             let progress = self.progress(id)?;
             Some((id, progress.failure.as_ref().or(progress.transfer_problem.as_ref())?))
         })?;
-        // The first line of a failure names the step, and the last one usually the cause.
+        // The first line of a failure names the step, and the last line usually gives the cause.
         let mut lines = why.lines().map(str::trim);
         let why = lines.next().into_iter().chain(lines.next_back()).collect::<Vec<_>>().join(" ");
         let digest = id.digest.to_hex();
@@ -223,7 +229,8 @@ impl Situation<'_> {
         Some((level, text))
     }
 
-    /// What it means for this node if it cannot use a package.
+    /// Returns the notice level and a description of the consequence if this node cannot use a
+    /// package.
     fn effect(&self, id: PackageId) -> (Level, String) {
         let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
         let is_validator = matches!(
@@ -249,7 +256,7 @@ impl Situation<'_> {
     }
 }
 
-/// A duration in one unit.
+/// Formats a duration in milliseconds as a whole number of hours, minutes or seconds.
 fn roughly(ms: u64) -> String {
     let unit = [3_600_000, 60_000].into_iter().find(|unit| ms >= 2 * unit).unwrap_or(1_000);
     show_ms((ms / unit).max(1) * unit)
