@@ -4,37 +4,37 @@ use ganglion_types::{Digest, Epoch, Hotkey, Uid};
 
 use super::state::State;
 
-/// Which row a commit hides.
+/// Identifies an open weight commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CommitKey {
-    /// Who committed.
+    /// The uid of the validator that committed.
     pub uid: Uid,
-    /// For which mechanism.
+    /// The id of the mechanism that the weights are for.
     pub mechid: u16,
-    /// The epoch whose cut held the commit.
+    /// The epoch whose cut contained the commit.
     pub epoch: Epoch,
 }
 
-/// A commit that is neither shown nor expired.
+/// An open weight commit: one that has neither been revealed nor expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Commit {
-    /// Who signed it: the hotkey of the uid then.
+    /// The hotkey that signed the commit. The uid may have rotated to another since.
     pub hotkey: Hotkey,
-    /// What the reveal must lead to.
+    /// The hash that the revealed weights, score root and salt must match.
     pub commitment: Digest,
-    /// Its number among the signer's statements.
+    /// The signer's sequence number for the commit.
     pub seq: u64,
-    /// The element of the signer's task-seed chain that was shown last when it was made: what the
-    /// reveal shows leads here, whatever chain the signer has begun since.
+    /// The latest public element of the signer's task-seed chain when the commit was executed. The
+    /// reveal's preimage must hash to it, even if the signer has started a new chain since.
     pub seed: Digest,
-    /// Epoch that `seed` belongs to, before that of the commit.
+    /// The epoch that `seed` belongs to. It is earlier than the commit's epoch.
     pub seed_epoch: Epoch,
     /// The parameter `marking.marks` in the commit's epoch. Above 0, the reveal must carry a sheet.
     pub marks: u16,
 }
 
 impl State {
-    /// An open commit.
+    /// Returns the open commit with this key, if any.
     #[must_use]
     pub fn commit(&self, key: &CommitKey) -> Option<&Commit> {
         self.commits.get(key)
@@ -51,8 +51,8 @@ impl State {
         self.commits.range(at(0, Epoch::GENESIS)..=at(u16::MAX, Epoch::new(u64::MAX)))
     }
 
-    /// Epoch of a uid's newest row or open commit, or of its registration if it has said nothing
-    /// since. A commit that expired or was lost does not count.
+    /// The epoch of a uid's newest weight vector or open commit, or of its registration if it has
+    /// neither. Commits that expired or were closed by evidence do not count.
     #[must_use]
     pub fn last_statement(&self, uid: Uid) -> Epoch {
         let row = self.participant(uid).map_or(Epoch::GENESIS, |one| one.last_update);

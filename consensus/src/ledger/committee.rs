@@ -4,17 +4,19 @@ use ganglion_types::{Digest, Hotkey, Rao};
 
 use crate::certificate::{self, Committee};
 
-/// One seat of the committee.
+/// A committee member and its voting power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Member {
-    /// Signs lists, proposals and votes.
+    /// The key that signs the member's inclusion lists, proposals and votes.
     pub hotkey: Hotkey,
-    /// Its weight, never capped, above zero.
+    /// The member's stake, which is its voting power. It is above zero and is never capped.
     pub stake: Rao,
 }
 
-/// The `next_committee_root` of a cut: [`Committee::digest`], whatever order the members are given in.
-/// Zero for members that make no committee, which the state after an epoch never holds.
+/// Computes the `next_committee_root` of a cut: [`Committee::digest`], regardless of the order of
+/// `members`.
+///
+/// Returns zero if they do not form a valid committee, which never happens after an epoch.
 #[must_use]
 pub fn committee_root(members: &[Member]) -> Digest {
     let members = members

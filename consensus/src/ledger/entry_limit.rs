@@ -10,9 +10,11 @@ use super::stake::{of_hotkey, sum, take};
 use super::state::State;
 
 impl State {
-    /// The most stake that may still enter a uid; `None` if it has no limit.
+    /// The maximum stake that may still enter a uid; `None` if the entry limit does not apply to
+    /// it.
     ///
-    /// A validator is below a third while it has less than half of what the other members have.
+    /// A validator is below a third of the committee's stake while it has less than half of the
+    /// other members' stake.
     #[must_use]
     pub fn entry_room(&self, uid: Uid) -> Option<Rao> {
         let is_on = self.hyperparameters().extensions.committee.entry_limit && !self.follows();
@@ -20,7 +22,7 @@ impl State {
         let members = self.committee().into_iter().filter(|other| other.hotkey != one.hotkey);
         let mut stakes: Vec<Rao> = members.map(|other| other.stake).collect();
         if !one.is_member() {
-            // In a full committee it would take the seat of the smallest member.
+            // In a full committee, this validator would replace the smallest member.
             stakes.sort_unstable_by(|a, b| b.cmp(a));
             stakes.truncate(self.hyperparameters().max_validators.saturating_sub(1).into());
         }
@@ -33,7 +35,7 @@ impl State {
         Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(one.stake.get())))
     }
 
-    /// The [room](Self::entry_room) that entering amounts leave.
+    /// The uid's [entry room](Self::entry_room) minus the amounts already queued to enter it.
     #[must_use]
     pub fn unclaimed_entry_room(&self, uid: Uid) -> Option<Rao> {
         let queued = self.entering.range(of_hotkey(self.participant(uid)?.hotkey));
@@ -59,7 +61,8 @@ impl State {
         }
     }
 
-    /// Reduces the amounts in proportion until they fit into `room`, and returns the room left.
+    /// Reduces the queued amounts in proportion until they total at most `room`, refunds the
+    /// excess, and returns the unused part of `room`.
     fn refund_above(&mut self, hotkey: Hotkey, queued: &[(Coldkey, u64)], room: u64) -> u64 {
         let amounts: Vec<u64> = queued.iter().map(|(_, amount)| *amount).collect();
         let total = amounts.iter().copied().fold(0, u64::saturating_add);

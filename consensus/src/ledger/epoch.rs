@@ -13,54 +13,55 @@ use super::stake::{add, sum};
 use super::state::{Participant, State};
 use crate::yuma::{self, EpochInput, EpochOutput, YumaError};
 
-/// The owner's part of an emission, /65535: Bittensor's `subnet_owner_cut`.
+/// The subnet owner's share of the emission, out of 65535: Bittensor's `subnet_owner_cut`.
 pub const OWNER_CUT: u64 = 11_796;
 
-/// How an emission was shared out: the numbers behind `paid`.
+/// The shares from which an epoch's payments (`paid` in each result row) were computed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payout {
-    /// What validators were paid by.
+    /// The quantity that determined the validators' shares.
     pub basis: Basis,
-    /// What was shared out: the emission without the owner's part and without burned pay.
+    /// The amount divided among the uids: the emission minus the owner's part and burned pay.
     pub shared: Rao,
-    /// One per uid held, rising by uid.
+    /// One share per occupied uid, in ascending order of uid.
     pub shares: Vec<Share>,
 }
 
-/// What stands for validating in a share.
+/// The quantity that determines the `validating` part of each share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Basis {
-    /// Dividends, as in every epoch with weights that count.
+    /// Yuma's dividends, used in every epoch in which some weights count.
     Dividends,
     /// Stake, because nobody earned incentive or dividends.
     Stake,
 }
 
-/// One uid's claim. `paid = shared * (mining + validating) / sum over all`, by largest remainder.
+/// One uid's claim on the emission. It is paid
+/// `shared * (mining + validating) / sum of all claims`, rounded by the largest remainder method.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Share {
     /// The uid.
     pub uid: Uid,
-    /// Incentive, or the claim that `[payout]` gives in its place, in steps of 2^-32.
+    /// The uid's incentive, or the claim that replaces it under `[payout]`, in units of 2^-32.
     pub mining: u64,
-    /// Dividends, or the stake that stands for them, in steps of 2^-32, after the factors of
-    /// cross-marking.
+    /// The uid's dividends, or the fallback stake that replaces them, in units of 2^-32.
+    /// Cross-marking factors are already applied.
     pub validating: u64,
-    /// Whether `validating` is 0 because the uid signed two statements about weights with one number,
-    /// or did not show a row that it had committed to.
+    /// Whether `validating` is 0 because the uid signed two weight vectors or commits with the same
+    /// sequence number, or let a commit expire without revealing it.
     pub forfeited: bool,
 }
 
-/// What one run of Yuma changed.
+/// The result and the payout of one run of Yuma.
 #[derive(Debug)]
 pub(super) struct Closed {
     pub(super) result: EpochResult,
     pub(super) payout: Payout,
 }
 
-/// Runs Yuma on `state` for the epoch after its own, stores bonds and permits, pays.
+/// Runs Yuma for `state.next_epoch()`, stores the new bonds and permits, and pays the emission.
 ///
-/// Validators in `forfeits` are paid nothing for validating; the others share it.
+/// Validators in `forfeits` are paid nothing for validating; the other uids share their part.
 pub(super) fn close(
     state: &mut State,
     forfeits: &BTreeSet<Uid>,
@@ -79,7 +80,7 @@ pub(super) fn close(
     let claimed: Vec<u64> =
         payout.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
     let reached = state.supply().saturating_add(u128::from(budget.get()));
-    // The supply bound protects every sum over stakes; a subnet that reaches it emits no more.
+    // The supply bound keeps sums of stakes from overflowing, so emission stops before reaching it.
     let claims = claimed.iter().copied().fold(0, u64::saturating_add);
     let emits = (claims > 0 || burned > 0)
         && reached < u128::from(Rao::SUPPLY_MAX.get())
@@ -103,7 +104,7 @@ pub(super) fn close(
         budget,
         emitted: Rao::new(emitted),
         owner_part: Rao::new(owner_part),
-        // Operations come after this.
+        // `execute` fills these in after the operations have run.
         burned: Rao::ZERO,
         slashed: Rao::ZERO,
         extensions: ResultExtensions { burned_pay, standings },
@@ -123,7 +124,7 @@ pub(super) fn close(
     Ok(Closed { result: EpochResult { header, rows }, payout })
 }
 
-/// `amount * share / 65535`, rounded down; a share is at most 65535.
+/// Returns `amount * share / 65535`, rounded down. `share` must be at most 65535.
 fn fraction(amount: u64, share: u64) -> u64 {
     let part = u128::from(amount).saturating_mul(share.into()).checked_div(65_535);
     part.and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
@@ -133,7 +134,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let rules = state.hyperparameters();
     let block = state.next_epoch().get();
     let slots = state.slots.iter();
-    // A vacant uid counts as registered in this very block, which masks all weights towards it.
+    // A vacant uid counts as registered in the current block, so Yuma masks all weights for it.
     let field = |read: fn(&Participant) -> u64, vacant: u64| -> Vec<u64> {
         slots.clone().map(|slot| slot.as_ref().map_or(vacant, read)).collect()
     };
@@ -205,10 +206,11 @@ fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<
     state.participants().map(|(uid, _)| claim(uid)).collect()
 }
 
-/// Permits as Yuma or the chain that registers participants gives them, unless nobody could close the next epoch: then all stay as they are.
+/// Stores the permits assigned by Yuma or by the external registry. If that would leave no
+/// committee for the next epoch, all permits stay unchanged.
 ///
-/// Yuma gives the owner a permit beyond the seats there are; where that would be one more than a
-/// committee may have members, the owner goes without.
+/// Yuma gives the owner's uid a permit in addition to the regular ones. That permit is withheld if
+/// the committee would otherwise exceed its maximum size.
 fn grant_permits(state: &mut State, permits: &[bool]) {
     let crowded = permits.iter().filter(|permit| **permit).count() > limits::COMMITTEE;
     let refused = state.owner_uid().filter(|_| crowded).map(Uid::index);
@@ -263,14 +265,14 @@ struct Payment {
     uid: Uid,
     owner: Coldkey,
     paid: Rao,
-    /// To the owner.
+    /// The part that goes to the owner.
     kept: Rao,
     delegators: Vec<(Coldkey, Rao)>,
 }
 
 impl Payment {
-    /// The mining part is the owner's. Of the validating part the owner keeps its take, and the rest
-    /// goes by stake.
+    /// Splits `paid`. The owner gets the mining part and its take of the validating part. The rest
+    /// is divided between the owner and the delegators in proportion to stake.
     fn of(state: &State, share: &Share, paid: u64) -> Self {
         let uid = share.uid;
         let one = state.participant(uid);
@@ -293,7 +295,8 @@ impl Payment {
     }
 }
 
-/// Credits what the result says. The supply stays below 2^62, so no balance can overflow.
+/// Credits or restakes the payments, credits the subnet owner's part, and updates the emitted and
+/// burned totals. The supply stays below 2^62, so no balance can overflow.
 fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
     let credit = |state: &mut State, coldkey, amount: Rao| {
         if !amount.is_zero() {

@@ -11,12 +11,12 @@ use super::admission::Inadmissible;
 use super::state::{Newcomer, Participant, State, index};
 use crate::yuma::SparseRow;
 
-/// What the snapshot that was taken last left, besides participants and their stake.
+/// The state kept from the last adopted registry snapshot, besides participants and their stake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct External {
-    /// The snapshot.
+    /// The block and digest that identify the snapshot.
     pub point: ExternalPoint,
-    /// Uids that the chain lets set weights.
+    /// The uids that have a validator permit on the external chain.
     pub permits: BTreeSet<Uid>,
 }
 
@@ -27,13 +27,15 @@ impl State {
         self.manifest.registry.is_some()
     }
 
-    /// What the last snapshot of that chain left; `None` before the first, and where there is no such chain.
+    /// The state kept from the last adopted snapshot; `None` before the first one, or if the subnet
+    /// keeps its own registry.
     #[must_use]
     pub const fn external(&self) -> Option<&External> {
         self.external.as_ref()
     }
 
-    /// What a cut names as its registry: the digest of the last snapshot, zero without one.
+    /// The value of a cut's `registry` field: the digest of the last adopted snapshot, or zero if
+    /// there is none.
     #[must_use]
     pub fn registry_digest(&self) -> Digest {
         self.external.as_ref().map_or(Digest::ZERO, |external| external.point.digest)
@@ -42,14 +44,18 @@ impl State {
     /// Checks a snapshot against the subnet's limit on members.
     ///
     /// # Errors
-    /// [`Inadmissible::RegistrySize`].
+    /// [`Inadmissible::RegistrySize`] if the snapshot has more members than the limit.
     pub fn admit_registry_size(&self, registry: &ExternalRegistry) -> Result<(), Inadmissible> {
         let (members, limit) = (registry.members().len(), self.hyperparameters().registry_limit());
         if members > limit { Err(Inadmissible::RegistrySize { members, limit }) } else { Ok(()) }
     }
 
-    /// Permits by uid as that chain gives them, to validators whose hotkey signed for itself, at most a committee; the most
-    /// stake first. `None` while it is for Yuma to give them.
+    /// The permit of each uid according to the external chain; `None` until a snapshot is adopted,
+    /// in which case Yuma assigns the permits.
+    ///
+    /// Only uids that have stake, have taken the validator role in this subnet, and are neither
+    /// slashed nor unseated qualify. If they exceed the maximum committee size, the largest stakes
+    /// win.
     pub(super) fn external_permits(&self) -> Option<Vec<bool>> {
         let external = self.external.as_ref()?;
         let may = |(uid, one): &(Uid, &Participant)| {
@@ -71,8 +77,10 @@ impl State {
         Some(permits)
     }
 
-    /// Whether somebody could close the next epoch if the snapshot were taken. With links, the first
-    /// snapshot must keep over 2/3 of the stake, or the validator that links first would be the committee.
+    /// Whether a committee would remain if the snapshot were adopted.
+    ///
+    /// With links enabled, the first snapshot must keep members with over 2/3 of the current stake.
+    /// Otherwise the first validator to link its hotkey would become the entire committee.
     pub(super) fn has_members_in(&self, registry: &ExternalRegistry) -> bool {
         let member = |member: &ExternalMember| {
             let known = self.uid_of(&member.hotkey).and_then(|uid| self.participant(uid));
@@ -96,8 +104,9 @@ impl State {
         stake_of(kept.map(|one| one.stake.get())).saturating_mul(3) > total.saturating_mul(2)
     }
 
-    /// Whether absence lets a hotkey have a permit under a snapshot's uid. A hotkey that moves to
-    /// another uid loses its heartbeat, and so keeps only a permit that it has.
+    /// Whether the absence rule allows `hotkey` a permit at `next`, its uid in a snapshot. A hotkey
+    /// that moves to another uid loses its heartbeat, so it qualifies only if it already has a
+    /// permit.
     fn is_present_as(&self, hotkey: &Hotkey, next: Uid) -> bool {
         self.uid_of(hotkey).is_some_and(|uid| {
             let has_permit = self.participant(uid).is_some_and(|one| one.permit);
@@ -105,8 +114,10 @@ impl State {
         })
     }
 
-    /// Makes the participants those of a snapshot, in `epoch`. A hotkey that has a uid here keeps role, seed and nonce; a uid
-    /// that changes hands loses all that was said by and about it.
+    /// Replaces the participants with the members of a snapshot adopted in `epoch`.
+    ///
+    /// A hotkey that is already registered keeps its role, seed and nonce. A uid that changes hands
+    /// loses its weights, bonds and other data, and all entries that refer to it are removed.
     pub(super) fn take_registry(&mut self, registry: &ExternalRegistry, epoch: Epoch) {
         self.end_absent_links(registry);
         let members = self.acting_members(registry);
@@ -143,7 +154,7 @@ impl State {
         }
     }
 
-    /// Who a member of a snapshot is here.
+    /// Builds the participant for a snapshot member, keeping the local data of a known hotkey.
     fn seated(&self, member: &ExternalMember, epoch: Epoch) -> Participant {
         let was = self.uid_of(&member.hotkey);
         let mut one = match was.and_then(|uid| self.participant(uid)) {
@@ -158,12 +169,13 @@ impl State {
     }
 }
 
-/// A hotkey that said nothing here yet: what it will do is not known, so it is a miner until it says otherwise.
+/// The registration of a hotkey that is new to this subnet. Its role is unknown, so it is a miner
+/// until it signs a `serve` operation.
 const fn newcomer(member: &ExternalMember) -> Newcomer {
     Newcomer { hotkey: member.hotkey, coldkey: member.coldkey, role: Role::Miner, seed_tail: None }
 }
 
-/// What members said of another chain's registry in one cut.
+/// The registry observations and snapshots that committee members submitted in one cut.
 #[derive(Debug, Default)]
 pub(super) struct Observed<'a> {
     pub(super) by: BTreeMap<ExternalPoint, BTreeSet<Hotkey>>,
@@ -171,8 +183,11 @@ pub(super) struct Observed<'a> {
 }
 
 impl<'a> Observed<'a> {
-    /// The snapshot that a cut takes: one that members of more than 1/3 of stake observed alike and somebody shows, after which
-    /// somebody could close an epoch. Of several the newest, then that of more stake, then the lower digest.
+    /// Chooses the snapshot that the cut adopts, if any.
+    ///
+    /// Members with more than 1/3 of the stake must have observed it, the cut must contain it, and
+    /// it must leave a committee. Among several, the newest wins, then the one observed by more
+    /// stake, then the lower digest.
     pub(super) fn taken(&self, before: &State, state: &State) -> Option<&'a ExternalRegistry> {
         let committee = before.committee();
         let total = stake_of(committee.iter().map(|one| one.stake.get()));
@@ -190,7 +205,7 @@ impl<'a> Observed<'a> {
     }
 }
 
-/// A sum that cannot overflow.
+/// Sums stakes in `u128`, so that the total cannot overflow.
 pub(super) fn stake_of(stakes: impl Iterator<Item = u64>) -> u128 {
     stakes.fold(0, |sum, stake| sum.saturating_add(stake.into()))
 }

@@ -1,8 +1,8 @@
 //! Links between sr25519 hotkeys and the keys of nodes (`docs/spec/links.md`).
 //!
-//! The ledger names every participant by the key that signs for it. Once a snapshot of another chain is
-//! adopted, a link therefore renames the hotkey's uid, as a rotation does. Otherwise it only gives a
-//! participant a second address.
+//! The ledger identifies every participant by the key that signs for it. Once a snapshot of another
+//! chain is adopted, a link therefore moves the hotkey's uid to the node's key, as a rotation does.
+//! Otherwise it only gives a participant a second address.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,13 +14,14 @@ use super::former::Former;
 use super::receipt::ExtensionRefusal;
 use super::state::{State, first_nonce};
 
-/// The link of one hotkey.
+/// The link between a wallet's hotkey and a node's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Link {
-    /// The node's key; `None` for a link that has ended, and is kept until it may change again.
+    /// The node's key; `None` if the link has ended. An ended link is kept until it may change
+    /// again.
     pub key: Option<Hotkey>,
-    /// The epoch of the cut that last changed it. It is in force from the next one.
+    /// The epoch of the cut that last changed the link. The change applies from the next epoch.
     pub epoch: Epoch,
 }
 
@@ -31,14 +32,14 @@ impl State {
         &self.links
     }
 
-    /// The hotkey that is linked to each uid that has one.
+    /// The linked wallet hotkey of each uid that has a link.
     #[must_use]
     pub fn linked_hotkeys(&self) -> BTreeMap<Uid, Hotkey> {
         let linked = |(hotkey, link): (&Hotkey, &Link)| Some((self.uid_of(&link.key?)?, *hotkey));
         self.links.iter().filter_map(linked).collect()
     }
 
-    /// The key under which the ledger knows a hotkey: the one linked to it, or else itself.
+    /// The key that represents `hotkey` in the ledger: its linked key, or else the hotkey itself.
     #[must_use]
     pub fn acting_key(&self, hotkey: &Hotkey) -> Hotkey {
         self.links.get(hotkey).and_then(|link| link.key).unwrap_or(*hotkey)
@@ -50,7 +51,8 @@ impl State {
         self.forgotten(&Former { successor: None, epoch: link.epoch }).next()
     }
 
-    /// The participant that an operation of `signer` concerns. Lists take one such operation for each.
+    /// The participant that a link operation signed by `signer` affects. An inclusion list names at
+    /// most one such operation per participant.
     pub(super) fn link_subject(&self, signer: Hotkey, op: &LinkOp) -> Hotkey {
         if op.revoke || self.external.is_some() { self.acting_key(&op.hotkey) } else { signer }
     }
@@ -59,8 +61,8 @@ impl State {
         self.links.values().find(|link| link.key.as_ref() == Some(key))
     }
 
-    /// Whether a hotkey's uid answers for what `key` signed in `epoch`. On another chain's stake, a key
-    /// acts only while it is linked.
+    /// Whether the uid behind `key` is liable for messages that `key` signed in `epoch`. With an
+    /// external registry, it is liable only for epochs in which the link was in force.
     pub(super) fn answers_for(&self, key: &Hotkey, epoch: Epoch) -> bool {
         if self.external.is_none() {
             return true;
@@ -71,7 +73,7 @@ impl State {
         }
     }
 
-    /// Checks an operation of `signer` against the links and the participants.
+    /// Checks a `link` or `unlink` operation against the current links and participants.
     pub(super) fn check_link(&self, signer: &Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
         let current = self.links.get(&op.hotkey);
         match current.and_then(|link| link.key) {
@@ -98,7 +100,8 @@ impl State {
         }
     }
 
-    /// Whether the uid that another chain gave to the hotkey may change its key.
+    /// Checks that the uid which the external chain assigned to `op.hotkey` may move to another
+    /// key.
     fn check_takeover(
         &self,
         signer: &Hotkey,
@@ -131,7 +134,8 @@ impl State {
         Ok(())
     }
 
-    /// Gives the uid of `hotkey` to `key`, or back to the hotkey, which cannot validate.
+    /// Moves the uid of `hotkey` to `key`. With `None`, the uid returns to the hotkey and becomes a
+    /// miner, because an sr25519 hotkey cannot sign as a validator.
     fn rename(&mut self, hotkey: &Hotkey, key: Option<Hotkey>) {
         let (from, to, epoch) =
             (self.acting_key(hotkey), key.unwrap_or(*hotkey), self.next_epoch());
@@ -151,7 +155,7 @@ impl State {
         }
     }
 
-    /// Passes the link of a key on to its successor, or ends it.
+    /// Moves the link of the node key `from` to the key `to`, or ends the link if `to` is `None`.
     pub(super) fn move_link(&mut self, from: &Hotkey, to: Option<Hotkey>) {
         for link in self.links.values_mut().filter(|link| link.key.as_ref() == Some(from)) {
             link.key = to;
@@ -165,10 +169,10 @@ impl State {
         self.links = links.into_iter().filter(|(_, link)| stays(link)).collect();
     }
 
-    /// The members of a snapshot, each under its acting key.
+    /// The members of a snapshot, with each linked hotkey replaced by its node key.
     ///
-    /// Anyone can register any address on the chain. An entry for a key that acts, or lately acted, for
-    /// another member is left out, so that it cannot displace that member.
+    /// Anyone can register any address on the chain. An entry for a key that acts, or recently
+    /// acted, for another member is omitted, so that it cannot displace that member.
     pub(super) fn acting_members(&self, registry: &ExternalRegistry) -> Vec<ExternalMember> {
         let members = registry.members();
         let key_of = |member: &ExternalMember| self.links.get(&member.hotkey)?.key;

@@ -1,9 +1,9 @@
 //! The ledger: the state machine that every node runs on the items of each cut.
 //!
-//! [`execute()`] takes the state after the last cut and the items of the next one, and gives the next
-//! state, the epoch's result and the roots that the cut contains. It is total and pure: the same items
-//! in any order give the same bits, and an item that cannot be executed yields an error that names it.
-//! `docs/spec/ledger.md` and `docs/spec/operations.md` specify the rules.
+//! [`execute()`] takes the state after the last cut and the items of the next one, and returns the
+//! next state, the epoch's result and the roots that the cut contains. It is total and pure: the
+//! same items in any order give the same bits, and an item that cannot be executed yields an error
+//! that names it. `docs/spec/ledger.md` and `docs/spec/operations.md` specify the rules.
 //!
 //! Read first: [`State`], [`execute()`], [`admissible`].
 //!
@@ -14,13 +14,16 @@
 //! ```
 //!
 //! Invariants, besides those of [`State`]:
-//! - supply changes by what was emitted, burned and slashed, checked after each execution;
+//! - the supply changes only by the emitted, burned and slashed amounts, which each execution
+//!   checks;
 //! - the id of the cut being built affects no outcome and is part of no root.
 //!
 //! # Deviations
-//! From Bittensor: entries of weights and bonds towards a uid that changes hands are removed, where
-//! subtensor leaves explicit zeros; a weight on oneself is refused, where Yuma drops it; payments
-//! are split to the last rao from Yuma's untruncated shares.
+//! The ledger differs from Bittensor in three ways:
+//! - when a uid changes hands, the weight and bond entries for it are removed, whereas subtensor
+//!   leaves explicit zeros;
+//! - a self-weight is refused, whereas Bittensor accepts it and lets Yuma drop it;
+//! - payments are computed from Yuma's untruncated shares, and add up exactly to the emission.
 
 mod admission;
 mod commits;
@@ -90,7 +93,8 @@ pub use stake::Standing;
 pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
 
-/// Builds a generated message that is `#[non_exhaustive]`, and so has no literal.
+/// Builds a generated protobuf message that is `#[non_exhaustive]`, which rules out a struct
+/// literal.
 macro_rules! message {
     ($name:ident { $($field:ident: $value:expr),* $(,)? }) => {{
         let mut message = ganglion_types::proto::$name::default();

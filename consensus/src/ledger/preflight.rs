@@ -7,36 +7,36 @@ use super::execute::try_operation;
 use super::receipt::{ExtensionRefusal, Failure, Outcome};
 use super::state::State;
 
-/// What would become of an operation in the next cut, if it held nothing else.
+/// The predicted outcome of an operation, assuming that it is the only item in the next cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Preflight {
-    /// No cut may hold it.
+    /// The next cut may not contain the operation.
     Inadmissible {
-        /// The rule it breaks.
+        /// The rule that the operation breaks.
         reason: Inadmissible,
-        /// The first epoch whose cut may hold it, where time alone mends it.
+        /// The first epoch in which the operation would pass that rule, if waiting is enough.
         from: Option<Epoch>,
     },
-    /// It would take effect.
+    /// The operation would take effect.
     Succeeds,
-    /// It would wait for operations with lower nonces.
+    /// The operation would wait for operations with lower nonces.
     Waits {
-        /// The nonce that is due.
+        /// The signer's next nonce.
         next: u64,
     },
-    /// It would do nothing but use up its nonce.
+    /// The operation would have no effect except to consume its nonce.
     Fails {
-        /// The rule it breaks.
+        /// The rule that the operation breaks.
         failure: Failure,
-        /// The first epoch in which it would not fail by that rule, where time alone mends it and
-        /// nobody else does anything.
+        /// The first epoch in which the operation would pass that rule, if waiting is enough and no
+        /// other operation intervenes.
         from: Option<Epoch>,
     },
 }
 
-/// Tells what would become of `op` in the next cut, if it held nothing else.
+/// Predicts the outcome of `op`, assuming that it is the only item in the next cut.
 ///
-/// Runs the epoch function, as the payments of an epoch come before its operations: milliseconds for
+/// This runs Yuma, because an epoch's payments precede its operations. That takes milliseconds for
 /// 256 participants.
 #[must_use]
 pub fn preflight(state: &State, op: &RegistryOp) -> Preflight {
@@ -50,7 +50,7 @@ pub fn preflight(state: &State, op: &RegistryOp) -> Preflight {
             Preflight::Fails { failure, from }
         }
         Ok(Outcome::Gap { next }) => Preflight::Waits { next },
-        // An epoch that cannot be closed has no next cut; nothing can be said of it.
+        // If Yuma fails there is no next cut, so there is no failure of the operation to report.
         Ok(_) | Err(_) => Preflight::Succeeds,
     }
 }
@@ -90,12 +90,13 @@ fn passes_from(state: &State, op: &RegistryOp, failure: &Failure) -> Option<Epoc
     }
 }
 
-/// So many epochs after the next cut's.
+/// The epoch that lies `epochs` after the one that the next cut closes.
 fn later(state: &State, epochs: u64) -> Epoch {
     Epoch::new(state.next_epoch().get().saturating_add(epochs))
 }
 
-/// The first epoch before whose operations enough of what unbonds is balance again.
+/// The first epoch whose operations can spend at least `missing` rao of the coldkey's unbonding
+/// amounts; `None` if less than that is unbonding.
 fn released_by(state: &State, coldkey: &Coldkey, missing: u64) -> Option<Epoch> {
     let mut released = 0_u64;
     for ((release, _, owner), amount) in state.unbonding() {
@@ -109,7 +110,8 @@ fn released_by(state: &State, coldkey: &Coldkey, missing: u64) -> Option<Epoch> 
     None
 }
 
-/// The first epoch in which the price has fallen far enough, if nobody else registers by burn.
+/// The first epoch in which the burn price is at most `max`, provided that nobody else registers by
+/// burn; `None` if `min_burn` is above `max`.
 fn cheap_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
     let least = state.hyperparameters().min_burn;
     if least > max {
@@ -124,7 +126,7 @@ fn cheap_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
     Some(later(state, halvings))
 }
 
-/// The first epoch after one of the revisions in the way has taken effect or lapsed.
+/// The first epoch in which one of the blocking revisions has taken effect or lapsed.
 fn place_from(
     state: &State,
     operation: &Operation,

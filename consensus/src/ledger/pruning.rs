@@ -7,12 +7,16 @@ use super::contest::SubmissionStatus;
 use super::state::State;
 
 impl State {
-    /// The uid that the next registration takes from its holder if none is vacant: the lowest by last
-    /// payment, epoch of registration and uid, sparing newcomers as long as there are enough others.
-    /// With `[payout]`, incentive replaces payment; paid former leaders and queued submissions go last.
+    /// The uid that the next registration prunes if none is vacant; `None` if all are protected.
     ///
-    /// Never taken are members of the committee, unseated validators whose stake would earn a permit, the
-    /// owner's uid, the burn uid, the leader, submissions on trial, and uids that were registered in the last epochs.
+    /// Candidates are ordered by last payment, registration epoch and uid, lowest first. Uids in
+    /// their immunity period are spared while more than `min_non_immune_uids` other candidates
+    /// exist. With `[payout]`, incentive replaces payment, and paid former leaders and queued
+    /// submissions go last.
+    ///
+    /// These are never pruned: committee members, unseated validators whose stake would earn a
+    /// permit, the owner's uid, the burn uid, the leader, submissions on trial, uids registered in
+    /// the last four epochs, and participants just carried over by a relaunch.
     #[must_use]
     pub fn prunable(&self) -> Option<Uid> {
         let (rules, epoch) = (self.hyperparameters(), self.next_epoch());

@@ -2,138 +2,142 @@
 
 use ganglion_types::{Epoch, Hotkey, ItemId, Rao, Uid};
 
-/// What became of an item of a cut.
+/// The outcome of one item of a cut, with the item's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Receipt {
-    /// The item.
+    /// The id of the item.
     pub item: ItemId,
-    /// What became of it.
+    /// The outcome of executing the item.
     pub outcome: Outcome,
 }
 
-/// What became of an item of a cut. Only [`Outcome::Applied`] changed more than a nonce.
+/// The outcome of executing an item of a cut. Only [`Outcome::Applied`] means that the item had its
+/// intended effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Outcome {
-    /// It took effect.
+    /// The item took effect.
     #[error("done")]
     Applied,
-    /// Another item of its signer counts in its place: weights with a higher number, an operation
-    /// with the same nonce and a lower id, or evidence against one offender with a lower id.
+    /// Another item counts instead: the signer's weights, commit or reveal with a higher sequence
+    /// number, its operation with the same nonce and a lower id, or evidence against the same
+    /// offender with a lower id.
     #[error("superseded by item {by} of the same signer")]
     Superseded {
         /// The item that counts.
         by: ItemId,
     },
-    /// Its signer signed two rows of weights, or two commits, with one number. Nothing that the
-    /// signer said for that epoch counts.
+    /// The signer signed two weight vectors, or two commits, with the same sequence number. None of
+    /// its weight vectors or commits for that epoch counts.
     #[error(
         "the signer equivocated (two statements with the same number), so none of its statements counts in this epoch"
     )]
     Equivocated,
-    /// A reveal whose commit is older than the row that stands. It closes the commit, nothing else.
+    /// The reveal's commit is older than the stored weight vector, so it only closes the commit.
     #[error("weights of epoch {row} are already set, so this reveal only closes the commit")]
     Outdated {
-        /// Epoch of the row that stands.
+        /// The epoch of the stored weight vector.
         row: Epoch,
     },
-    /// An operation behind a nonce that has not come. It does nothing and may come again.
+    /// An earlier nonce of the signer is still unused. The operation has no effect and may be
+    /// included again.
     #[error("waiting for the operation with nonce {next}")]
     Gap {
-        /// The nonce that the account waits for.
+        /// The signer's next nonce.
         next: u64,
     },
-    /// An operation that could not be done. Its nonce is used up.
+    /// The item failed. A failed operation still consumes its nonce.
     #[error("not done: {0}")]
     Failed(Failure),
 }
 
-/// Why an operation could not be done.
+/// The reason why an admissible operation failed during execution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
-    /// No uid for the hotkey.
+    /// The hotkey has no uid.
     #[error("{hotkey} is not registered")]
     NotRegistered {
-        /// The hotkey named.
+        /// The unregistered hotkey.
         hotkey: Hotkey,
     },
-    /// Somebody else's hotkey.
+    /// The hotkey belongs to a coldkey other than the signer.
     #[error("{hotkey} belongs to another coldkey")]
     NotOwned {
-        /// The hotkey named.
+        /// The hotkey that the signer does not own.
         hotkey: Hotkey,
     },
-    /// Stake on a miner.
+    /// The operation requires a validator, but the hotkey is a miner.
     #[error("{hotkey} is a miner: only validators hold stake")]
     NotValidator {
-        /// The hotkey named.
+        /// The miner's hotkey.
         hotkey: Hotkey,
     },
-    /// Too little balance.
+    /// The signer's balance is too low.
     #[error("insufficient balance: {needed} needed, but the balance is {held}")]
     Balance {
-        /// The amount asked.
+        /// The amount required.
         needed: Rao,
-        /// The balance.
+        /// The signer's balance.
         held: Rao,
     },
-    /// Too little stake that does not wait to leave already.
+    /// The signer has too little stake on the hotkey, not counting stake already queued to leave.
     #[error("insufficient stake: {needed} needed, but only {held} can be withdrawn")]
     Stake {
-        /// The amount asked.
+        /// The amount requested.
         needed: Rao,
-        /// The stake.
+        /// The stake that can still be withdrawn.
         held: Rao,
     },
-    /// A transfer that would open an account with less than it needs.
+    /// The transfer would create an account with less than the minimum balance.
     #[error("the receiver has no account, and creating one requires at least {least}")]
     Receiver {
         /// The subnet's `min_balance`.
         least: Rao,
     },
-    /// A transfer that would leave an account behind with less than it needs.
+    /// The transfer would leave the sender with more than zero but less than the minimum balance.
     #[error("less than {least} would be left: leave that much, or send all of it")]
     Rest {
         /// The subnet's `min_balance`.
         least: Rao,
     },
-    /// An unstake that would leave nobody to close the next epoch.
+    /// The operation would leave no committee for the next epoch.
     #[error("{hotkey} is the last validator with a permit and stake: some stake must remain")]
     LastMember {
-        /// The hotkey named.
+        /// The hotkey of the last committee member.
         hotkey: Hotkey,
     },
-    /// The hotkey has a uid, maybe by an earlier operation of the same cut.
+    /// The hotkey already has a uid, possibly from an earlier operation in the same cut.
     #[error("{hotkey} is already registered as uid {uid}")]
     HotkeyTaken {
-        /// The hotkey named.
+        /// The registered hotkey.
         hotkey: Hotkey,
         /// Its uid.
         uid: Uid,
     },
-    /// A hotkey that was rotated or slashed away.
+    /// The hotkey was recently rotated out or slashed.
     #[error(
         "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
         again(.until.as_ref())
     )]
     FormerHotkey {
-        /// The hotkey named.
+        /// The former hotkey.
         hotkey: Hotkey,
-        /// The first epoch in which it may, as things stand; `None` while it has to keep its uid.
+        /// The first epoch in which it may register again, under the current parameters; `None`
+        /// while it is slashed but still has its uid.
         until: Option<Epoch>,
     },
-    /// A hotkey that took its uid too lately to give it up.
+    /// The hotkey got its uid too recently to deregister or be rotated.
     #[error("the hotkey got its uid too recently: it can be replaced from epoch {again} on")]
     TooSoon {
-        /// The first epoch in which it may.
+        /// The first epoch in which the operation is allowed.
         again: Epoch,
     },
-    /// The epoch took its registrations already.
+    /// The epoch's limit on registrations has been reached.
     #[error("the limit of {max} registrations in this epoch was reached")]
     EpochLimit {
         /// The subnet's `max_registrations_per_epoch`.
         max: u16,
     },
-    /// Every uid is held by a member of the committee, the owner or who came in the last four epochs.
+    /// No uid is vacant, and all are protected from pruning.
     #[error("the subnet became full: none of its {max} uids is vacant or can be replaced")]
     Full {
         /// The subnet's `max_allowed_uids`.
@@ -142,60 +146,62 @@ pub enum Failure {
     /// A registration by burn costs more than its signer allows.
     #[error("a registration costs {price} now, more than the {max} allowed")]
     Price {
-        /// The price when it was executed.
+        /// The burn price when the operation was executed.
         price: Rao,
-        /// The most it might cost.
+        /// The highest price that the signer accepts.
         max: Rao,
     },
-    /// A delegation to a hotkey of the signer.
+    /// The signer tried to delegate to, or undelegate from, its own hotkey.
     #[error("{hotkey} belongs to the signer: use stake and unstake instead")]
     Own {
-        /// The hotkey named.
+        /// The signer's own hotkey.
         hotkey: Hotkey,
     },
-    /// A delegation that is too small to keep.
+    /// The delegation would total less than the minimum balance.
     #[error("a delegation must be at least {least}")]
     SmallDelegation {
         /// The subnet's `min_balance`.
         least: Rao,
     },
-    /// As many coldkeys as may delegate to the hotkey already, each as much, or with too much for it to leave in this epoch.
+    /// The hotkey has the maximum number of delegators, and the smallest cannot be evicted: it is
+    /// at least as large as the new delegation, or its stake cannot leave in this epoch.
     #[error("{hotkey} has the maximum of {max} delegators, and no smaller delegation can be evicted now", max = super::DELEGATORS_MAX)]
     Delegators {
-        /// The hotkey named.
+        /// The validator's hotkey.
         hotkey: Hotkey,
     },
-    /// A take raised again too soon.
+    /// The take was raised too recently to be raised again.
     #[error("the take was raised too recently: it may be raised again from epoch {again} on")]
     TakeRaise {
-        /// The first epoch in which it may.
+        /// The first epoch in which the take may be raised.
         again: Epoch,
     },
-    /// Changes that break a rule of the manifest, or leave no room for those who take part.
+    /// The revised parameters would break a manifest rule, or allow fewer uids than are in use.
     #[error("with these changes the parameters would break a rule of the manifest")]
     Rules,
-    /// The proposer's earlier revisions wait.
+    /// The proposer already has its maximum number of pending revisions.
     #[error("the proposer already has the maximum of {max} pending revisions")]
     OwnRevisions {
-        /// How many may wait.
+        /// The limit on this proposer's pending revisions.
         max: usize,
     },
-    /// As many revisions wait as may, each with as much support.
+    /// The maximum number of revisions are pending, and no unapproved one has less support than the
+    /// new one.
     #[error("the maximum of {max} revisions are pending, and none has less support than this one")]
     Revisions {
-        /// How many may wait.
+        /// The limit on pending revisions.
         max: usize,
     },
-    /// No revision of that number waits.
+    /// No pending revision has this number.
     #[error("revision {number} is not pending")]
     NoRevision {
-        /// The number named.
+        /// The revision number in the operation.
         number: u64,
     },
-    /// The signer approved it before, or it needs no more approvals.
+    /// The signer has already approved the revision, or the revision needs no more approvals.
     #[error("revision {number} is already approved, by the signer or by enough other voters")]
     Approved {
-        /// The number named.
+        /// The revision number in the operation.
         number: u64,
     },
     /// An operation that breaks one of the optional rules.
@@ -210,13 +216,13 @@ pub enum ExtensionRefusal {
     /// `records.per_uid` is 0.
     #[error("the subnet has no records: the committee can enable them by revising records.per_uid")]
     NoRecords,
-    /// A new record beyond the limit.
+    /// A new record would exceed the participant's limit.
     #[error("the participant already has the maximum of {max} records: delete one first")]
     RecordLimit {
         /// The subnet's `records.per_uid`.
         max: u16,
     },
-    /// A second change of a record in one epoch.
+    /// The record was already changed in this epoch.
     #[error("the record was already set in this epoch: set it again in the next")]
     RecordRate,
     /// A submission in a subnet without `[competition]`.
@@ -225,15 +231,15 @@ pub enum ExtensionRefusal {
     /// A submission above the size limit.
     #[error("the submission has {size} bytes, but the competition allows {max}")]
     SubmissionSize {
-        /// Its size.
+        /// The submission's size in bytes.
         size: u64,
         /// The subnet's `competition.max_bytes`.
         max: u64,
     },
-    /// A submission of a validator.
+    /// The signer is a validator, and only miners can submit.
     #[error("only miners can submit")]
     NotMiner,
-    /// A submission in place of one that validators run.
+    /// The miner's current submission leads or is on trial, so it cannot be replaced.
     #[error(
         "the miner's submission {}",
         if *is_leading {
@@ -243,25 +249,25 @@ pub enum ExtensionRefusal {
         }
     )]
     Frozen {
-        /// Whether it leads; otherwise it is on trial.
+        /// Whether the current submission leads; otherwise it is on trial.
         is_leading: bool,
     },
     /// `links.enabled` is false.
     #[error("the subnet has no links: the committee can enable them by revising links.enabled")]
     NoLinks,
-    /// A link that is in force already.
+    /// The hotkey is already linked to the signer's key.
     #[error("the hotkey is already linked to this key")]
     AlreadyLinked,
-    /// A revocation without a link.
+    /// The hotkey has no link to revoke.
     #[error("the hotkey has no link to revoke")]
     NotLinked,
-    /// A second change within the limit of a rotation.
+    /// The link changed too recently. The waiting period is the same as between hotkey rotations.
     #[error("the link changed too recently: it can change again from epoch {again} on")]
     LinkTooSoon {
-        /// The first epoch in which it may.
+        /// The first epoch in which the link may change.
         again: Epoch,
     },
-    /// A link to a key without a uid, where the link cannot give it one.
+    /// The node's key has no uid, and there is no adopted snapshot from which it could get one.
     #[error(
         "the node's key has no uid: register it first or, beside a chain, wait until the first snapshot is adopted"
     )]
@@ -271,18 +277,18 @@ pub enum ExtensionRefusal {
         "the wallet's hotkey has no uid in the adopted snapshot: register it on the chain, and wait for the next snapshot"
     )]
     NotOnChain,
-    /// A key that has a uid or a link, or had one lately.
+    /// The node's key has a uid or a link, or had a uid recently.
     #[error("the node's key already has a uid, or had one recently: link a new key")]
     KeyInUse,
-    /// A change of a link whose key was slashed.
+    /// The link cannot change, because its key was slashed.
     #[error(
         "the hotkey's key was slashed: its link cannot change until unbonding_epochs have passed"
     )]
     LinkSlashed,
-    /// A revocation that would leave nobody to close the next epoch.
+    /// Revoking the link would leave no committee for the next epoch.
     #[error("the hotkey is the last validator with a permit: replace its link instead")]
     LastLink,
-    /// A heartbeat that the rules do not ask for.
+    /// No heartbeat is due from the signer.
     #[error("no heartbeat is due from this hotkey")]
     NoHeartbeat,
     /// `committee.approval` is false.
@@ -291,7 +297,7 @@ pub enum ExtensionRefusal {
     /// Stake for a validator that the committee has not approved.
     #[error("the committee has not admitted this validator, so it cannot receive stake")]
     NotAdmitted,
-    /// An approval of a validator that needs none.
+    /// The validator is already admitted, so it needs no approval.
     #[error("the validator is already admitted")]
     AlreadyAdmitted,
     /// `rewards.restaking` is false.
@@ -332,7 +338,7 @@ impl ExtensionRefusal {
 }
 
 impl Failure {
-    /// Name for programs, as the page on operations has it.
+    /// The machine-readable name of the failure. `docs/spec/operations.md` describes the failures.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -364,7 +370,7 @@ impl Failure {
     }
 }
 
-/// When a former hotkey may register again, for people.
+/// Describes, for an error message, when a former hotkey may register again.
 pub(super) fn again(until: Option<&Epoch>) -> String {
     until
         .map_or_else(|| "once it has left its uid".into(), |epoch| format!("from epoch {epoch} on"))

@@ -10,7 +10,7 @@ use super::state::State;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Record {
-    /// 1 to 512 bytes.
+    /// The value, 1 to 512 bytes long.
     pub value: Vec<u8>,
     /// The epoch of the cut that set it.
     pub epoch: Epoch,

@@ -9,70 +9,72 @@ use super::marking::Assessment;
 /// The result of one epoch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EpochResult {
-    /// What holds for the epoch as a whole.
+    /// The totals of the epoch.
     pub header: ResultHeader,
-    /// One row per uid held when Yuma ran, rising by uid.
+    /// One row per uid that was occupied when Yuma ran, in ascending order of uid.
     pub rows: Vec<ResultRow>,
 }
 
-/// What holds for an epoch as a whole.
+/// The part of an epoch's result that is not specific to a uid.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ResultHeader {
     /// The epoch.
     pub epoch: Epoch,
-    /// What the manifest gives an epoch to pay out.
+    /// The amount available for payout: the `emission` parameter in force in the epoch.
     pub budget: Rao,
-    /// What was paid out: the budget, or nothing.
+    /// The amount emitted: either the entire budget or zero.
     pub emitted: Rao,
-    /// How much of it went to the subnet's owner.
+    /// The part of `emitted` that went to the subnet's owner.
     pub owner_part: Rao,
-    /// Paid for registrations in it, and miners' pay that `[payout]` burned; out of supply.
+    /// The amount burned in the epoch: registration fees, and miners' pay burned by `[payout]`.
     pub burned: Rao,
-    /// Taken for equivocation in it, out of supply.
+    /// The amount removed from the supply in the epoch as a penalty for equivocation.
     pub slashed: Rao,
-    /// What optional rules add.
+    /// The fields added by optional rules.
     pub extensions: ResultExtensions,
 }
 
-/// What an epoch decided for one uid.
+/// One uid's payment and Yuma outputs for an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ResultRow {
     /// The uid.
     pub uid: Uid,
-    /// Who held it.
+    /// The hotkey that had the uid at the time of payment.
     pub hotkey: Hotkey,
-    /// Its owner, who was paid all that its delegators were not.
+    /// The uid's owner, which received `paid` minus `delegated`.
     pub coldkey: Coldkey,
-    /// What the uid earned, delegators included.
+    /// The uid's total earnings, including its delegators' part.
     pub paid: Rao,
-    /// What of it went to delegators.
+    /// The part of `paid` that went to delegators.
     pub delegated: Rao,
-    /// Stake-weighted median weight, /65535, as every fraction below.
+    /// The stake-weighted median of the weights for the uid, out of 65535.
     pub consensus: u16,
-    /// Share as a miner.
+    /// The uid's share as a miner according to Yuma, out of 65535.
     pub incentive: u16,
-    /// Share as a validator.
+    /// The uid's share as a validator according to Yuma, out of 65535.
     pub dividends: u16,
-    /// Part of a validator's weight that clipping left.
+    /// The share of the validator's weights that remained after clipping, out of 65535.
     pub validator_trust: u16,
-    /// Share of stake.
+    /// The uid's share of the stake, out of 65535.
     pub stake_weight: u16,
-    /// Permit from the next epoch on, as Yuma gives it.
+    /// Whether the uid has a validator permit for the next epoch, before this epoch's operations.
     pub validator_permit: bool,
-    /// Whether it set weights within the activity cutoff.
+    /// Whether the uid set weights within the activity cutoff.
     pub active: bool,
-    /// Yuma's own truncated amounts in rao: shown, never credited.
+    /// Yuma's own truncated emission for mining, in rao. Informational; it is never credited.
     pub server_emission: u64,
-    /// As above, for validating.
+    /// Yuma's own truncated emission for validating, in rao. Informational; it is never credited.
     pub validator_emission: u64,
-    /// As above, for both.
+    /// Yuma's own truncated emission for mining and validating together, in rao. Informational; it
+    /// is never credited.
     pub emission: u64,
     /// With cross-marking, a committee member's factor and its reasons.
     pub marking: Option<Assessment>,
 }
 
 impl EpochResult {
-    /// Merkle root: leaf 0 is the header, then one leaf per row, so that one payment can be proven.
+    /// The result's Merkle root. Leaf 0 is the header and each row is one further leaf, so that a
+    /// single payment can be proven.
     #[must_use]
     pub fn root(&self) -> Digest {
         let leaves = std::iter::once(None).chain(self.rows.iter().map(Some));
@@ -91,7 +93,7 @@ impl EpochResult {
 }
 
 impl ResultHeader {
-    /// The published message.
+    /// Converts the header to its protobuf message.
     #[must_use]
     pub fn to_proto(&self) -> proto::ResultHeader {
         proto::ResultHeader {
@@ -105,13 +107,13 @@ impl ResultHeader {
         }
     }
 
-    /// The bytes of the leaf.
+    /// Encodes the header as a leaf of the result's Merkle tree.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         self.to_proto().encode_to_vec()
     }
 
-    /// Takes the leaf apart; `None` unless it is one, in its one encoding.
+    /// Decodes a Merkle leaf; `None` unless `bytes` is the canonical encoding of a header.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let proto = proto::ResultHeader::decode(bytes).ok()?;
@@ -129,7 +131,7 @@ impl ResultHeader {
 }
 
 impl ResultRow {
-    /// The published message.
+    /// Converts the row to its protobuf message.
     #[must_use]
     pub fn to_proto(&self) -> proto::ResultRow {
         proto::ResultRow {
@@ -152,13 +154,13 @@ impl ResultRow {
         }
     }
 
-    /// The bytes of the leaf.
+    /// Encodes the row as a leaf of the result's Merkle tree.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         self.to_proto().encode_to_vec()
     }
 
-    /// Takes the leaf apart; `None` unless it is one, in its one encoding.
+    /// Decodes a Merkle leaf; `None` unless `bytes` is the canonical encoding of a row.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let proto = proto::ResultRow::decode(bytes).ok()?;
@@ -179,7 +181,7 @@ impl ResultRow {
             validator_emission: proto.validator_emission,
             emission: proto.emission,
             delegated: Rao::new(proto.delegated),
-            // An invalid one is dropped here, and so fails the comparison of the bytes.
+            // An invalid assessment is dropped here, so the byte comparison below fails.
             marking: proto.marking.and_then(Assessment::from_proto),
         };
         (row.to_bytes() == bytes).then_some(row)

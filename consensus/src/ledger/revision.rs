@@ -10,38 +10,41 @@ use ganglion_types::{
 use super::stake::sum;
 use super::state::State;
 
-/// Revisions that wait at a time.
+/// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
-/// Revisions of the owner that wait at a time.
+/// The maximum number of pending revisions proposed by the subnet's owner.
 pub const OWNER_REVISIONS_MAX: usize = 4;
-/// Epochs after which a revision that was not approved lapses.
+/// The number of epochs after which an unapproved revision lapses.
 pub const REVISION_EPOCHS: u64 = 1_000;
-/// Epochs between the last chance to see an owner's revision and its first epoch.
+/// The minimum number of epochs from the cut with a revision that the owner decides alone to the
+/// first epoch in which it applies.
 pub const OWNER_DELAY: u64 = 2;
-/// Epochs from the one being closed to the latest that a revision may be meant for.
+/// The maximum number of epochs from the one being closed to a revision's requested first epoch.
 pub const REVISION_AHEAD_MAX: u64 = 100_000;
 
 /// A proposed change of parameters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Revision {
-    /// Who proposed it.
+    /// The coldkey that proposed the revision.
     pub proposer: Coldkey,
-    /// What changes, strictly rising by parameter.
+    /// The parameter changes, in strictly ascending order of parameter number.
     pub changes: Vec<Change>,
-    /// The first epoch it is meant to hold in; once approved, the one it does hold in.
+    /// The first epoch in which the revision applies: as requested until it is approved, then
+    /// final.
     pub effective: Epoch,
-    /// Epoch of the cut that holds the proposal.
+    /// The epoch of the cut that contains the proposal.
     pub proposed_at: Epoch,
-    /// Who approves it. Coldkeys without member are taken off at the end of each epoch.
+    /// The coldkeys that approve the revision. Until it is approved, coldkeys that own no committee
+    /// member are removed at the end of each epoch.
     pub approvals: BTreeSet<Coldkey>,
-    /// Epoch at whose end it was approved.
+    /// The epoch at whose end the revision was approved; `None` while it is unapproved.
     pub approved_at: Option<Epoch>,
-    /// The new task params, if it replaces those. `changes` is then empty.
+    /// The new task params, if the revision replaces them. `changes` is then empty.
     pub task_params: Option<TaskParams>,
 }
 
 impl Revision {
-    /// Who may decide it: the committee, if that is asked for any of the changes.
+    /// The revision's class: committee if any changed parameter has that class, otherwise owner.
     #[must_use]
     pub fn class(&self) -> ParameterClass {
         if self.task_params.is_some() {
@@ -51,7 +54,7 @@ impl Revision {
         classes.map(|one| one.class).max().unwrap_or(ParameterClass::Committee)
     }
 
-    /// The first epoch in whose cut it waits no longer, as things stand.
+    /// The first epoch in which the revision is no longer pending, assuming no further approvals.
     #[must_use]
     pub fn gone_from(&self) -> Epoch {
         match self.approved_at {
@@ -62,8 +65,8 @@ impl Revision {
 }
 
 impl State {
-    /// Who decides a change of `class` in this subnet. Under the leader rule that is always the
-    /// committee, so that the owner cannot pick the winner.
+    /// The class that decides a change of `class` in this subnet. Under the leader rule that is
+    /// always the committee, so that the owner cannot pick the winner.
     #[must_use]
     pub fn deciding_class(&self, class: ParameterClass) -> ParameterClass {
         match self.hyperparameters().extensions.leader_rule() {
@@ -72,19 +75,19 @@ impl State {
         }
     }
 
-    /// Whether a revision needs nobody but its proposer, the owner.
+    /// Whether the subnet's owner proposed the revision and may decide it alone.
     fn is_of_owner(&self, revision: &Revision) -> bool {
         self.deciding_class(revision.class()) == ParameterClass::Owner
             && self.manifest.owner == Some(revision.proposer)
     }
 
-    /// Whether a coldkey may propose revisions: the owner's, and those of members.
+    /// Whether a coldkey may propose revisions: it owns the subnet or a committee member.
     #[must_use]
     pub fn may_propose(&self, coldkey: &Coldkey) -> bool {
         self.manifest.owner == Some(*coldkey) || self.may_approve(coldkey)
     }
 
-    /// Whether a coldkey may approve revisions: it owns a member.
+    /// Whether a coldkey may approve revisions: it owns a committee member.
     #[must_use]
     pub fn may_approve(&self, coldkey: &Coldkey) -> bool {
         self.participants().any(|(_, one)| one.coldkey == *coldkey && one.is_member())
@@ -96,7 +99,7 @@ impl State {
         members.map(|(_, one)| one.coldkey).collect()
     }
 
-    /// Stake of the members whose coldkeys approve a revision.
+    /// The total stake of the committee members whose coldkeys approve a revision.
     #[must_use]
     pub fn support(&self, revision: &Revision) -> Rao {
         let members = self.participants().filter(|(_, one)| one.is_member());
@@ -104,13 +107,14 @@ impl State {
         sum(behind.map(|(_, one)| one.stake))
     }
 
-    /// Stake of all members.
+    /// The total stake of the committee.
     #[must_use]
     pub fn committee_stake(&self) -> Rao {
         sum(self.participants().filter(|(_, one)| one.is_member()).map(|(_, one)| one.stake))
     }
 
-    /// The earliest epoch that a revision can hold in, if it is decided as things stand in `epoch`.
+    /// The earliest epoch in which a revision can apply if it is approved at the end of `epoch`;
+    /// `None` if it lacks the required support.
     pub(super) fn decided(&self, revision: &Revision, epoch: Epoch) -> Option<Epoch> {
         let alone = self.is_of_owner(revision);
         if !alone {
@@ -121,7 +125,7 @@ impl State {
                 return None;
             }
         }
-        // New task params may name a new model, so operators get the full delay from the owner too.
+        // New task params may name a new model, so the full delay applies even to the owner.
         let delay = if alone && revision.task_params.is_none() {
             OWNER_DELAY
         } else {
@@ -131,15 +135,15 @@ impl State {
         Some(Epoch::new(epoch.get().saturating_add(if is_early { 0 } else { delay })))
     }
 
-    /// The parameters after some changes, `None` if they break a rule of the manifest or have no room
-    /// for those who take part.
+    /// The parameters with `changes` applied; `None` if they would break a manifest rule or allow
+    /// fewer uids than are in use.
     #[must_use]
     pub fn revised(&self, changes: &[Change]) -> Option<Parameters> {
         self.changed(self.parameters, changes)
     }
 
-    /// The parameters of the epoch after the next one. They are decided: what is approved in the next
-    /// cut holds two epochs later at the earliest.
+    /// The parameters of the epoch after the next one. They are already final, because a revision
+    /// approved in the next cut applies two epochs later at the earliest.
     #[must_use]
     pub fn parameters_to_come(&self) -> Parameters {
         let due = self.next_epoch().next();
@@ -157,7 +161,7 @@ impl State {
         (set && room && parameters.violations(&self.manifest).is_empty()).then_some(parameters)
     }
 
-    /// Puts parameters in force. Prices move into their new bounds at once.
+    /// Puts `parameters` in force, and clamps the difficulty and the burn price to the new bounds.
     pub(super) fn adopt(&mut self, parameters: Parameters) {
         let rules = &parameters.hyperparameters;
         let chain = &mut self.chain;

@@ -1,6 +1,7 @@
 //! Heartbeats, absence and admission of validators (`docs/spec/seats.md`).
 //!
-//! A validator is unseated by withholding its permit, so the committee keeps its definition.
+//! A validator is unseated by withholding its permit, so the definition of the committee
+//! (validators with a permit and stake) needs no exception for absence.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,31 +13,33 @@ use super::receipt::ExtensionRefusal;
 use super::stake::sum;
 use super::state::{Participant, State};
 
-/// Epochs after the one being closed for which a heartbeat may be valid. This bounds a replay.
+/// The maximum number of epochs after the one being closed for which a heartbeat may be valid. This
+/// limits how long it can be replayed.
 pub const HEARTBEAT_EPOCHS: u64 = 2;
 
-/// What `[committee]` and `[rewards]` store about a uid. The default has no row.
+/// The per-uid state of `[committee]` and `[rewards]`. The default value is not stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Seat {
-    /// The epoch of its last heartbeat or, for a member, of a later change of `absence_epochs`.
+    /// The epoch of the uid's last heartbeat or, if it had a permit then, of a later change of
+    /// `absence_epochs`.
     pub heard: Option<Epoch>,
-    /// Whether the committee approved it.
+    /// Whether the committee has admitted the validator.
     pub admitted: bool,
-    /// The coldkeys that approve it, until it is admitted.
+    /// The coldkeys that approve the validator's admission. Cleared once it is admitted.
     pub approvals: BTreeSet<Coldkey>,
-    /// Whether its owner's pay is staked automatically.
+    /// Whether the pay of the uid's owner is staked automatically.
     pub restakes: bool,
 }
 
 impl State {
-    /// The row of a uid, if it has one.
+    /// The seat row of a uid, if it has one.
     #[must_use]
     pub fn seat_of(&self, uid: Uid) -> Option<&Seat> {
         self.seats.get(&uid)
     }
 
-    /// Changes the row of a uid, and removes it if it then says nothing.
+    /// Applies `change` to a uid's seat row, and removes the row if it then has the default value.
     pub(super) fn change_seat(&mut self, uid: Uid, change: impl FnOnce(&mut Seat)) {
         let mut seat = self.seats.remove(&uid).unwrap_or_default();
         change(&mut seat);
@@ -51,8 +54,8 @@ impl State {
         self.seats.get(&uid).and_then(|seat| seat.heard).or(one.permit.then_some(one.registered_at))
     }
 
-    /// The first epoch that may contain the next heartbeat of a uid. `None` if it needs none: the
-    /// rule is off, or it is not a validator with stake.
+    /// The first epoch whose cut may contain a uid's next heartbeat. `None` if no heartbeat is
+    /// needed, because `absence_epochs` is 0 or the uid is not a validator with stake.
     #[must_use]
     pub fn heartbeat_due(&self, uid: Uid) -> Option<Epoch> {
         let rules = self.hyperparameters().extensions.committee;
@@ -63,8 +66,8 @@ impl State {
         Some(self.present_at(uid).map_or(Epoch::GENESIS, next))
     }
 
-    /// The epoch at whose end a uid loses its permit unless a heartbeat is included by then.
-    /// `None` if the rule is off.
+    /// The epoch at whose end a uid loses its permit unless a heartbeat is included by then; `None`
+    /// if `absence_epochs` is 0.
     #[must_use]
     pub fn absent_from(&self, uid: Uid) -> Option<Epoch> {
         let period = u64::from(self.hyperparameters().extensions.committee.absence_epochs);
@@ -84,10 +87,11 @@ impl State {
             && !injected::has(RuleBug::UnseatedReturns)
     }
 
-    /// Takes the permits of members whose heartbeat is overdue, the longest absent first.
+    /// Revokes the permits of members whose heartbeat is overdue, the longest absent first.
     ///
-    /// Over 2/3 of the stake certifies each epoch, so less than a third can really be absent. No more
-    /// than that is unseated at once, which also keeps the committee from becoming empty.
+    /// Over 2/3 of the stake certifies each epoch, so less than a third can really be absent. Less
+    /// than a third is therefore unseated per epoch, which also keeps the committee from becoming
+    /// empty.
     pub(super) fn unseat_absent(&mut self) {
         let members = self.participants().filter(|(_, one)| one.is_member());
         let overdue =
@@ -104,7 +108,8 @@ impl State {
         }
     }
 
-    /// Gives every permit holder a whole period, because its last heartbeat followed another one.
+    /// Restarts the absence period of every permit holder after `absence_epochs` has changed,
+    /// because its last heartbeat was timed for the old value.
     pub(super) fn restart_absence(&mut self) {
         let is_on = self.hyperparameters().extensions.committee.absence_epochs > 0;
         let holders = self.participants().filter(|(_, one)| one.permit).map(|(uid, _)| uid);
@@ -114,7 +119,8 @@ impl State {
         }
     }
 
-    /// The unseated validators whose stake would earn a permit. Registrations do not prune them.
+    /// The `max_validators` validators with the most stake, seated or not, which registrations do
+    /// not prune. Empty if `absence_epochs` is 0.
     pub(super) fn reserved_uids(&self) -> BTreeSet<Uid> {
         if self.hyperparameters().extensions.committee.absence_epochs == 0 {
             return BTreeSet::new();
@@ -132,7 +138,8 @@ impl State {
         self.participant(uid).is_some_and(is_of_genesis) && self.manifest.has_founder(uid)
     }
 
-    /// Whether a uid may receive stake. One that has stake needs no approval.
+    /// Whether a uid may receive stake under `committee.approval`. Founders and uids that already
+    /// have stake need no approval.
     #[must_use]
     pub fn is_admitted(&self, uid: Uid) -> bool {
         !self.hyperparameters().extensions.committee.approval

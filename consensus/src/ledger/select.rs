@@ -14,18 +14,27 @@ use super::external::stake_of;
 use super::sizes::{KindCounts, Saying, required, within_capacity};
 use super::state::State;
 
-/// Registrations that one list may name, its heartbeats, and other operations of hotkeys: a quarter of its operations each.
+/// The limit in one inclusion list on each of proof-of-work registrations, heartbeats and other
+/// hotkey operations: a quarter of the list's operations.
 const LIST_TENANCIES: usize = limits::LIST_OPERATIONS / 4;
 
-/// What a member lists of the items it holds, in a fixed order: the same items give the same list.
+/// Selects the items for a member's inclusion list. The same candidates always give the same list.
 ///
-/// Of the admissible ones: per signer and mechanism the row of weights, or the commit, with the
-/// highest number, and alike of each commit its reveal; evidence, one piece per offender, that of
-/// agreement first, against the most stake first, at most [`limits::LIST_EVIDENCE`]; registrations by work, one per hotkey, at
-/// most a quarter of [`limits::LIST_OPERATIONS`]; what members say of another chain's registry, at most half of it, the most stake
-/// first, and the snapshots that more than 1/3 of stake speaks of; heartbeats, at most a quarter; operations of hotkeys by their [standing](super::Standing), at
-/// most a quarter; then accounts by holding. The largest come first, each giving one operation in turn, by nonce. Of these, what one
-/// cut has room for in [`limits::CUT_BYTES`].
+/// Only admissible items are selected, in this order:
+/// - evidence, one piece per offender and at most [`limits::LIST_EVIDENCE`]: agreement evidence
+///   first, then by the offender's amount at stake;
+/// - the weight vector or commit with the highest sequence number per signer and mechanism, and the
+///   reveal with the highest sequence number per commit;
+/// - proof-of-work registrations, one per hotkey and at most a quarter of
+///   [`limits::LIST_OPERATIONS`];
+/// - observations of an external registry, largest stake first and at most half of that limit, then
+///   the snapshots that more than 1/3 of the stake observed;
+/// - heartbeats, at most a quarter of that limit;
+/// - other hotkey operations, ranked by the signer's `Priority`, at most a quarter of that limit;
+/// - account operations, ranked by the signer's holding, until the limit is reached.
+///
+/// In the last two groups, signers contribute one operation each in turn, in order of nonce.
+/// Finally, items that do not fit into a cut of [`limits::CUT_BYTES`] are dropped.
 #[must_use]
 pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let mut pool = Pool::default();
@@ -50,8 +59,10 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     chosen
 }
 
-/// The items of a proposal: what is [`required`] of those that lists demand, then of the pool what
-/// [`select`] chooses, as far as a cut has room. Rising ids.
+/// Selects the items of a proposal, and returns their ids in ascending order.
+///
+/// The [`required`] part of the items that the inclusion lists demand comes first. The remaining
+/// capacity of the cut is filled with the items that [`select`] chooses from `pool`.
 #[must_use]
 pub fn propose_items(state: &State, demanded: &[Item], pool: &[Item]) -> Vec<ItemId> {
     let mut counts = KindCounts::default();
@@ -71,7 +82,7 @@ pub fn propose_items(state: &State, demanded: &[Item], pool: &[Item]) -> Vec<Ite
 /// Operations of each signer by nonce.
 type Queues<K> = BTreeMap<K, BTreeMap<u64, ItemId>>;
 
-/// One operation of each signer in turn, who ranks highest first, as far as there is room.
+/// Takes up to `room` operations round-robin from the signers' queues, highest rank first.
 fn in_turns<K: Ord, R: Ord>(
     queues: &Queues<K>,
     ranks: &BTreeMap<K, R>,
@@ -93,17 +104,19 @@ fn in_turns<K: Ord, R: Ord>(
     chosen
 }
 
-/// Admissible items by the orders they are listed in.
+/// Admissible items, grouped by kind and indexed for selection.
 #[derive(Default)]
 struct Pool {
     weights: BTreeMap<Saying, (Reverse<u64>, ItemId)>,
-    /// By offender: whether it is about weights, which comes last, and the id.
+    /// The preferred evidence against each offender: whether it is about weights (which ranks
+    /// last), and its id.
     evidence: BTreeMap<Hotkey, (bool, ItemId)>,
-    /// Of each hotkey that of the best work: how long an item is valid is no part of it, so one solution fits many.
+    /// Each hotkey's registration with the lowest proof-of-work digest. The work does not cover
+    /// `valid_until`, so one solution can appear in many items.
     registrations: BTreeMap<Hotkey, (Digest, ItemId)>,
     accounts: Queues<Coldkey>,
     hotkeys: Queues<Hotkey>,
-    /// What members say of another chain's registry, one word each.
+    /// Each member's observation of the external registry; the lowest id if it sent several.
     observations: BTreeMap<Hotkey, (ItemId, ExternalPoint)>,
     snapshots: BTreeMap<Digest, ItemId>,
     heartbeats: BTreeMap<Hotkey, ItemId>,
@@ -151,13 +164,14 @@ impl Pool {
                     return;
                 }
                 if let Some(link) = operation.as_link() {
-                    // One for each participant, after its other operations.
+                    // One link operation per participant, queued after its other operations.
                     let queue = self.hotkeys.entry(state.link_subject(signer, link)).or_default();
                     let held = queue.entry(u64::MAX).or_insert(id);
                     *held = id.min(*held);
                     return;
                 }
-                // Of two with one nonce the lower id is executed, so the other is not listed.
+                // If two operations share a nonce, only the lower id is executed, so only it is
+                // listed.
                 let queue = if operation.is_of_hotkey() {
                     self.hotkeys.entry(signer).or_default()
                 } else {
@@ -169,8 +183,9 @@ impl Pool {
         }
     }
 
-    /// The words of the members with the most stake, then the snapshots that more than 1/3 of stake speaks of. Half of any
-    /// committee can be enough to take one.
+    /// Selects the observations of the members with the most stake, then the snapshots that more
+    /// than 1/3 of the stake observed. The limit on observations covers half of the largest
+    /// committee, which can be enough to adopt a snapshot.
     fn registry(&self, state: &State) -> Vec<ItemId> {
         let committee = state.committee();
         let total = stake_of(committee.iter().map(|one| one.stake.get()));
@@ -190,8 +205,8 @@ impl Pool {
         words.chain(shown.take(limits::LIST_SNAPSHOTS)).collect()
     }
 
-    /// The bounds hold of themselves: there is one permit per seat, and one commit per permit, epoch
-    /// and mechanism.
+    /// Selects the weight vectors and commits, then the reveals. Neither limit can be exceeded:
+    /// permits are bounded by the committee size, and each has one commit per epoch and mechanism.
     fn weights(&self) -> impl Iterator<Item = ItemId> {
         let said = |reveals: bool| {
             let all = self.weights.iter();
@@ -209,7 +224,8 @@ impl Pool {
         ranked.into_iter().take(limits::LIST_EVIDENCE).map(|(_, _, id)| id).collect()
     }
 
-    /// Members come first, the one closest to losing its seat at the front; then others by stake.
+    /// Selects heartbeats: those of members first, earliest absence deadline first, then the others
+    /// by stake.
     fn heartbeats(&self, state: &State) -> Vec<ItemId> {
         let ranked = self.heartbeats.iter().filter_map(|(hotkey, id)| {
             let uid = state.uid_of(hotkey)?;
@@ -244,7 +260,7 @@ mod tests {
         State::genesis(subnet.manifest.clone()).unwrap()
     }
 
-    /// A miner more than there are validators; balances of 1, 2, 3 … units by uid.
+    /// A subnet in which the coldkey of uid `n` has a balance of `n + 1` units.
     fn subnet(validators: usize, miners: usize) -> Subnet {
         Subnet::with(&vec![30; validators], miners, |manifest| {
             let balance = |number: u16| Rao::new((u64::from(number) + 1) * Rao::PER_UNIT);
@@ -286,7 +302,7 @@ mod tests {
     fn hotkeys_are_heard_by_their_own_stake_and_leave_room_for_accounts() {
         let subnet = subnet(2, 30);
         let mut state = genesis(&subnet);
-        // Whoever registers by work names any owner, the richest too.
+        // A proof-of-work registration can name any owner, even the richest account.
         for slot in state.slots.iter_mut().skip(2) {
             slot.as_mut().unwrap().coldkey = coldkey(31);
         }
@@ -417,7 +433,7 @@ mod tests {
         );
         let lowest = proposals.map(Item::id).min().unwrap();
         assert!(first(3).contains(&lowest));
-        // Most stake first, whatever the ids are.
+        // Evidence against the largest stakes comes first, regardless of item ids.
         let mut state = state;
         for uid in [7, 8] {
             state.slots[uid].as_mut().unwrap().stake = Rao::new(31);
@@ -469,7 +485,7 @@ mod tests {
         let proposed = propose_items(&state, &mandatory, &pool);
         assert!(proposed.is_sorted_by(|a, b| a < b));
         assert!(mandatory.iter().all(|item| proposed.contains(&item.id())));
-        // Four rows of validator 0 is all that a cut may hold.
+        // A cut may contain at most four weight vectors of validator 0.
         assert!(!proposed.contains(&more[0].id()));
         assert!(proposed.contains(&more[1].id()) && proposed.contains(&more[2].id()));
     }

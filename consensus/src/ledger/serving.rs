@@ -1,5 +1,5 @@
-//! Whose calls miners serve under `[serving]` (`docs/spec/serving.md`). The ledger only holds the facts;
-//! no reward depends on them.
+//! Determines the callers that miners serve under `[serving]` (`docs/spec/serving.md`). The ledger
+//! only stores this information; no reward depends on it.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use super::state::State;
 
 /// The record in which a validator lists its gateways' hotkeys, separated by spaces.
 pub const GATEWAYS_RECORD: &str = "gateways";
-/// Gateways of one validator; later entries are ignored.
+/// The maximum number of gateways per validator; later entries are ignored.
 pub const GATEWAYS_MAX: usize = 8;
 
-/// The hotkeys in the value of a [`GATEWAYS_RECORD`]. Words that are no hotkey are ignored.
+/// Parses the hotkeys in the value of a [`GATEWAYS_RECORD`], ignoring invalid entries.
 #[must_use]
 pub fn gateways_in(record: &[u8]) -> Vec<Hotkey> {
     let words = str::from_utf8(record).unwrap_or_default().split_ascii_whitespace();
@@ -30,11 +30,12 @@ impl State {
         record.map_or_else(Vec::new, |(_, record)| gateways_in(&record.value))
     }
 
-    /// Each hotkey whose calls miners serve, with the validator that gives it that right; `None` if
-    /// they serve everybody.
+    /// Maps each hotkey whose calls miners serve to the validator that authorises it; `None` if
+    /// miners serve every caller.
     ///
-    /// A validator with enough stake maps to itself. A gateway that several have authorised maps to the
-    /// one with the most stake, so that a smaller one cannot lower its share of a miner's capacity.
+    /// A validator with enough stake maps to itself. A gateway authorised by several validators
+    /// maps to the one with the most stake, so that a smaller one cannot lower its share of a
+    /// miner's capacity.
     #[must_use]
     pub fn callers(&self) -> Option<BTreeMap<Hotkey, Uid>> {
         let least = self.hyperparameters().extensions.least_stake;

@@ -12,21 +12,23 @@ use ganglion_types::{
     Body, Canonical, Epoch, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
 };
 
-/// Rows of weights, or commits, that one cut may hold of one signer and mechanism, and reveals of one
-/// commit.
+/// The maximum number of weight vectors or commits per signer and mechanism in one cut, and of
+/// reveals per commit.
 const WEIGHTS_MAX: usize = limits::CUT_FACTOR;
-/// Pieces of evidence that one cut may hold.
+/// The maximum number of pieces of evidence in one cut.
 const EVIDENCE_MAX: usize = limits::LIST_EVIDENCE * limits::CUT_FACTOR;
-/// Operations that one cut may hold.
+/// The maximum number of operations in one cut.
 const OPERATIONS_MAX: usize = limits::LIST_OPERATIONS * limits::CUT_FACTOR;
 
-/// Bytes that evidence of agreement, or of two commits, has at most.
+/// The maximum size in bytes of agreement evidence, or of evidence of two conflicting commits.
 const EVIDENCE_BYTES: usize = 512;
-/// Bytes that evidence of two rows of weights has at most.
+/// The maximum size in bytes of evidence of two conflicting weight vectors.
 const ROWS_EVIDENCE_BYTES: usize = 50 * 1024;
 
-/// What an item takes of [`limits::CUT_BYTES`]. Two proofs of one offence are one item, whatever they hold, and nodes that
-/// hold different ones must agree on what has room: so evidence takes the most that any of its kind has.
+/// The bytes that an item counts against [`limits::CUT_BYTES`].
+///
+/// Evidence counts with the maximum size of its kind. Two proofs of one offence have the same item
+/// id even if their sizes differ, and nodes with different proofs must agree on which items fit.
 fn size_in_cut(item: &Item) -> usize {
     match item.body() {
         Body::Evidence(evidence) if evidence.kind() == Kind::Weights => ROWS_EVIDENCE_BYTES,
@@ -35,7 +37,8 @@ fn size_in_cut(item: &Item) -> usize {
     }
 }
 
-/// What a signer says about weights: once per list, at most four times per cut.
+/// Groups the versions of one weight vector, commit or reveal. An inclusion list names one version,
+/// and a cut contains at most four.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Saying {
     pub(super) kind: Kind,
@@ -45,7 +48,8 @@ pub(super) struct Saying {
 }
 
 impl Saying {
-    /// With the number that it was said under; `None` for items that say nothing about weights.
+    /// Returns the item's group and sequence number; `None` unless the item is a weight vector,
+    /// commit or reveal.
     pub(super) fn of(item: &Item) -> Option<(Self, u64)> {
         let (signer, mechid, epoch, seq) = match item.body() {
             Body::Weights(body) => (body.signer, body.mechid, body.epoch, body.seq),
@@ -57,7 +61,7 @@ impl Saying {
     }
 }
 
-/// How many items of each kind a cut holds.
+/// The number of items of each kind in a cut, and their total size.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KindCounts {
     weights: BTreeMap<Saying, usize>,
@@ -67,55 +71,55 @@ pub struct KindCounts {
     bytes: usize,
 }
 
-/// A cut that holds too many items of a kind.
+/// A size limit that a cut exceeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CutSize {
-    /// Rows of weights or commits of one signer and mechanism, or reveals of one commit.
+    /// Too many weight vectors or commits for one signer and mechanism, or reveals for one commit.
     #[error("the cut contains {count} items of kind {} from {signer} for one epoch, over the limit of {limit}", kind.name())]
     Weights {
-        /// Their kind.
+        /// The kind of the items.
         kind: Kind,
         /// The signer.
         signer: Hotkey,
-        /// Items it has.
+        /// The number of such items in the cut.
         count: usize,
-        /// Items it may have.
+        /// The maximum number allowed.
         limit: usize,
     },
-    /// Evidence.
+    /// Too many pieces of evidence.
     #[error("the cut contains {count} pieces of evidence, over the limit of {limit}")]
     Evidence {
-        /// Pieces it has.
+        /// The number of pieces in the cut.
         count: usize,
-        /// Pieces it may have.
+        /// The maximum number allowed.
         limit: usize,
     },
-    /// Operations.
+    /// Too many operations.
     #[error("the cut contains {count} operations, over the limit of {limit}")]
     Operations {
-        /// Operations it has.
+        /// The number of operations in the cut.
         count: usize,
-        /// Operations it may have.
+        /// The maximum number allowed.
         limit: usize,
     },
-    /// Bytes of all items together, evidence by the most that its kind has.
+    /// The items are too large in total. Evidence counts with the maximum size of its kind.
     #[error("the items of the cut take {bytes} bytes, over the limit of {limit}")]
     Bytes {
-        /// Bytes they take.
+        /// The total size of the items in bytes.
         bytes: usize,
-        /// Bytes they may have.
+        /// The maximum size in bytes.
         limit: usize,
     },
-    /// Items of a kind that no cut holds.
+    /// The cut contains items of a kind that is not allowed in cuts.
     #[error("the cut contains {count} items of kinds that are not allowed in a cut")]
     OtherKinds {
-        /// How many.
+        /// The number of such items.
         count: usize,
     },
 }
 
 impl KindCounts {
-    /// Counts items, each of which must be given once.
+    /// Counts `items`, which must not contain duplicates.
     #[must_use]
     pub fn of<'a>(items: impl IntoIterator<Item = &'a Item>) -> Self {
         let mut counts = Self::default();
@@ -125,7 +129,7 @@ impl KindCounts {
         counts
     }
 
-    /// Counts one more.
+    /// Adds one item to the counts.
     pub fn add(&mut self, item: &Item) {
         let count = match (Saying::of(item), item.kind()) {
             (Some((saying, _)), _) => self.weights.entry(saying).or_default(),
@@ -137,7 +141,7 @@ impl KindCounts {
         self.bytes = self.bytes.saturating_add(size_in_cut(item));
     }
 
-    /// Whether a cut that holds these may hold one more such item.
+    /// Whether a cut with these counts stays within its limits if `item` is added.
     #[must_use]
     pub fn has_capacity_for(&self, item: &Item) -> bool {
         if self.bytes.saturating_add(size_in_cut(item)) > limits::CUT_BYTES {
@@ -160,11 +164,11 @@ impl KindCounts {
         self.has_capacity_for(item)
     }
 
-    /// Whether a cut may hold as many: [`limits::CUT_FACTOR`] times what one list may, of each kind,
-    /// in [`limits::CUT_BYTES`].
+    /// Checks the counts against the limits of a cut: [`limits::CUT_FACTOR`] times an inclusion
+    /// list's limit for each kind, and [`limits::CUT_BYTES`] in total.
     ///
     /// # Errors
-    /// The first kind of which there are too many, then the bytes.
+    /// The first limit that is exceeded. The counts are checked before the total size.
     pub fn check(&self) -> Result<(), CutSize> {
         let limit = WEIGHTS_MAX;
         if let Some((saying, count)) = self.weights.iter().find(|(_, count)| **count > limit) {
@@ -190,14 +194,17 @@ impl KindCounts {
     }
 }
 
-/// The ids of those `demanded` items that a cut must hold: each in turn that finds room, versions of
-/// one saying after all others. `demanded` holds admissible items.
+/// The ids of the `demanded` items that a cut must contain. All items must be admissible.
+///
+/// Items are added in priority order, and those that do not fit are skipped. Superseded versions of
+/// a weight vector, commit or reveal come after all other items.
 #[must_use]
 pub fn required<'a>(demanded: impl IntoIterator<Item = &'a Item>) -> BTreeSet<ItemId> {
     within_capacity(demanded, &mut KindCounts::default()).into_iter().map(Item::id).collect()
 }
 
-/// The items that find room beside what `counts` holds, which then holds them too.
+/// Returns the items that fit in addition to `counts`, in priority order, and adds them to
+/// `counts`.
 pub(super) fn within_capacity<'a>(
     items: impl IntoIterator<Item = &'a Item>,
     counts: &mut KindCounts,
@@ -213,9 +220,11 @@ pub(super) fn within_capacity<'a>(
     items
 }
 
-/// The order in which items are given room. What is small and bounded by number comes first, then rows
-/// of weights, those of the oldest commits before the others because they expire first. Revisions of task params
-/// are large and can wait, so they come last and never displace a reveal.
+/// Sorts items by their priority for a cut's capacity.
+///
+/// Small items of bounded number come first. Weight vectors and reveals follow, oldest epoch first,
+/// because the oldest commits expire first. Revisions of task params are large and can wait, so
+/// they come last and never displace a reveal.
 fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
     let mut versions: BTreeMap<Saying, BTreeSet<(Reverse<u64>, ItemId)>> = BTreeMap::new();
     let items: Vec<&Item> = items.into_iter().collect();
@@ -224,7 +233,7 @@ fn in_turn<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
             versions.entry(saying).or_default().insert((Reverse(seq), item.id()));
         }
     }
-    // The one that counts is the first of its versions, as in a list.
+    // As in an inclusion list, the version that counts has the highest `seq`, then the lowest id.
     let counts: BTreeSet<ItemId> =
         versions.values().filter_map(|ids| ids.first().map(|first| first.1)).collect();
     let turn = |item: &Item| {
@@ -282,7 +291,7 @@ mod tests {
         assert_eq!(counts.check(), Err(CutSize::Operations { count: 1_025, limit: 1_024 }));
     }
 
-    /// As many entries as a row may have, of the longest numbers.
+    /// A weight vector with the maximum number of entries, each with the longest encoding.
     fn widest() -> Vec<(u16, u16)> {
         (61_440..=MAX).map(|uid| (uid, MAX)).collect()
     }
@@ -300,7 +309,7 @@ mod tests {
         let (small, wide) = (proof(&[]), proof(&widest()[..4_095]));
         assert_eq!(small.id(), wide.id());
         assert!(small.encoded_len() < 1_024 && wide.encoded_len() > 48 * 1_024);
-        // A cut that is full but for some 10 kB.
+        // Fill a cut until about 10 kB remain.
         let row = widest();
         let mut items: Vec<Item> = Vec::new();
         let mut bytes = 0;

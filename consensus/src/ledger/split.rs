@@ -6,12 +6,13 @@ use ganglion_types::injected::{self, Bug};
 
 /// Splits `amount` in proportion to `shares`.
 ///
-/// Each gets `floor(share * amount / total)`; what is left over, always fewer rao than there are
-/// shares above zero, goes one each to the largest remainders, equal ones to the lower position.
-/// The parts add up to `amount` exactly, unless every share is zero: then every part is.
+/// Each part is `floor(share * amount / total)`. The leftover, which is less than the number of
+/// non-zero shares, goes one rao each to the largest remainders, with ties going to the lower
+/// index. The parts add up to exactly `amount`, unless all shares are zero, in which case all parts
+/// are zero.
 #[must_use]
 pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
-    // At most 2^64 terms below 2^64.
+    // The sum fits in `u128`: it has at most 2^64 terms, each below 2^64.
     let total = shares.iter().fold(0_u128, |sum, share| sum.saturating_add(u128::from(*share)));
     let mut parts = Vec::with_capacity(shares.len());
     let mut remainders = Vec::with_capacity(shares.len());

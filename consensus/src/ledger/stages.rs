@@ -19,7 +19,8 @@ use super::result::EpochResult;
 use super::rows::{Table, leaf};
 use super::state::State;
 
-/// Number of the stage of result rows; state tables have their own numbers, all below it.
+/// The stage number of the epoch's result. State tables use their table numbers, which are all
+/// lower.
 pub const RESULT: u32 = 256;
 /// Number of the stage of the next committee.
 pub const COMMITTEE: u32 = 257;
@@ -32,31 +33,31 @@ pub type StageRow = (Vec<u8>, Vec<u8>);
 pub struct Stage {
     /// Number of the state table, [`RESULT`] or [`COMMITTEE`].
     pub number: u32,
-    /// Rows, strictly rising by key.
+    /// The rows, in strictly ascending order of key.
     pub rows: Vec<StageRow>,
 }
 
-/// What a stage is compared by.
+/// A summary of a stage, by which two nodes compare it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StageDigest {
-    /// As in [`Stage`].
+    /// The number of the [`Stage`].
     pub number: u32,
     /// Digest of all rows.
     pub digest: Digest,
-    /// How many rows there are.
+    /// The number of rows.
     pub rows: u64,
 }
 
-/// The first row in which two epochs differ.
+/// The first row in which two executions of an epoch differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StageDifference {
-    /// The stage.
+    /// The number of the stage.
     pub number: u32,
-    /// The key.
+    /// The key of the row.
     pub key: Vec<u8>,
-    /// The value here, `None` without such a row.
+    /// The row's value in our execution; `None` if the row is absent.
     pub ours: Option<Vec<u8>>,
-    /// The value there.
+    /// The row's value in the other execution; `None` if the row is absent.
     pub theirs: Option<Vec<u8>>,
 }
 
@@ -71,14 +72,14 @@ pub fn stage_name(number: u32) -> &'static str {
     }
 }
 
-/// The stage of a name.
+/// The number of the stage with this name, if any.
 #[must_use]
 pub fn stage_number(name: &str) -> Option<u32> {
     let tables = Table::ALL.into_iter().map(|table| u32::from(table.number()));
     tables.chain([RESULT, COMMITTEE]).find(|number| stage_name(*number) == name)
 }
 
-/// A key as people read it.
+/// Formats a row key of stage `number` for display.
 #[must_use]
 pub fn show_key(number: u32, key: &[u8]) -> String {
     let table = u8::try_from(number).ok().and_then(Table::from_number);
@@ -104,7 +105,7 @@ impl fmt::Display for StageDifference {
 }
 
 impl Stage {
-    /// What the stage is compared by.
+    /// Computes the stage's digest and row count.
     #[must_use]
     pub fn digest(&self) -> StageDigest {
         let digest = match self.number {
@@ -150,13 +151,13 @@ impl Stage {
     }
 }
 
-/// All stages of an epoch, rising by number. `state` and `result` are those after it.
+/// All stages of an epoch in ascending order of number, given its result and the state after it.
 #[must_use]
 pub fn stages(state: &State, result: &EpochResult) -> Vec<Stage> {
     let mut rows = state.rows();
     let mut stages: Vec<Stage> = Vec::new();
     for table in state.staged_tables() {
-        // What is left begins with the rows of this table, because numbers rise.
+        // Tables are visited in ascending order, so the remaining rows start with this table's.
         let after = (table.number().saturating_add(1), Vec::new());
         let rest = rows.split_off(&after);
         let own = std::mem::replace(&mut rows, rest);
@@ -183,7 +184,8 @@ pub fn digests(stages: &[Stage]) -> Vec<StageDigest> {
     stages.iter().map(Stage::digest).collect()
 }
 
-/// The roots that digests lead to; `None` unless they rise by number and end with result and committee.
+/// Computes a cut's roots from its stage digests; `None` unless the stage numbers are strictly
+/// ascending and end with the result and the committee.
 #[must_use]
 pub fn roots_of(digests: &[StageDigest]) -> Option<Roots> {
     let (tables, [result, committee]) = digests.split_last_chunk()?;

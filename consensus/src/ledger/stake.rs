@@ -18,34 +18,38 @@ use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid};
 use super::former::Former;
 use super::state::{Participant, State};
 
-/// Stake of the committee, divided by this, may enter and leave per epoch.
+/// At most the committee's stake divided by this number may enter per epoch, and as much may leave.
 const CHURN_DIVISOR: u64 = 10;
-/// Less than the stake of the committee, divided by this, gives a hotkey no precedence.
+/// An amount below the committee's stake divided by this number counts as 0 in a hotkey's priority.
 const TRIFLE_DIVISOR: u64 = 1_024;
 
-/// What counts of the stake on a hotkey, and its place among equals, lowest first: each cut draws it anew. Else whoever put a
-/// trifle on as many hotkeys as a list names would keep out for good who has none.
+/// The rank of a hotkey's operations in an inclusion list, greatest first: its amount at stake,
+/// then a tie-breaking hash that changes with every cut.
+///
+/// Negligible amounts count as 0. Otherwise an attacker could put dust on enough hotkeys to fill a
+/// list, and permanently exclude hotkeys without stake.
 pub type Priority = (Rao, Reverse<Digest>);
 
 /// Former name of [`Priority`].
 #[deprecated(note = "renamed to `Priority`")]
 pub type Standing = Priority;
 
-/// Everything there is, by the form it is in.
+/// The total supply in rao, broken down into balances, stakes and amounts in transit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Supply {
-    /// Balances of all accounts, rao.
+    /// The balances of all accounts.
     pub balances: u128,
-    /// Stakes of all uids, with what others delegated and what waits to leave; 0 where they are another chain's.
+    /// The stakes of all uids, including delegations and amounts queued to leave. 0 with an
+    /// external registry, whose stake is on the other chain.
     pub stakes: u128,
-    /// On its way from balance to stake.
+    /// The amounts queued to become stake.
     pub entering: u128,
-    /// On its way from stake to balance.
+    /// The amounts that have left stake and have not yet returned to a balance.
     pub unbonding: u128,
 }
 
 impl Supply {
-    /// All of it.
+    /// The sum of all parts.
     #[must_use]
     pub const fn total(&self) -> u128 {
         let held = self.balances.saturating_add(self.stakes);
@@ -57,22 +61,22 @@ fn total<'a>(amounts: impl Iterator<Item = &'a Rao>) -> u128 {
     amounts.fold(0, |sum, amount| sum.saturating_add(u128::from(amount.get())))
 }
 
-/// The sum of amounts that are part of the supply, and so stay far below 2^64.
+/// Sums amounts that are part of the supply, whose total is therefore far below 2^64.
 pub(super) fn sum(amounts: impl Iterator<Item = Rao>) -> Rao {
     Rao::new(amounts.fold(0, |sum, amount| sum.saturating_add(amount.get())))
 }
 
-/// Keys of one uid.
+/// The range of all `(uid, coldkey)` keys of one uid.
 fn of_uid(uid: Uid) -> RangeInclusive<(Uid, Coldkey)> {
     (uid, Coldkey::new([0; 32]))..=(uid, Coldkey::new([0xff; 32]))
 }
 
-/// Keys of one hotkey.
+/// The range of all `(hotkey, coldkey)` keys of one hotkey.
 pub(super) fn of_hotkey(hotkey: Hotkey) -> RangeInclusive<(Hotkey, Coldkey)> {
     (hotkey, Coldkey::new([0; 32]))..=(hotkey, Coldkey::new([0xff; 32]))
 }
 
-/// Adds to an amount that exists only while it is above 0.
+/// Adds `amount` to the entry for `key`. Never creates an entry with the value 0.
 pub(super) fn add<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: K, amount: Rao) {
     if !amount.is_zero() {
         let held = amounts.entry(key).or_default();
@@ -80,7 +84,7 @@ pub(super) fn add<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: K, amount: Rao) {
     }
 }
 
-/// Takes from an amount that exists only while it is above 0, as far as it goes.
+/// Subtracts `amount` from the entry for `key`, saturating, and removes the entry if it reaches 0.
 pub(super) fn take<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: &K, amount: Rao) {
     let Some(held) = amounts.get_mut(key) else { return };
     *held = Rao::new(held.get().saturating_sub(amount.get()));
@@ -90,25 +94,25 @@ pub(super) fn take<K: Ord>(amounts: &mut BTreeMap<K, Rao>, key: &K, amount: Rao)
 }
 
 impl State {
-    /// What others put at stake behind a uid, by coldkey; part of its stake.
+    /// The delegations to a uid, by coldkey. They are included in the uid's stake.
     pub fn delegations(&self, uid: Uid) -> impl Iterator<Item = (Coldkey, Rao)> {
         self.delegations.range(of_uid(uid)).map(|((_, coldkey), amount)| (*coldkey, *amount))
     }
 
-    /// What others put at stake behind a uid, in all.
+    /// The total delegated to a uid.
     #[must_use]
     pub fn delegated(&self, uid: Uid) -> Rao {
         sum(self.delegations(uid).map(|(_, amount)| amount))
     }
 
-    /// What the owner of a uid has at stake on it.
+    /// The part of a uid's stake that belongs to its owner.
     #[must_use]
     pub fn own_stake(&self, uid: Uid) -> Rao {
         let stake = self.participant(uid).map_or(0, |one| one.stake.get());
         Rao::new(stake.saturating_sub(self.delegated(uid).get()))
     }
 
-    /// What a coldkey has at stake on a uid, as owner or as delegator.
+    /// The part of a uid's stake that belongs to a coldkey, as owner or as delegator.
     #[must_use]
     pub fn staked_by(&self, uid: Uid, coldkey: &Coldkey) -> Rao {
         match self.participant(uid) {
@@ -125,26 +129,26 @@ impl State {
         Rao::new(tenth.max(Rao::PER_UNIT))
     }
 
-    /// What waits to become stake, by hotkey and coldkey.
+    /// The amounts queued to become stake, by hotkey and coldkey.
     #[must_use]
     pub const fn entering(&self) -> &BTreeMap<(Hotkey, Coldkey), Rao> {
         &self.entering
     }
 
-    /// What waits to leave the stake of a uid, by uid and coldkey; part of its stake until then.
+    /// The amounts queued to leave stake, by uid and coldkey. They count as stake until they leave.
     #[must_use]
     pub const fn leaving(&self) -> &BTreeMap<(Uid, Coldkey), Rao> {
         &self.leaving
     }
 
-    /// What left stake and becomes balance at the end of the epoch named, by that epoch, the hotkey it
-    /// stood behind and the coldkey it belongs to.
+    /// The unbonding amounts, by release epoch, the hotkey on which they were staked, and owner.
+    /// Each returns to its owner's balance at the end of the release epoch.
     #[must_use]
     pub const fn unbonding(&self) -> &BTreeMap<(Epoch, Hotkey, Coldkey), Rao> {
         &self.unbonding
     }
 
-    /// What of a coldkey's stake on a uid does not wait to leave.
+    /// The part of a coldkey's stake on a uid that is not queued to leave.
     #[must_use]
     pub fn staying(&self, uid: Uid, coldkey: &Coldkey) -> Rao {
         let leaving = self.leaving.get(&(uid, *coldkey)).copied().unwrap_or_default();
@@ -152,8 +156,11 @@ impl State {
         Rao::new(held.get().saturating_sub(leaving.get()))
     }
 
-    /// What evidence of agreement would reach of each hotkey: its stake, what unbonds, and that of the hotkey that took its place.
-    /// Whoever acts for a hotkey is heard by it: what its owner holds besides proves nothing, as a registration names any owner.
+    /// The amount that agreement evidence against each hotkey could slash: its stake and unbonding
+    /// amounts, and those of its successor.
+    ///
+    /// Inclusion lists rank hotkeys by this amount. The owner's other funds do not count, because a
+    /// proof-of-work registration can name any owner.
     #[must_use]
     pub fn at_stake(&self) -> BTreeMap<Hotkey, Rao> {
         let mut held = BTreeMap::new();
@@ -172,7 +179,8 @@ impl State {
         held
     }
 
-    /// How participants are heard that speak for themselves, the greatest first, given what is [at stake](Self::at_stake).
+    /// The priority of each participant's hotkey operations, given the amounts
+    /// [at stake](Self::at_stake). Greater values are listed first.
     #[must_use]
     pub fn priorities(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
         let committee = self.committee_stake().get();
@@ -193,8 +201,9 @@ impl State {
         self.priorities(at_stake)
     }
 
-    /// Whether evidence of agreement of `epoch` would reach anything of a hotkey, or of the one that took its place: stake, whatever
-    /// its role is now, or amounts that unbond. Who never had any, never signed for the subnet.
+    /// Whether agreement evidence from `epoch` would slash anything of `hotkey` or its successor:
+    /// stake, regardless of the current role, or unbonding amounts. A hotkey that never had stake
+    /// was never on the committee.
     pub(super) fn has_at_stake(&self, hotkey: &Hotkey, epoch: Epoch) -> bool {
         let member = self.uid_behind(hotkey).and_then(|uid| self.participant(uid));
         let answers =
@@ -203,8 +212,10 @@ impl State {
         answers || self.successors(hotkey).any(unbonds)
     }
 
-    /// The first epoch whose offences reach something of a hotkey, of all that have anything at stake: in one walk what evidence
-    /// [is asked for](super::admissible) one by one.
+    /// For each hotkey with anything at stake, the first epoch whose offences can be slashed.
+    ///
+    /// This computes in one pass the condition that [admission](super::admissible) checks for each
+    /// piece of evidence.
     #[must_use]
     pub fn answering(&self) -> BTreeMap<Hotkey, Epoch> {
         let seats = self.participants();
@@ -221,20 +232,23 @@ impl State {
         from
     }
 
-    /// The first epoch whose offences cost a participant stake. Those of an earlier tenancy cost what is left of that one: else a
-    /// longer `unbonding_epochs` would bring back what was paid for. What another chain keeps leaves nothing behind, so there
-    /// stake always answers.
+    /// The first epoch whose offences can cost a participant its current stake; `None` if it has
+    /// none.
+    ///
+    /// Offences from an earlier membership cost only the amounts still unbonding from it.
+    /// Otherwise, raising `unbonding_epochs` would revive offences that were already settled. With
+    /// an external registry nothing unbonds, so the stake is liable for every epoch.
     fn answers_from(&self, one: &Participant) -> Option<Epoch> {
         let from = if self.follows() { Epoch::GENESIS } else { one.registered_at.next() };
         (!one.stake.is_zero()).then_some(from)
     }
 
-    /// What of all stake on a uid waits to leave.
+    /// The total stake queued to leave a uid.
     pub(super) fn leaving_of(&self, uid: Uid) -> Rao {
         sum(self.leaving.range(of_uid(uid)).map(|(_, amount)| *amount))
     }
 
-    /// What each coldkey delegates to a uid, or waits to.
+    /// Each delegator's amount on a uid, including amounts that are still entering.
     pub(super) fn delegators(&self, uid: Uid) -> BTreeMap<Coldkey, Rao> {
         let mut held: BTreeMap<Coldkey, Rao> = self.delegations(uid).collect();
         let Some(one) = self.participant(uid) else { return held };
@@ -246,7 +260,8 @@ impl State {
         held
     }
 
-    /// Ends what a coldkey delegates to a uid: what waited to become stake is balance again, the rest unbonds at once.
+    /// Ends a coldkey's delegation to a uid. Its entering amount is refunded, and its stake starts
+    /// to unbond immediately.
     pub(super) fn send_away(&mut self, uid: Uid, coldkey: Coldkey, epoch: Epoch) {
         let Some(hotkey) = self.participant(uid).map(|one| one.hotkey) else { return };
         if let Some(amount) = self.entering.remove(&(hotkey, coldkey)) {
@@ -266,7 +281,8 @@ impl State {
         }
     }
 
-    /// What a coldkey owns but for what unbonds: balance, stake, delegations and what enters.
+    /// A coldkey's balance, own stake, delegations and entering amounts. Unbonding amounts are
+    /// excluded.
     #[must_use]
     pub fn holding(&self, coldkey: &Coldkey) -> Rao {
         let staked = self.participants().map(|(uid, one)| {
@@ -276,7 +292,8 @@ impl State {
         sum(std::iter::once(self.account(coldkey).balance).chain(staked))
     }
 
-    /// [`holding`](Self::holding) of every coldkey that holds anything, in one walk.
+    /// The [`holding`](Self::holding) of every coldkey for which it is above 0, computed in one
+    /// pass.
     #[must_use]
     pub fn holdings(&self) -> BTreeMap<Coldkey, Rao> {
         let mut holdings = BTreeMap::new();
@@ -294,7 +311,7 @@ impl State {
         holdings
     }
 
-    /// Everything there is, by the form it is in.
+    /// The total supply, broken down into balances, stakes and amounts in transit.
     #[must_use]
     pub fn supply_parts(&self) -> Supply {
         Supply {
@@ -309,13 +326,14 @@ impl State {
         total(self.participants().map(|(_, one)| &one.stake))
     }
 
-    /// Everything there is: balances, stakes, and what is on its way between them.
+    /// The total supply in rao: balances, stakes, and entering and unbonding amounts.
     #[must_use]
     pub fn supply(&self) -> u128 {
         self.supply_parts().total()
     }
 
-    /// Lets an amount that left stake in `epoch` wait out the unbonding time.
+    /// Starts unbonding an amount that left stake in `epoch`. If `unbonding_epochs` is 0, the
+    /// amount is credited immediately.
     pub(super) fn unbond(&mut self, hotkey: Hotkey, coldkey: Coldkey, amount: Rao, epoch: Epoch) {
         let wait = self.hyperparameters().unbonding_epochs;
         if wait == 0 {
@@ -326,7 +344,7 @@ impl State {
         }
     }
 
-    /// Gives back what waits to become stake of a hotkey.
+    /// Refunds all amounts queued to become stake of `hotkey`.
     pub(super) fn return_entering(&mut self, hotkey: Hotkey) {
         let waiting: Vec<((Hotkey, Coldkey), Rao)> =
             self.entering.range(of_hotkey(hotkey)).map(|(key, amount)| (*key, *amount)).collect();
@@ -336,8 +354,11 @@ impl State {
         }
     }
 
-    /// Ends the tenancy of a uid in `epoch`, whatever the reason: all that was said by and about it is
-    /// cleared, its stake goes to unbonding whole unless it is another chain's, what was entering goes back to its owners.
+    /// Ends a uid's membership in `epoch`, whatever the reason.
+    ///
+    /// Its weights, bonds and other data are cleared, along with all entries that refer to it. All
+    /// its stake starts to unbond, unless it is on an external chain, and entering amounts are
+    /// refunded.
     pub(super) fn vacate(&mut self, uid: Uid, epoch: Epoch) {
         let Some(one) = self.participant(uid).copied() else { return };
         let own = self.own_stake(uid);
@@ -347,11 +368,12 @@ impl State {
             self.end_delegation(uid, one.hotkey, coldkey, epoch);
         }
         self.leaving.remove(&(uid, one.coldkey));
-        // What stands on another chain stays there.
+        // Stake on an external chain stays there, so nothing unbonds.
         if !self.follows() {
             self.unbond(one.hotkey, one.coldkey, own, epoch);
         }
-        // A link to another chain's hotkey stays, or a slashed key could be replaced at once.
+        // With an external registry the link is kept. Otherwise a slashed key could be replaced at
+        // once.
         if self.external.is_none() && !injected::has(RuleBug::LinkInherited) {
             self.move_link(&one.hotkey, None);
         }
@@ -363,7 +385,7 @@ impl State {
         self.trim();
     }
 
-    /// The last slot is always taken.
+    /// Removes trailing vacant slots, restoring the invariant that the last slot is occupied.
     pub(super) fn trim(&mut self) {
         let held = self.slots.iter().rposition(Option::is_some);
         let slots = held.map_or(0, |last| last.saturating_add(1));

@@ -24,93 +24,97 @@ use super::rows::KnownDigests;
 use super::seats::Seat;
 use crate::yuma::SparseRow;
 
-/// Cuts before the last one that a registration's proof of work may be bound to.
+/// The number of cuts before the latest one to which a registration's proof of work may be bound.
 pub const RECENT_CUTS: usize = 4;
-/// The share of what delegated stake earns that an owner keeps at most, and at first, /65535.
+/// The maximum and initial take, out of 65535: the share of delegators' earnings that a validator's
+/// owner keeps.
 pub const TAKE_MAX: u16 = 11_796;
-/// Price of a registration by burn at genesis, before the bounds of the manifest.
+/// The burn price at genesis, before it is clamped to the manifest's bounds.
 const FIRST_BURN_PRICE: Rao = Rao::new(Rao::PER_UNIT);
 
-/// Counters of the subnet as a whole.
+/// Subnet-wide counters and prices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chain {
     /// The epoch that the last cut closed; 0 before the first.
     pub epoch: Epoch,
     /// Ids of the cuts before the last one, newest first, at most [`RECENT_CUTS`].
     pub recent_cuts: Vec<CutId>,
-    /// Expected hashes of a registration in the next epoch.
+    /// The proof-of-work difficulty of a registration in the next epoch, as expected number of
+    /// hashes.
     pub difficulty: u64,
     /// The last epoch in which Yuma ran; 0 before the first.
     pub last_mechanism_step: Epoch,
-    /// Paid out since genesis.
+    /// The total emitted since genesis.
     pub emitted: Rao,
-    /// Taken out of supply since genesis.
+    /// The total burned since genesis.
     pub burned: Rao,
-    /// Of the last cut, unix milliseconds. Information: no rule of the ledger reads it.
+    /// The time of the last cut, in Unix milliseconds. Informational: no ledger rule reads it.
     pub time: u64,
-    /// Registrations that the last epoch took.
+    /// The number of successful registrations in the last epoch.
     pub registrations: u32,
     /// Price of the next registration by burn.
     pub burn_price: Rao,
-    /// Taken out of supply for equivocation since genesis.
+    /// The total slashed for equivocation since genesis.
     pub slashed: Rao,
-    /// Number of the next revision, from 1.
+    /// The number that the next revision gets, starting at 1.
     pub next_revision: u64,
 }
 
-/// What a coldkey owns, besides the stake on its hotkeys.
+/// A coldkey's balance and nonce. An account is removed once its coldkey owns nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Account {
-    /// Free to move.
+    /// The spendable funds, excluding stake.
     pub balance: Rao,
-    /// Nonce of the next operation, at first the epoch that opened the account times 2^20, 0 at genesis.
-    /// One that owns nothing is removed.
+    /// The nonce of the next operation. It starts at 2^20 times the epoch in which the account was
+    /// opened, which is 0 for genesis accounts.
     pub nonce: u64,
 }
 
-/// Who holds a uid.
+/// The miner or validator registered at a uid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Participant {
-    /// Signs work.
+    /// The key that signs the participant's work.
     pub hotkey: Hotkey,
-    /// Owns the stake and receives what the hotkey earns.
+    /// The key that owns the participant and receives its earnings.
     pub coldkey: Coldkey,
-    /// What it does.
+    /// Whether the participant is a miner or a validator.
     pub role: Role,
-    /// Amount at stake.
+    /// The total stake on the uid, including delegations.
     pub stake: Rao,
-    /// Whether it may set weights and, being a validator with stake, votes.
+    /// Whether the participant may set weights. A validator with a permit and stake also votes.
     pub permit: bool,
-    /// Epoch of its last row of weights, at first that of its registration.
+    /// The epoch of the participant's last weight vector; initially that of its registration.
     pub last_update: Epoch,
-    /// Epoch of the cut that gave it the uid; 0 for genesis.
+    /// The epoch of the cut that registered the participant; 0 for genesis.
     pub registered_at: Epoch,
-    /// Last element shown of its task-seed chain, at first the tail; zero for a miner.
+    /// The latest public element of the participant's task-seed chain, initially the chain's tail;
+    /// zero for a miner.
     pub seed: Digest,
     /// Epoch that `seed` belongs to.
     pub seed_epoch: Epoch,
     /// Nonce of the hotkey's next operation.
     pub nonce: u64,
-    /// What its owner keeps of what delegated stake earns, /65535, at most [`TAKE_MAX`].
+    /// The share of delegators' earnings that the owner keeps, out of 65535; at most [`TAKE_MAX`].
     pub take: u16,
-    /// Epoch in which the take was raised last; 0 for never.
+    /// The epoch in which the take was last raised; 0 if it never was.
     pub take_raised_at: Epoch,
-    /// Paid for its last epoch, delegators included.
+    /// The uid's payment in the last epoch, including its delegators' part.
     pub emission: Rao,
 }
 
-/// Where the nonces of an account or tenancy begin that an epoch opens: beyond all that an earlier one
-/// of the same key can have used up, so that no old operation fits it.
+/// The first nonce of an account or membership created in `epoch`. It exceeds every nonce that an
+/// earlier one with the same key can have used, so old operations cannot be replayed.
 pub(super) const fn first_nonce(epoch: Epoch) -> u64 {
     epoch.get().saturating_mul(1 << 20)
 }
 
-/// Epochs after a registration by work in whose cuts the same item would fit again.
+/// The number of epochs after a proof-of-work registration in which its proof is still recent
+/// enough for the item to be replayed.
 pub(super) fn repeatable_epochs() -> u64 {
     u64::try_from(RECENT_CUTS).unwrap_or(u64::MAX)
 }
 
-/// Who takes a uid.
+/// The keys, role and seed tail of a participant that is being registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Newcomer {
     pub(super) hotkey: Hotkey,
@@ -120,7 +124,7 @@ pub(super) struct Newcomer {
 }
 
 impl Participant {
-    /// What a newcomer is from `epoch` on.
+    /// The initial state of a participant that registers in `epoch`.
     pub(super) fn newcomer(one: &Newcomer, epoch: Epoch) -> Self {
         Self {
             hotkey: one.hotkey,
@@ -139,8 +143,8 @@ impl Participant {
         }
     }
 
-    /// The first epoch in which it may leave its uid or be replaced there: before, anybody could send the registration again that
-    /// brought it, and have it executed a second time.
+    /// The first epoch in which the participant may deregister or be pruned. If it left earlier,
+    /// anyone could replay its registration and have it executed a second time.
     pub(super) fn leaves_from(&self) -> Epoch {
         match self.registered_at {
             Epoch::GENESIS => Epoch::GENESIS,
@@ -148,13 +152,13 @@ impl Participant {
         }
     }
 
-    /// Stake in the eyes of Yuma: a miner's counts nothing, so permits go to validators only.
+    /// The stake that Yuma sees. It is 0 for a miner, so only validators get permits.
     #[must_use]
     pub fn stake_weight(&self) -> u64 {
         if self.role == Role::Validator { self.stake.get() } else { 0 }
     }
 
-    /// Whether it sits on the committee.
+    /// Whether the participant is on the committee: a validator with a permit and stake.
     #[must_use]
     pub fn is_member(&self) -> bool {
         self.permit && self.stake_weight() > 0
@@ -163,16 +167,17 @@ impl Participant {
 
 /// The state of a subnet after a decided cut.
 ///
-/// A value of its rows (`docs/spec/ledger.md`, "State rows"), of the manifest and of the id of the
-/// last cut. It changes only by [`super::execute()`].
+/// It is fully determined by its rows (`docs/spec/ledger.md`, "State rows"), the manifest and the
+/// id of the last cut. Only [`super::execute()`] derives the next state from it.
 ///
 /// Invariants:
-/// - every hotkey holds at most one uid, and the last slot is taken;
-/// - rows of weights and bonds rise strictly by uid and name none past the last slot;
-/// - open commits belong to a uid that is held, one per mechanism and epoch;
-/// - balances, stakes and what is on its way between them stay below [`Rao::SUPPLY_MAX`] together;
-/// - where another chain registers participants, their stake is that chain's and no part of the supply;
-/// - what was delegated to a uid is part of its stake, and what leaves is part of what is there;
+/// - every hotkey has at most one uid, and the last slot is occupied;
+/// - weight and bond vectors are strictly ascending by uid, with no entry past the last slot;
+/// - open commits belong to an occupied uid, with at most one per mechanism and epoch;
+/// - balances, stakes, and entering and unbonding amounts total less than [`Rao::SUPPLY_MAX`];
+/// - with an external registry, stake belongs to the other chain and is not part of the supply;
+/// - a uid's stake includes its delegations, and a coldkey's leaving amount is at most its stake
+///   there;
 /// - the committee is never empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct State {
@@ -193,7 +198,7 @@ pub struct State {
     pub(super) unbonding: BTreeMap<(Epoch, Hotkey, Coldkey), Rao>,
     pub(super) former: BTreeMap<Hotkey, Former>,
     pub(super) parameters: Parameters,
-    /// Present exactly if the manifest has task params.
+    /// The task params in force; present if and only if the manifest has task params.
     pub(super) task_params: Option<TaskParams>,
     pub(super) revisions: BTreeMap<u64, Revision>,
     pub(super) external: Option<External>,
@@ -203,14 +208,15 @@ pub struct State {
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
     pub(super) seats: BTreeMap<Uid, Seat>,
-    /// Derived from `slots`.
+    /// An index from hotkey to uid, derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
-    /// Valid only while nothing else changes: copy with [`State::to_modify`].
+    /// Cached table digests. Changing any row makes them stale, so modify only a copy made with
+    /// [`State::to_modify`].
     pub(super) digests: KnownDigests,
 }
 
 impl State {
-    /// The state that a manifest begins with, after the synthetic cut 0.
+    /// Builds a subnet's initial state, the state after the synthetic cut 0, from its manifest.
     ///
     /// # Errors
     /// Every rule that the manifest breaks.
@@ -283,7 +289,8 @@ impl State {
         Ok(state)
     }
 
-    /// The synthetic cut of genesis, `None` after it. Nobody signs it: it follows from the manifest.
+    /// The synthetic cut 0, or `None` if this is not the genesis state. The cut is unsigned,
+    /// because it is derived from the manifest.
     #[must_use]
     pub fn genesis_cut(&self) -> Option<Cut> {
         (self.chain.epoch == Epoch::GENESIS).then(|| self.cut_zero())
@@ -304,13 +311,13 @@ impl State {
         }
     }
 
-    /// The subnet's constants.
+    /// The subnet's manifest. Its revisable parameters are those of genesis.
     #[must_use]
     pub fn manifest(&self) -> &Arc<Manifest> {
         &self.manifest
     }
 
-    /// The rules' numbers for the next epoch. The manifest has those of genesis.
+    /// The hyperparameters in force in the next epoch. The manifest has those of genesis.
     #[must_use]
     pub const fn hyperparameters(&self) -> &Hyperparameters {
         &self.parameters.hyperparameters
@@ -322,13 +329,13 @@ impl State {
         &self.parameters.timing
     }
 
-    /// All that revisions change, as it holds in the next epoch.
+    /// All revisable parameters, as in force in the next epoch.
     #[must_use]
     pub const fn parameters(&self) -> &Parameters {
         &self.parameters
     }
 
-    /// Revisions that wait, by number.
+    /// The pending revisions, by number.
     #[must_use]
     pub const fn revisions(&self) -> &BTreeMap<u64, Revision> {
         &self.revisions
@@ -346,7 +353,7 @@ impl State {
         &self.former
     }
 
-    /// The subnet.
+    /// The subnet's id.
     #[must_use]
     pub const fn subnet(&self) -> &SubnetId {
         &self.subnet
@@ -370,13 +377,13 @@ impl State {
         self.chain.epoch.next()
     }
 
-    /// Counters of the subnet as a whole.
+    /// The subnet-wide counters and prices.
     #[must_use]
     pub const fn chain(&self) -> &Chain {
         &self.chain
     }
 
-    /// The cuts a registration may be bound to: the last and those before it, newest first.
+    /// The ids of the cuts to which a registration's proof of work may be bound, newest first.
     pub fn registration_cuts(&self) -> impl Iterator<Item = CutId> {
         std::iter::once(self.head).chain(self.chain.recent_cuts.iter().copied().take(RECENT_CUTS))
     }
@@ -387,7 +394,7 @@ impl State {
         &self.accounts
     }
 
-    /// One account, empty if there is none.
+    /// The account of a coldkey, or an empty account if it has none.
     #[must_use]
     pub fn account(&self, coldkey: &Coldkey) -> Account {
         self.accounts.get(coldkey).copied().unwrap_or_default()
@@ -406,7 +413,7 @@ impl State {
             .filter_map(|(uid, slot)| Some((Uid::new(uid), slot.as_ref()?)))
     }
 
-    /// Who holds a uid.
+    /// The participant at a uid; `None` if the uid is vacant.
     #[must_use]
     pub fn participant(&self, uid: Uid) -> Option<&Participant> {
         self.slots.get(uid.index())?.as_ref()
@@ -425,8 +432,7 @@ impl State {
         u16::try_from(self.slots.len()).unwrap_or(u16::MAX)
     }
 
-    /// The row of weights that a uid set last, as it counts: without entries for uids that have
-    /// changed hands since.
+    /// A uid's latest weight vector, without the entries for uids that have changed hands since.
     #[must_use]
     pub fn weights(&self, uid: Uid) -> &[(u16, u16)] {
         self.weights.get(uid.index()).map_or(&[], Vec::as_slice)
@@ -438,7 +444,7 @@ impl State {
         self.bonds.get(uid.index()).map_or(&[], Vec::as_slice)
     }
 
-    /// Whether no further participant fits: no uid is vacant, and none may be taken from its holder.
+    /// Whether the subnet cannot register another participant: no uid is vacant or can be pruned.
     #[must_use]
     pub fn is_full(&self) -> bool {
         self.vacancy().is_none() && self.prunable().is_none()
@@ -454,8 +460,10 @@ impl State {
         })
     }
 
-    /// The uid that stands for the subnet's owner: the first registered of its validators. Only one that it put stake on: a
-    /// registration by work names any coldkey, without asking.
+    /// The subnet owner's uid: the earliest registered of its validators.
+    ///
+    /// Only validators with the owner's own stake count, because a proof-of-work registration can
+    /// name any coldkey without its consent.
     #[must_use]
     pub fn owner_uid(&self) -> Option<Uid> {
         let owner = self.manifest.owner?;
@@ -466,7 +474,7 @@ impl State {
         owned.map(|(uid, one)| (one.registered_at, uid)).min().map(|(_, uid)| uid)
     }
 
-    /// Who closes the next epoch, by hotkey: uids with a permit, the role validator and stake.
+    /// The committee of the next epoch, sorted by hotkey: the validators with a permit and stake.
     #[must_use]
     pub fn committee(&self) -> Vec<Member> {
         let members = self.participants().filter(|(_, one)| one.is_member());
@@ -476,7 +484,7 @@ impl State {
         members
     }
 
-    /// What a cut holds as `next_committee_root` if this is the state after it.
+    /// The `next_committee_root` of the cut that produced this state.
     #[must_use]
     pub fn committee_root(&self) -> Digest {
         committee_root(&self.committee())
@@ -492,7 +500,8 @@ impl State {
         self.accounts.entry(coldkey).or_insert(Account { balance: Rao::ZERO, nonce })
     }
 
-    /// Adds to a balance; a coldkey without account gets one. `false`, and no change, past `u64`.
+    /// Adds `amount` to a coldkey's balance, opening its account if needed. Returns `false` and
+    /// leaves the balance unchanged if it would overflow `u64`.
     pub(super) fn credit(&mut self, coldkey: Coldkey, amount: Rao) -> bool {
         let account = self.open(coldkey);
         match account.balance.checked_add(amount) {
@@ -504,7 +513,7 @@ impl State {
         }
     }
 
-    /// Puts a newcomer in a vacant uid. Nothing is left there of whoever held it before.
+    /// Places a new participant at a vacant uid, and clears any data left by the previous one.
     pub(super) fn seat(&mut self, uid: Uid, newcomer: Participant) {
         let slots = self.slots.len().max(uid.index().saturating_add(1));
         self.slots.resize(slots, None);
@@ -517,7 +526,7 @@ impl State {
         }
     }
 
-    /// Ends what a uid says as a validator: its rows, its open commits and its permit.
+    /// Clears a uid's validator state: its weights, bonds, open commits and permit.
     pub(super) fn silence(&mut self, uid: Uid) {
         for rows in [&mut self.weights, &mut self.bonds] {
             if let Some(row) = rows.get_mut(uid.index()) {
@@ -530,7 +539,8 @@ impl State {
         self.commits.retain(|key, _| key.uid != uid);
     }
 
-    /// Clears all that was said by and about a uid: its rows and its columns.
+    /// Clears the data that a uid's next participant must not inherit, including the entries for
+    /// the uid in all other weight and bond vectors.
     pub(super) fn forget(&mut self, uid: Uid) {
         self.silence(uid);
         self.forget_marking(uid);
@@ -550,7 +560,8 @@ impl State {
     }
 }
 
-/// Every participant's coldkey has an account, so that it can send operations.
+/// Builds the genesis accounts. Every participant's coldkey gets one, so that it can send
+/// operations.
 fn genesis_accounts(manifest: &Manifest) -> BTreeMap<Coldkey, Account> {
     let mut accounts: BTreeMap<Coldkey, Account> =
         manifest.participants.iter().map(|one| (one.coldkey, Account::default())).collect();

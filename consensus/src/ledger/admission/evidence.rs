@@ -34,16 +34,16 @@ fn admit_slashing(state: &State, evidence: &Evidence) -> Result<(), Inadmissible
     }
 }
 
-/// What two statements about weights cost: all that stands of their epoch.
+/// The stored data that a validator forfeits for equivocating on weights in one epoch.
 pub(in crate::ledger) struct LostEpoch {
     pub(in crate::ledger) uid: Uid,
-    /// The open commit of that epoch.
+    /// The validator's open commit from the epoch of the offence, if any.
     pub(in crate::ledger) commit: Option<CommitKey>,
-    /// Whether the row in the state is of that epoch.
+    /// Whether the validator's stored weight vector is from the epoch of the offence.
     pub(in crate::ledger) row: bool,
 }
 
-/// `None` where nobody holds a uid for the offender.
+/// Finds the data forfeited by evidence about weights; `None` if no uid is liable for the offender.
 pub(in crate::ledger) fn lost_epoch(state: &State, evidence: &Evidence) -> Option<LostEpoch> {
     let (offender, epoch): (_, Epoch) = (evidence.offender(), evidence.epoch());
     let uid = state.uid_behind(offender).filter(|_| state.answers_for(offender, epoch))?;

@@ -24,7 +24,8 @@ pub(super) fn admit_heartbeat(state: &State, op: &RegistryOp) -> Result<(), Inad
     require(due.is_some_and(|due| due <= state.next_epoch()), ExtensionRefusal::NoHeartbeat)
 }
 
-/// An operation without a nonce may be valid for only a few epochs.
+/// Checks an operation that uses no nonce. To limit replays, it must expire at most `epochs` after
+/// the epoch being closed.
 fn admit_without_nonce(state: &State, op: &RegistryOp, epochs: u64) -> Result<(), Inadmissible> {
     if op.nonce != 0 {
         return Err(Inadmissible::RegistrationNonce);

@@ -23,53 +23,53 @@ use reveals::admit_reveal;
 pub use weights::RowRules;
 use weights::{admit_commit, admit_weights};
 
-/// Nonces of one account that may wait at the same time.
+/// The number of nonces that are admissible for an account or hotkey, starting at its next nonce.
 pub const NONCE_WINDOW: u64 = 16;
-/// Epochs that an operation may be valid for, counted from the epoch being closed.
+/// The maximum number of epochs from the one being closed to an operation's `valid_until`.
 pub const VALID_AHEAD_MAX: u64 = 1_000;
 
-/// Why no cut may hold an item now.
+/// The reason why the next cut may not contain an item.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Inadmissible {
-    /// Signed for another subnet.
+    /// The item was signed for another subnet.
     #[error("the item was signed for subnet {subnet}, not for this one")]
     Subnet {
-        /// The subnet it names.
+        /// The subnet for which the item was signed.
         subnet: SubnetId,
     },
-    /// A kind that cuts do not hold.
+    /// Items of this kind are never allowed in a cut.
     #[error("items of kind {} are not allowed in a cut", kind.name())]
     Kind {
-        /// Its kind.
+        /// The item's kind.
         kind: Kind,
     },
-    /// Weights of another epoch.
+    /// The weights or commit are not for the epoch being closed.
     #[error("the weights are for epoch {epoch}, but the next cut closes epoch {expected}")]
     Epoch {
-        /// The epoch it names.
+        /// The epoch in the item.
         epoch: Epoch,
         /// The epoch that the next cut closes.
         expected: Epoch,
     },
-    /// A mechanism that the subnet does not have.
+    /// The item is for a mechanism that the subnet does not have.
     #[error("the subnet has one mechanism, 0, but the weights are for mechanism {mechid}")]
     Mechanism {
-        /// The mechanism it names.
+        /// The mechanism id in the item.
         mechid: u16,
     },
-    /// Weights of a hotkey without uid.
+    /// The signing hotkey has no uid.
     #[error("{hotkey} is not registered: register it; registration takes effect in the next epoch")]
     NotRegistered {
         /// The signer.
         hotkey: Hotkey,
     },
-    /// Weights of a miner.
+    /// A miner tried to set weights.
     #[error("uid {uid} is a miner: only validators set weights")]
     NotValidator {
         /// The signer's uid.
         uid: Uid,
     },
-    /// Weights of a validator without permit.
+    /// A validator without a permit tried to set weights.
     #[error(
         "uid {uid} has no validator permit: the {seats} largest stakes get one at the end of each \
          epoch"
@@ -77,36 +77,36 @@ pub enum Inadmissible {
     NoPermit {
         /// The signer's uid.
         uid: Uid,
-        /// Permits there are.
+        /// The subnet's `max_validators`.
         seats: u16,
     },
-    /// Weights of a validator with too little stake.
+    /// The signer's stake is too low to set weights.
     #[error("uid {uid} has {stake} at stake, below the subnet's stake_threshold of {threshold}")]
     StakeThreshold {
         /// The signer's uid.
         uid: Uid,
         /// Its stake.
         stake: Rao,
-        /// The least that counts.
+        /// The subnet's `stake_threshold`.
         threshold: Rao,
     },
-    /// Fewer weights than the subnet wants.
+    /// The weight vector has fewer entries than the subnet requires.
     #[error("the weight vector has {entries} entries, fewer than the subnet's minimum of {least}")]
     TooFewWeights {
-        /// Entries it has.
+        /// The number of entries in the vector.
         entries: usize,
-        /// Entries it needs.
+        /// The minimum number of entries.
         least: u16,
     },
-    /// Entries out of order, or two for one uid.
+    /// The weight entries are not in ascending order of uid, or a uid is repeated.
     #[error("the entries are not in strictly ascending uid order")]
     NotRising,
     /// A weight on a uid that does not exist.
     #[error("there is a weight on uid {uid}, but the subnet has only {count} uids")]
     UidOutOfRange {
-        /// The uid it names.
+        /// The out-of-range uid.
         uid: Uid,
-        /// Uids there are.
+        /// The exclusive upper bound on uids.
         count: u16,
     },
     /// A weight on the signer itself.
@@ -115,23 +115,23 @@ pub enum Inadmissible {
         /// The signer's uid.
         uid: Uid,
     },
-    /// A row whose largest weight is not 65535.
+    /// The largest weight in the vector is not 65535.
     #[error("the largest weight is {largest}, but weights must be scaled so that it is 65535")]
     NotUpscaled {
         /// Its largest weight.
         largest: u16,
     },
-    /// One weight has more of the row than allowed.
+    /// One weight exceeds the maximum share of the vector's sum.
     #[error(
         "the largest weight is 65535 of a total of {sum}, above the maximum share of {limit}/65535"
     )]
     MaxWeight {
-        /// Sum of the row.
+        /// The sum of all weights in the vector.
         sum: u64,
         /// The subnet's `max_weights_limit`.
         limit: u16,
     },
-    /// The element of the task-seed chain does not lead to the last one shown.
+    /// The task preimage does not hash to the signer's previously revealed task-seed element.
     #[error(
         "the task preimage of epoch {epoch} does not hash to the element revealed in epoch {shown} in {steps} steps (the limit is {})",
         seed::GAP_MAX
@@ -139,12 +139,12 @@ pub enum Inadmissible {
     Preimage {
         /// Epoch of the weights.
         epoch: Epoch,
-        /// Epoch of the element in the state.
+        /// The epoch of the previously revealed element.
         shown: Epoch,
-        /// Epochs between them.
+        /// The number of epochs between the two elements, which is the number of hash steps.
         steps: u64,
     },
-    /// Plain weights where they are hidden, or the other way round.
+    /// Plain weights were sent although commit-reveal is enabled, or a commit although it is not.
     #[error(
         "the subnet accepts only {}",
         if *hidden { "weight commits and reveals" } else { "plain weights" }
@@ -153,43 +153,44 @@ pub enum Inadmissible {
         /// The subnet's `commit_reveal_weights_enabled`.
         hidden: bool,
     },
-    /// A row or commit too soon after the one before.
+    /// The weight vector or commit follows the signer's previous one too soon.
     #[error(
         "rate limit: uid {uid} set or committed weights in epoch {last} and may do so again {wait} epochs later"
     )]
     RateLimit {
         /// The signer's uid.
         uid: Uid,
-        /// Epoch of its newest row or commit.
+        /// The epoch of the signer's newest weight vector or commit.
         last: Epoch,
         /// The subnet's `weights_rate_limit`.
         wait: u64,
     },
-    /// A reveal of nothing: never committed, shown before, expired, or lost.
+    /// The reveal has no open commit: none was made, or it was already revealed, expired or
+    /// forfeited.
     #[error("uid {uid} has no open commit of epoch {epoch} for mechanism {mechid}")]
     NoCommit {
         /// The signer's uid.
         uid: Uid,
-        /// Mechanism it names.
+        /// The mechanism id in the reveal.
         mechid: u16,
-        /// Epoch it names.
+        /// The commit epoch in the reveal.
         epoch: Epoch,
     },
-    /// A reveal that names another hotkey than the commit's.
+    /// The reveal's `committer` is not the hotkey that signed the commit.
     #[error("the commit was signed by {expected}, not by {named}")]
     Committer {
-        /// Who it names.
+        /// The committer named in the reveal.
         named: Hotkey,
-        /// Who signed the commit.
+        /// The hotkey that signed the commit.
         expected: Hotkey,
     },
-    /// A reveal of another row than the one committed to.
+    /// The reveal does not hash to the stored commitment.
     #[error("the weights, score root and salt do not match the commitment {expected}")]
     Commitment {
         /// The commitment in the state.
         expected: Digest,
     },
-    /// Evidence of an offence too old, or in an epoch to come.
+    /// The offence is older than the unbonding period, or lies in a future epoch.
     #[error(
         "the offence in epoch {epoch} is out of range: it must be in the closing epoch {closing} or the {unbonding} epochs before it"
     )]
@@ -201,19 +202,19 @@ pub enum Inadmissible {
         /// The subnet's `unbonding_epochs`.
         unbonding: u64,
     },
-    /// Evidence against somebody with nothing to lose.
+    /// Neither the offender nor its successor has slashable stake.
     #[error("{hotkey} has no stake to slash, nor has any hotkey that replaced it")]
     NotSlashable {
         /// The offender.
         hotkey: Hotkey,
     },
-    /// Evidence against somebody who was slashed before.
+    /// The offender or its successor has already been slashed.
     #[error("{hotkey} was slashed already")]
     AlreadySlashed {
         /// The offender.
         hotkey: Hotkey,
     },
-    /// Evidence about weights that stand no more.
+    /// The offender has no open commit or stored weight vector from the epoch of the offence.
     #[error("{hotkey} has neither an open commit nor weights of epoch {epoch} to forfeit")]
     NothingToLose {
         /// The offender.
@@ -221,23 +222,23 @@ pub enum Inadmissible {
         /// Epoch of the offence.
         epoch: Epoch,
     },
-    /// An operation past its window.
+    /// The operation has expired.
     #[error("the operation expired after epoch {valid_until}; the next cut closes epoch {epoch}")]
     Expired {
-        /// Its last epoch.
+        /// The last epoch in which the operation was valid.
         valid_until: Epoch,
         /// The epoch that the next cut closes.
         epoch: Epoch,
     },
-    /// An operation whose window ends too late.
+    /// The operation's `valid_until` is too far in the future.
     #[error("the operation is valid until epoch {valid_until}, but the latest allowed is {latest}")]
     TooFarAhead {
-        /// Its last epoch.
+        /// The last epoch in which the operation claims to be valid.
         valid_until: Epoch,
-        /// The last epoch that may be named now.
+        /// The latest `valid_until` that is allowed now.
         latest: Epoch,
     },
-    /// An operation of a coldkey that owns nothing here.
+    /// The signing coldkey has no account in this subnet.
     #[error(
         "{coldkey} has no account in this subnet: a transfer to it or a registration creates one"
     )]
@@ -245,34 +246,34 @@ pub enum Inadmissible {
         /// The signer.
         coldkey: Coldkey,
     },
-    /// A nonce that is used up or too far ahead.
+    /// The operation's nonce is already used or too far ahead.
     #[error(
         "nonce {nonce} is out of range: the signer's next nonce is {next}, and at most {window} operations may be pending"
     )]
     Nonce {
-        /// Its nonce.
+        /// The operation's nonce.
         nonce: u64,
-        /// The account's next nonce.
+        /// The signer's next nonce.
         next: u64,
-        /// [`NONCE_WINDOW`].
+        /// The number of admissible nonces, [`NONCE_WINDOW`].
         window: u64,
     },
-    /// An account too poor to send operations.
+    /// The signer owns less than the minimum required to send operations.
     #[error(
         "{coldkey} has {holding} in balance and stake, but sending operations requires {least}"
     )]
     MinBalance {
         /// The signer.
         coldkey: Coldkey,
-        /// Balance and stake.
+        /// The signer's balance, own stake, delegations and entering amounts.
         holding: Rao,
         /// The subnet's `min_balance`.
         least: Rao,
     },
-    /// The subnet takes no newcomers.
+    /// The subnet does not allow registrations.
     #[error("the subnet does not allow registrations")]
     RegistrationClosed,
-    /// Every uid is held by a member of the committee, the owner or who came in the last four epochs.
+    /// No uid is vacant, and all are protected from pruning.
     #[error("the subnet is full: all {max} uids are taken and none can be replaced")]
     Full {
         /// The subnet's `max_allowed_uids`.
@@ -286,7 +287,7 @@ pub enum Inadmissible {
         /// Its uid.
         uid: Uid,
     },
-    /// A hotkey that was rotated or slashed away.
+    /// The hotkey was recently rotated out or slashed.
     #[error(
         "{hotkey} was replaced by another hotkey or slashed: it may register again {}",
         again(.until.as_ref())
@@ -294,16 +295,17 @@ pub enum Inadmissible {
     FormerHotkey {
         /// The signer.
         hotkey: Hotkey,
-        /// The first epoch in which it may, as things stand; `None` while it has to keep its uid.
+        /// The first epoch in which it may register again, under the current parameters; `None`
+        /// while it is slashed but still has its uid.
         until: Option<Epoch>,
     },
-    /// A take above what any owner may keep.
+    /// The take exceeds the maximum, `TAKE_MAX`.
     #[error("the take is {take}/65535, above the maximum of {TAKE_MAX}/65535")]
     Take {
-        /// The take asked for.
+        /// The requested take, out of 65535.
         take: u16,
     },
-    /// A revision of what no revision changes, or to a value that the parameter cannot hold.
+    /// The revision changes a parameter that is not revisable, or to a value outside its type.
     #[error(
         "parameter {} may not be revised, or cannot be {}; an optional parameter can be revised \
          only if the manifest has it",
@@ -311,20 +313,20 @@ pub enum Inadmissible {
         change.value
     )]
     Change {
-        /// The change.
+        /// The invalid change.
         change: Change,
     },
-    /// A revision for an epoch too far ahead.
+    /// The revision would take effect too far in the future.
     #[error(
         "the revision would take effect in epoch {effective}, but the latest allowed is {latest}"
     )]
     Effective {
-        /// The epoch it names.
+        /// The requested first epoch.
         effective: Epoch,
-        /// The last that may be named now.
+        /// The latest first epoch that is allowed now.
         latest: Epoch,
     },
-    /// A revision or approval of a coldkey that has no say.
+    /// The signer is not eligible to propose or approve a revision, or to approve an admission.
     #[error(
         "{coldkey} is not an eligible voter on revisions: committee members vote and propose, and the owner may propose"
     )]
@@ -332,65 +334,67 @@ pub enum Inadmissible {
         /// The signer.
         coldkey: Coldkey,
     },
-    /// A registration, or a word about another chain's registry, with a nonce.
+    /// The nonce is not 0 in an operation that uses none: a proof-of-work registration, registry
+    /// observation or snapshot, link or heartbeat.
     #[error("the nonce must be 0 when the signer is a hotkey without an account or membership")]
     RegistrationNonce,
-    /// A change of what another chain decides.
+    /// The operation changes registrations or stake, which an external chain controls in this
+    /// subnet.
     #[error(
         "another chain registers the participants of this subnet: register, stake and delegate there"
     )]
     RegisteredElsewhere,
-    /// A word about another chain's registry in a subnet that keeps its own.
+    /// A registry observation or snapshot was sent to a subnet that keeps its own registry.
     #[error("this subnet keeps its own registry and does not follow an external one")]
     NoRegistry,
-    /// A snapshot of another registry, or of a block that is not read.
+    /// The snapshot is of another chain or netuid, or its height is not one that the subnet reads.
     #[error(
         "registry mismatch: the subnet follows netuid {netuid} of the chain in its manifest, every {every} blocks"
     )]
     OtherRegistry {
-        /// The number it follows.
+        /// The netuid that the subnet follows.
         netuid: u16,
-        /// Heights that are read are multiples of this.
+        /// The subnet reads only block heights that are multiples of this number.
         every: u64,
     },
-    /// A snapshot that is not newer than the one taken last.
+    /// The snapshot is not newer than the last adopted one.
     #[error("block {height} is not newer than block {last}, whose registry was already applied")]
     OldRegistry {
-        /// Height of the block.
+        /// The snapshot's block height.
         height: u64,
-        /// Height of the block that was taken.
+        /// The block height of the last adopted snapshot.
         last: u64,
     },
-    /// A word about another chain's registry by somebody who closes no epoch.
+    /// The signer of a registry observation or snapshot is not a committee member.
     #[error("{hotkey} is not in the committee")]
     NoSeat {
         /// The signer.
         hotkey: Hotkey,
     },
-    /// A key that signatures could be forged for.
+    /// A key is not a valid ed25519 key, or has small order, which would allow forged signatures.
     #[error("the {which} is not a valid ed25519 key")]
     WeakKey {
-        /// `hotkey`, `coldkey` or `receiver`.
+        /// The key's role in the operation: `hotkey`, `coldkey` or `receiver`.
         which: &'static str,
     },
-    /// A validator without seed tail, or a miner with one.
+    /// A validator gave no task-seed tail, or a miner gave one.
     #[error("invalid task-seed tail for a {}: a validator must register one and a miner must not", role.name())]
     SeedTail {
-        /// Its role.
+        /// The role in the operation.
         role: Role,
     },
-    /// Work bound to a cut that is not recent.
+    /// The proof of work is not bound to one of the last five cuts.
     #[error(
         "the proof of work is bound to cut {prev}, which is not one of the last 5: compute it again"
     )]
     StaleWork {
-        /// The cut it names.
+        /// The cut to which the work is bound.
         prev: CutId,
     },
-    /// Not enough work.
+    /// The proof of work does not meet the difficulty.
     #[error("the proof of work does not reach the difficulty of {difficulty}: compute it again")]
     LittleWork {
-        /// The difficulty now.
+        /// The required difficulty.
         difficulty: u64,
     },
     /// A revision of task params in a subnet that was created without any.
@@ -402,7 +406,7 @@ pub enum Inadmissible {
          registry.max_uids, at most 2500, in the manifest of a new subnet"
     )]
     RegistrySize {
-        /// Members of the snapshot.
+        /// The number of members in the snapshot.
         members: usize,
         /// The subnet's limit.
         limit: usize,
@@ -477,8 +481,8 @@ impl Inadmissible {
         }
     }
 
-    /// Whether an honest peer may have sent it, knowing another state than ours. The rest is
-    /// inadmissible in every state of the subnet.
+    /// Whether an honest peer with a different ledger state could have sent the item. If not, the
+    /// item is inadmissible in every state of the subnet.
     #[must_use]
     pub const fn is_innocent(&self) -> bool {
         !matches!(
@@ -503,10 +507,10 @@ impl Inadmissible {
     }
 }
 
-/// Whether the next cut may hold `item`. Its signature is taken as checked.
+/// Checks whether the next cut may contain `item`. The caller must have verified its signature.
 ///
 /// # Errors
-/// The first rule that it breaks, cheap ones before those that hash.
+/// The first rule that the item breaks. Cheap rules are checked before those that need hashing.
 pub fn admissible(state: &State, item: &Item) -> Result<(), Inadmissible> {
     if item.subnet() != state.subnet() {
         return Err(Inadmissible::Subnet { subnet: *item.subnet() });

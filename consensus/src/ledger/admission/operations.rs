@@ -52,7 +52,7 @@ pub(in crate::ledger) fn admit_operation(
     admit_terms(state, op)
 }
 
-/// Whether it changes what another chain decides where a subnet follows one.
+/// Whether the operation changes registrations or stake, which an external registry would control.
 const fn changes_registry(operation: &Operation) -> bool {
     match operation {
         Operation::Register { .. }
@@ -75,7 +75,8 @@ const fn changes_registry(operation: &Operation) -> bool {
     }
 }
 
-/// What a member says of another chain's registry: for one epoch, and newer than what was taken last.
+/// Checks a registry observation or snapshot. It must come from a committee member, be valid only
+/// in the epoch being closed, and be newer than the last adopted snapshot.
 fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let source = state.manifest().registry.ok_or(Inadmissible::NoRegistry)?;
     let (height, fits) = match &op.operation {
@@ -107,11 +108,11 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
     }
 }
 
-/// What the operation itself says.
+/// Checks the rules that are specific to the kind of operation.
 fn admit_terms(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let coldkey = Coldkey::new(op.signer);
     match &op.operation {
-        // A receiver that has an account passed this when it got it.
+        // The key of an existing account was checked when the account was opened.
         Operation::Transfer { to, .. } if !state.accounts().contains_key(to) => {
             sound("receiver", to.as_bytes())
         }
@@ -193,7 +194,7 @@ fn admit_account(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let account = state.accounts().get(&coldkey).ok_or(Inadmissible::NoAccount { coldkey })?;
     admit_nonce(op.nonce, account.nonce)?;
     let least = state.hyperparameters().min_balance;
-    // The holding takes a walk over all uids, which the balance alone mostly spares.
+    // Computing the holding scans all uids, so it is skipped if the balance alone is enough.
     if account.balance < least {
         let holding = state.holding(&coldkey);
         if holding < least {
@@ -203,7 +204,7 @@ fn admit_account(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     Ok(())
 }
 
-/// A registration with its signer.
+/// A proof-of-work registration, with the hotkey that signed it.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::ledger) struct Registration {
     pub(in crate::ledger) hotkey: Hotkey,
@@ -215,7 +216,7 @@ pub(in crate::ledger) struct Registration {
 }
 
 impl Registration {
-    /// The registration in an operation, if it is one.
+    /// Extracts the proof-of-work registration from `op`; `None` for any other operation.
     pub(in crate::ledger) fn of(op: &RegistryOp) -> Option<Self> {
         let Operation::Register { coldkey, role, seed_tail, prev, pow_nonce } = op.operation else {
             return None;
@@ -238,7 +239,7 @@ impl Registration {
         PowChallenge::new(subnet, &self.prev, &self.hotkey, &self.coldkey, self.role, tail)
     }
 
-    /// What registrations of one cut are ordered by.
+    /// The proof-of-work digest. A cut's registrations are executed in ascending order of it.
     pub(in crate::ledger) fn work(&self, subnet: &SubnetId) -> Digest {
         self.challenge(subnet).digest(self.pow_nonce)
     }

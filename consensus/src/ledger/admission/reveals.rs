@@ -29,7 +29,7 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
         let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
         return Err(Inadmissible::Sheet { reason });
     }
-    // The chain is the one that the signer had then: it may have begun another since.
+    // Use the seed stored with the commit, because the signer may have started a new chain since.
     if !seed::leads_to(&reveal.task_preimage, epoch, &commit.seed, commit.seed_epoch) {
         return Err(wrong_preimage(commit.seed_epoch, epoch));
     }

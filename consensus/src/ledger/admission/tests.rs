@@ -152,12 +152,12 @@ fn operations_need_an_account_that_holds_something() {
         m.accounts = vec![(coldkey(3), Rao::new(24))];
     });
     let state = genesis(&subnet);
-    // Stake counts like balance.
+    // Stake counts towards `min_balance`, as the balance does.
     assert_eq!(refusal(&state, &subnet.unstake(0, 0, 1)), "admissible");
     assert_eq!(refusal(&state, &subnet.unstake(1, 0, 1)), "min_balance");
     assert_eq!(refusal(&state, &subnet.transfer(3, 0, 1, 1)), "min_balance");
     assert_eq!(refusal(&state, &subnet.transfer(9, 0, 1, 1)), "no_account");
-    // A coldkey's operation signed by a hotkey is one of a coldkey without account.
+    // If a hotkey signs an account operation, it is treated as a coldkey without an account.
     let (signer, nonce, valid_until) = (*hotkey(0).as_bytes(), 0, Epoch::new(9));
     let operation = Operation::Transfer { to: coldkey(1), amount: Rao::new(1) };
     let op = RegistryOp { signer, nonce, valid_until, operation };
@@ -217,7 +217,7 @@ fn registrations_that_break_a_rule_are_refused_by_its_name() {
 
 #[test]
 fn a_full_or_closed_subnet_refuses_clearly() {
-    // Nobody but members of the committee, whom no newcomer replaces.
+    // Every uid belongs to a committee member, and members are never pruned.
     let full = Subnet::with(&[30, 20], 0, |m| {
         m.hyperparameters.max_allowed_uids = 2;
         m.hyperparameters.max_validators = 2;

@@ -23,7 +23,8 @@ pub(super) fn wrong_preimage(shown: Epoch, epoch: Epoch) -> Inadmissible {
     Inadmissible::Preimage { epoch, shown, steps: epoch.get().abs_diff(shown.get()) }
 }
 
-/// What holds of a row and of a commit alike: mode, epoch, mechanism, signer, rate.
+/// Checks the rules shared by weight vectors and commits: mode, epoch, mechanism, signer and rate
+/// limit. `hides` is true for a commit.
 fn admit_statement<'a>(
     state: &'a State,
     hides: bool,
@@ -47,7 +48,7 @@ fn admit_statement<'a>(
     let signer = state.participant(uid).ok_or(missing)?;
     admit_signer(state, uid, signer)?;
     let (last, wait) = (state.last_statement(uid), rules.weights_rate_limit);
-    // Who never spoke since genesis waits for nothing.
+    // The rate limit does not apply to a genesis validator that has never set weights.
     if last != Epoch::GENESIS && epoch.get().saturating_sub(last.get()) < wait {
         return Err(Inadmissible::RateLimit { uid, last, wait });
     }
@@ -69,24 +70,29 @@ fn admit_signer(state: &State, uid: Uid, signer: &Participant) -> Result<(), Ina
     Ok(())
 }
 
-/// What the entries of one row must keep to: Bittensor's acceptance rules, except that a weight on
-/// oneself is refused instead of dropped by Yuma, and so does not count among the entries that
-/// `min_allowed_weights` asks for.
+/// The rules for the entries of a weight vector.
+///
+/// These are Bittensor's acceptance rules, except that a self-weight is refused instead of being
+/// dropped by Yuma. The signer therefore does not count among the uids available to meet
+/// `min_allowed_weights`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RowRules {
-    /// Who signs it, and may not be named; uid 65535 for the burn uid, which may weigh itself.
+    /// The signer's uid, which must have no entry; 65535 if the signer is the burn uid, which may
+    /// weigh itself.
     pub signer: Uid,
-    /// Uids below this may be named.
+    /// The exclusive upper bound on the uids of the entries.
     pub count: u16,
-    /// Entries that it needs; zeros count.
+    /// The minimum number of entries, including those with weight 0.
     pub least: u16,
-    /// The largest share of it that one entry may have, in 65535ths.
+    /// The maximum share of the vector's sum that one entry may have, out of 65535.
     pub limit: u16,
 }
 
 impl RowRules {
-    /// For a row that `signer` writes while the next epoch is being closed. If weights are hidden, it
-    /// is shown an epoch later, and the parameters of then hold: they are decided by now.
+    /// The rules for a weight vector that `signer` creates for the epoch being closed.
+    ///
+    /// With commit-reveal, the vector is revealed one epoch later, so that epoch's parameters
+    /// apply. They are already final.
     #[must_use]
     pub fn to_write(state: &State, signer: Uid) -> Self {
         if !state.hyperparameters().commit_reveal_weights_enabled {
@@ -97,14 +103,15 @@ impl RowRules {
         Self::new(&rules, signer, state.uid_count(), others)
     }
 
-    /// Of a row for the epoch being closed.
+    /// The rules for plain weights in the epoch being closed.
     fn now(state: &State, signer: Uid) -> Self {
         let count = state.uid_count();
         Self::new(state.hyperparameters(), signer, count, count.saturating_sub(1))
     }
 
-    /// Of a row that was committed to in `epoch`. Uids that fell away since may be named, and
-    /// nobody is asked for one that came since.
+    /// The rules for revealing a vector committed in `epoch`. It may name uids that have been
+    /// vacated since, and participants that registered since do not raise the minimum number of
+    /// entries.
     pub(super) fn since(state: &State, signer: Uid, epoch: Epoch) -> Self {
         let rules = state.hyperparameters();
         let count = state.uid_count().max(rules.max_allowed_uids);
@@ -118,7 +125,8 @@ impl RowRules {
         Self { signer, count, least, limit: rules.max_weights_limit }
     }
 
-    /// The least sum of a row whose largest value is 65535: with less, that one is over its share.
+    /// The minimum sum of a vector whose largest weight is 65535. With a lower sum, that weight
+    /// would exceed `limit`.
     #[must_use]
     pub fn least_sum(&self) -> u64 {
         let largest = u64::from(u16::MAX);
@@ -126,10 +134,10 @@ impl RowRules {
         largest.saturating_mul(largest).div_ceil(u64::from(self.limit).max(1))
     }
 
-    /// Whether a row keeps to them.
+    /// Checks the entries of a weight vector against these rules.
     ///
     /// # Errors
-    /// The first rule that it breaks.
+    /// The first rule that the vector breaks.
     pub fn admit(&self, row: &[(u16, u16)]) -> Result<(), Inadmissible> {
         if !row.is_sorted_by(|a, b| a.0 < b.0) {
             return Err(Inadmissible::NotRising);
@@ -148,7 +156,7 @@ impl RowRules {
         if largest != u16::MAX {
             return Err(Inadmissible::NotUpscaled { largest });
         }
-        // At most 2^16 values below 2^16.
+        // The sum cannot wrap: there are at most 2^16 values, each below 2^16.
         let sum = row.iter().fold(0_u64, |sum, (_, value)| sum.wrapping_add(u64::from(*value)));
         if sum < self.least_sum() {
             return Err(Inadmissible::MaxWeight { sum, limit });
@@ -157,8 +165,8 @@ impl RowRules {
     }
 }
 
-/// How many a row of `epoch` can be asked to name: who was there before, but for the signer.
-/// Counting stops at `min_allowed_weights`, because no row needs more.
+/// The number of participants registered before `epoch`, minus one for the signer. Counting stops
+/// at `min_allowed_weights`, because no vector needs more entries.
 fn others(state: &State, rules: &Hyperparameters, epoch: Epoch) -> u16 {
     let then = state.participants().filter(|(_, one)| one.registered_at < epoch);
     let then = then.take(usize::from(rules.min_allowed_weights).saturating_add(1)).count();

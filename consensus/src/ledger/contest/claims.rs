@@ -10,7 +10,7 @@ use super::super::epoch::Share;
 use super::super::split::split;
 use super::super::state::State;
 
-/// The sum of Yuma's incentives when there are any, but for rounding.
+/// The sum of Yuma's raw incentives, ignoring rounding, when any uid has an incentive.
 const WHOLE_PART: u64 = 1 << 32;
 
 /// Replaces the mining claims in `shares`. Returns the claim that is burned.
@@ -42,7 +42,8 @@ pub(in crate::ledger) fn redistribute(
     part.saturating_sub(total(shares.iter().map(|share| share.mining)))
 }
 
-/// The claims of the leader and of former leaders, and what is left to split by incentive.
+/// Returns the claims of the leader and of former leaders on `amount`, and the remainder to split
+/// by incentive.
 fn prizes(
     state: &State,
     rules: &PayoutRules,

@@ -26,25 +26,26 @@ use super::external::stake_of;
 use super::state::State;
 use crate::yuma::EpochOutput;
 
-/// Former leaders that the state remembers.
+/// The maximum number of former leaders that the state stores.
 pub const FORMER_LEADERS_MAX: usize = 32;
 
-/// The validators that brought a new evaluation in this cut, with the epoch in which they made it.
+/// The validators whose weights in this cut come from a new evaluation, with that evaluation's
+/// epoch.
 pub(super) type Evaluations = BTreeMap<Uid, Epoch>;
 
-/// One period as leader.
+/// One participant's period as leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reign {
-    /// `None` once the membership has ended, or the participant is no longer a miner.
+    /// The leader's uid; `None` once its membership has ended or it is no longer a miner.
     pub uid: Option<Uid>,
-    /// Its hotkey when it took the lead.
+    /// The leader's hotkey when it took the lead.
     pub hotkey: Hotkey,
-    /// The first epoch for which it was paid.
+    /// The first epoch in which it was paid as leader.
     pub since: Epoch,
-    /// The epoch in which the lead ended.
+    /// The epoch in which the lead ended; `None` for the current leader.
     pub until: Option<Epoch>,
-    /// By how much it won, in millionths; 0 if there was no leader to beat.
+    /// Its winning lead over the previous leader, in millionths; 0 if there was no leader.
     pub lead: i32,
     /// The commitment of its submission; `None` for a live miner.
     pub submission: Option<Digest>,
@@ -53,19 +54,20 @@ pub struct Reign {
 /// The state of `[payout]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Lead {
-    /// Always has a uid.
+    /// The current leader. Its `uid` is always `Some`.
     pub(super) leader: Option<Reign>,
-    /// Newest first.
+    /// The former leaders, newest first.
     pub(super) former: Vec<Reign>,
     pub(super) streaks: BTreeMap<Uid, Streak>,
     /// Yuma's incentives in the last epoch, where above 0.
     pub(super) incentives: BTreeMap<Uid, u16>,
-    /// With external weights, the validators that brought a new vector since an epoch last counted.
+    /// With external weights, the validators that have set a new vector since the last counted
+    /// epoch.
     pub(super) evaluated: BTreeSet<Uid>,
 }
 
 impl State {
-    /// The current lead.
+    /// The current leader, if any.
     #[must_use]
     pub const fn leader(&self) -> Option<&Reign> {
         self.lead.leader.as_ref()
@@ -77,7 +79,7 @@ impl State {
         self.lead.leader?.uid
     }
 
-    /// The last [`FORMER_LEADERS_MAX`] leads, newest first.
+    /// The last [`FORMER_LEADERS_MAX`] former leaders, newest first.
     #[must_use]
     pub fn former_leaders(&self) -> &[Reign] {
         &self.lead.former
@@ -92,7 +94,7 @@ impl State {
         })
     }
 
-    /// What a uid's work was worth in the last epoch: its pay, or with `[payout]` its incentive.
+    /// A uid's payment in the last epoch or, with `[payout]`, its incentive.
     pub(super) fn merit(&self, uid: Uid) -> u64 {
         if self.hyperparameters().extensions.active_payout().is_some() {
             self.lead.incentives.get(&uid).copied().unwrap_or(0).into()
@@ -108,7 +110,8 @@ impl State {
         paid.any(|(reign, share)| share > 0 && reign.uid == Some(uid))
     }
 
-    /// Removes what a uid has as a miner: its lead, its shares, its streak and its submission.
+    /// Removes a uid's miner state: its lead, former leader's shares, streak, incentive and
+    /// submission.
     pub(super) fn withdraw_miner(&mut self, uid: Uid) {
         if self.leader_uid() == Some(uid) {
             self.end_lead();
@@ -121,7 +124,7 @@ impl State {
         self.submissions.remove(&uid);
     }
 
-    /// Removes every trace of a uid that changes hands.
+    /// Removes all contest data of a uid that changes hands, including its tallies as a validator.
     pub(super) fn forget_contest(&mut self, uid: Uid) {
         self.withdraw_miner(uid);
         self.lead.evaluated.remove(&uid);
@@ -130,7 +133,8 @@ impl State {
         }
     }
 
-    /// Ends the current lead, if any. Challenges go on, or a leader could set them back by leaving.
+    /// Ends the current lead, if any. Streaks and trials continue, because a leader could otherwise
+    /// reset them by leaving.
     fn end_lead(&mut self) {
         let Some(reign) = self.lead.leader.take() else { return };
         self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
@@ -140,7 +144,7 @@ impl State {
         }
     }
 
-    /// All other challenges begin again.
+    /// Makes `uid` the leader, clears all streaks and restarts all trials.
     fn take_lead(&mut self, uid: Uid, lead: i32) {
         self.end_lead();
         self.lead.streaks.clear();
@@ -163,8 +167,9 @@ impl State {
         stake.saturating_mul(2) > u128::from(self.committee_stake().get())
     }
 
-    /// Whether the epoch counts. Validators' own programs do not evaluate in step, so their new vectors
-    /// add up over epochs until they have a majority.
+    /// Returns whether this epoch counts for the leader rule: a majority of the stake has a new
+    /// evaluation. Validators with external weights do not evaluate in the same epochs, so their
+    /// new vectors accumulate until they form a majority.
     fn count_epoch(&mut self, evaluations: &Evaluations) -> bool {
         if !self.hyperparameters().extensions.external_weights {
             return self.is_majority(evaluations.keys().copied());
@@ -209,7 +214,7 @@ pub(super) fn advance(
         state.lead.evaluated.clear();
         return None;
     };
-    // A revision may have made it the burn uid.
+    // A revision may have made the leader's uid the burn uid.
     if state.leader_uid().is_some_and(|uid| !state.may_lead(uid)) {
         state.end_lead();
     }
@@ -239,7 +244,8 @@ fn standings(
     Standings { counted, margin: state.margin(), hold: rules.hold, leader, challenger }
 }
 
-/// `(weight − other) / base` in millionths, saturating; as large as possible if `base` is 0.
+/// Returns `(weight − other) / base` in millionths, saturating. If `base` is 0, returns `i32::MIN`
+/// for a negative difference and `i32::MAX` otherwise.
 fn relative(weight: u16, other: u16, base: u16) -> i32 {
     let difference = i64::from(weight).saturating_sub(other.into());
     let lead = difference.saturating_mul(MILLION.into()).checked_div(base.into());

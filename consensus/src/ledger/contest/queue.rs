@@ -8,29 +8,31 @@ use ganglion_types::{Digest, Epoch, Hotkey, Uid};
 use super::super::receipt::ExtensionRefusal;
 use super::super::state::State;
 
-/// A miner's submission, from its record until the miner submits again or leaves.
+/// A miner's submission. It is stored until the miner submits again or leaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Submission {
     /// The hotkey that the commitment is bound to. After a rotation the uid has another.
     pub author: Hotkey,
-    /// Names the content.
+    /// The hash of the author's hotkey and the content digest.
     pub commitment: Digest,
-    /// Bytes of the packed submission.
+    /// The size of the packed submission in bytes.
     pub size: u64,
-    /// The epoch of the cut that contains its record.
+    /// The epoch of the cut that contains the `submit` operation.
     pub submitted_at: Epoch,
-    /// How far it has come.
+    /// The stage that the submission has reached.
     pub status: SubmissionStatus,
-    /// The first epoch of its trial; while it is queued, the earliest one, once that is scheduled.
+    /// The first epoch of the trial. While the submission is queued, this is the earliest possible
+    /// start, or `None` if none is scheduled yet.
     pub starts: Option<Epoch>,
-    /// Counted epochs of its trial.
+    /// The number of counted epochs in the trial.
     pub epochs: u16,
-    /// Its lead over the leader so far, or at the verdict, in millionths; 0 for a first leader.
+    /// The submission's lead over the leader so far, or at the verdict, in millionths; 0 if it won
+    /// when there was no leader.
     pub lead: i32,
-    /// The epoch in which it won or lost.
+    /// The epoch in which the submission won or lost its trial.
     pub decided_at: Option<Epoch>,
-    /// On trial, each validator's comparisons.
+    /// Each validator's comparisons with the leader, while the submission is on trial.
     pub tallies: BTreeMap<Uid, Tally>,
 }
 
@@ -38,15 +40,15 @@ pub struct Submission {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SubmissionStatus {
-    /// It waits for its trial.
+    /// The submission is waiting for its trial.
     Queued,
-    /// Validators compare it with the leader.
+    /// Validators are comparing the submission with the leader.
     OnTrial,
-    /// It won its trial and is paid.
+    /// The submission won its trial and is the current leader.
     Leading,
-    /// It led until another one won.
+    /// The submission was the leader, but its lead has ended.
     Replaced,
-    /// It lost its trial.
+    /// The submission lost its trial.
     Lost,
 }
 
@@ -54,7 +56,7 @@ pub enum SubmissionStatus {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Tally {
-    /// How many.
+    /// The number of comparisons, one per counted epoch.
     pub epochs: u16,
     /// The sum of the leads, in millionths.
     pub sum: i64,
@@ -70,7 +72,7 @@ impl Tally {
 }
 
 impl SubmissionStatus {
-    /// All of them, in the order of their numbers from 1.
+    /// Every status, in order of wire number, which starts at 1.
     pub const ALL: &[Self] =
         &[Self::Queued, Self::OnTrial, Self::Leading, Self::Replaced, Self::Lost];
 
@@ -86,13 +88,13 @@ impl SubmissionStatus {
         }
     }
 
-    /// Whether validators run it. Its record cannot be changed then.
+    /// Whether validators run a submission with this status. Such a submission cannot be replaced.
     #[must_use]
     pub const fn is_evaluated(self) -> bool {
         matches!(self, Self::OnTrial | Self::Leading)
     }
 
-    /// Whether it has a place in the queue, which includes the trials.
+    /// Whether a submission with this status is in the queue, which includes those on trial.
     #[must_use]
     pub const fn is_pending(self) -> bool {
         matches!(self, Self::Queued | Self::OnTrial)
@@ -135,7 +137,8 @@ impl State {
         leader.into_iter().chain(self.on_trial()).collect()
     }
 
-    /// Expected hashes for a submission in the next cut; `None` outside a competition.
+    /// The proof-of-work difficulty of a submission in the next cut, as expected number of hashes;
+    /// `None` outside a competition.
     #[must_use]
     pub fn submission_difficulty(&self) -> Option<u64> {
         let rules = self.hyperparameters().extensions.competition?;
@@ -186,7 +189,8 @@ impl State {
         Ok(())
     }
 
-    /// At the end of an epoch, schedules the submissions near the head and starts the trials that are due.
+    /// Runs at the end of an epoch: schedules the submissions near the head of the queue, and
+    /// starts the trials that are due.
     pub(in crate::ledger) fn advance_queue(&mut self) {
         let Some(rules) = self.hyperparameters().extensions.competition else { return };
         let (next, trials) = (self.next_epoch().next(), usize::from(rules.trials));

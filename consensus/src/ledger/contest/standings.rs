@@ -1,4 +1,4 @@
-//! What `[payout]` adds to the header of an epoch's result.
+//! The fields that `[payout]` adds to the header of an epoch's result.
 
 use ganglion_types::{Rao, Uid, proto};
 
@@ -10,7 +10,7 @@ use super::super::message;
 pub struct ResultExtensions {
     /// Miners' pay that was burned. It is part of both `emitted` and `burned`.
     pub burned_pay: Rao,
-    /// Under the leader rule, who leads and who challenges.
+    /// The leader and the foremost challenger; `None` unless the leader rule is on.
     pub standings: Option<Standings>,
 }
 
@@ -18,7 +18,7 @@ pub struct ResultExtensions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Standings {
-    /// Whether over half of the stake brought a new evaluation.
+    /// Whether the epoch counted: over half of the committee's stake had a new evaluation.
     pub counted: bool,
     /// The lead that a challenger must exceed, in millionths; 0 without a leader.
     pub margin: u32,
@@ -30,13 +30,14 @@ pub struct Standings {
     pub challenger: Option<Contender>,
 }
 
-/// A leader or a challenger. The result's row of its uid has its keys.
+/// A leader or a challenger. Its keys are in the result row of its uid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Contender {
     /// Its uid.
     pub uid: Uid,
-    /// A leader's epochs in the lead, including this one; a challenger's counted epochs.
+    /// For a leader, the number of epochs in the lead, including this one. For a challenger, the
+    /// number of counted epochs.
     pub epochs: u64,
     /// In millionths: the lead by which a leader won, or a challenger's lead over the leader.
     pub lead: i32,
@@ -61,7 +62,8 @@ impl ResultExtensions {
         })
     }
 
-    /// A field that is out of range is dropped, and so fails the caller's comparison of the bytes.
+    /// Drops any field that is out of range. The caller re-encodes the value and compares the
+    /// bytes, and so rejects such input.
     pub(in crate::ledger) fn from_proto(proto: proto::ResultExtensions) -> Self {
         let contender = |one: proto::Contender| {
             let uid = Uid::new(one.uid.try_into().ok()?);

@@ -14,9 +14,10 @@ use super::{Contender, relative};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Streak {
-    /// Counted epochs in a row, above 0.
+    /// The number of consecutive counted epochs; always above 0.
     pub epochs: u16,
-    /// Its lead in the last of them, in millionths and at most 1; 0 without a leader.
+    /// The miner's lead in the last of those epochs, in millionths and at most 1,000,000; 0 without
+    /// a leader.
     pub lead: i32,
 }
 
@@ -47,13 +48,15 @@ fn lead_of(state: &State, consensus: &[u16], uid: Uid) -> i32 {
     })
 }
 
-/// Orders miners whose streaks are equally long.
+/// The tie-breaker between miners with equally long streaks. The greatest value wins: the highest
+/// consensus weight, then the earliest registration, then the lowest uid.
 fn rank(state: &State, consensus: &[u16], uid: Uid) -> impl Ord + use<> {
     let registered = state.participant(uid).map(|one| one.registered_at);
     (weight(consensus, uid), Reverse(registered), Reverse(uid))
 }
 
-/// Applies an epoch that counts.
+/// Updates the streaks for a counted epoch, and gives the lead to a miner whose streak reaches
+/// `hold`.
 pub(super) fn advance(state: &mut State, rules: &PayoutRules, consensus: &[u16]) {
     let leader = state.leader_uid().map_or(0, |uid| weight(consensus, uid));
     let margin = if injected::has(RuleBug::MarginIgnored) { 0 } else { state.margin() };

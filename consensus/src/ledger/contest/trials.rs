@@ -8,9 +8,10 @@ use ganglion_types::{PayoutRules, Uid};
 use super::super::state::State;
 use super::{Contender, Evaluations, Submission, SubmissionStatus, relative};
 
-/// The least limit on one epoch's lead, in millionths.
+/// The minimum of the cap on one epoch's lead, in millionths.
 const LEAST_CAP: u32 = 250_000;
-/// Epochs at the lower limit after which a validator has found a submission clearly behind.
+/// A validator considers a submission clearly behind once its leads sum to this many times the
+/// negative cap.
 const BEHIND_EPOCHS: i64 = 4;
 
 /// Adds the new evaluations to every trial, and decides those that are due.
@@ -32,7 +33,7 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
             continue;
         }
         let has_won = is_due && trial.lead > margin;
-        // A first leader has beaten nobody.
+        // Without a previous leader, the winning lead is recorded as 0.
         let lead = if has_won && state.leader().is_none() { 0 } else { trial.lead };
         if has_won {
             state.take_lead(uid, lead);
@@ -81,7 +82,7 @@ fn compare(state: &State, validator: Uid, challenger: Uid, cap: i32) -> i32 {
     relative(challenger, leader, challenger.min(leader)).min(cap).max(cap.saturating_neg())
 }
 
-/// The highest mean that members with over half of the committee's stake reach.
+/// The highest mean lead that members with over half of the committee's stake reach.
 fn majority_lead(state: &State, trial: &Submission) -> Option<i32> {
     let mut means: Vec<(Reverse<i32>, Uid)> =
         trial.tallies.iter().map(|(uid, tally)| (Reverse(tally.mean()), *uid)).collect();

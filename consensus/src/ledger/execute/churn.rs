@@ -12,8 +12,9 @@ use super::super::state::Participant;
 use super::Execution;
 
 impl Execution {
-    /// Moves what waits, shared out if it is more than an epoch has room for, then releases what is
-    /// due and forgets hotkeys that can no longer be called to account, and accounts without anything.
+    /// Moves queued amounts into and out of stake, pro rata if they exceed the epoch's capacity.
+    /// Then releases unbonded amounts, and removes expired former hotkeys, ended links and empty
+    /// accounts.
     pub(super) fn churn(&mut self) {
         self.state.refund_excess();
         let capacity = if injected::is(Bug::ChurnUnbounded) {
@@ -34,8 +35,9 @@ impl Execution {
         self.close_accounts();
     }
 
-    /// Who was slashed and had to keep its seat is remembered as long as it has it. A uid that another chain gave it says
-    /// nothing.
+    /// Removes the former hotkeys whose retention period has ended. A slashed hotkey is kept while
+    /// it still has a uid or, with an external registry (which assigns uids regardless of
+    /// slashing), while it is on the committee.
     fn forget_names(&mut self) {
         let state = &self.state;
         let stays = |hotkey: &Hotkey| {
@@ -52,8 +54,8 @@ impl Execution {
         }
     }
 
-    /// Removes accounts that own nothing, wherever it might be, and no participant: else whoever passes
-    /// one amount on and on would leave a row behind each time.
+    /// Removes the accounts whose coldkeys own no funds in any form and no participant. Otherwise,
+    /// passing one amount from key to key would leave a row behind at each step.
     fn close_accounts(&mut self) {
         let state = &mut self.state;
         let empty = state.accounts.iter().filter(|(_, one)| one.balance.is_zero());
@@ -76,7 +78,7 @@ impl Execution {
     }
 
     fn take_in(&mut self, hotkey: Hotkey, coldkey: Coldkey, amount: Rao) {
-        // Whatever ends a tenancy gives back what was entering.
+        // The uid exists, because ending a membership refunds its entering amounts.
         let Some(uid) = self.state.uid_of(&hotkey) else { return };
         let Some(one) = self.state.participant_mut(uid) else { return };
         one.stake = Rao::new(one.stake.get().saturating_add(amount.get()));
@@ -86,7 +88,8 @@ impl Execution {
         take(&mut self.state.entering, &(hotkey, coldkey), amount);
     }
 
-    /// The last stake of the last member stays, and waits on.
+    /// Moves a leaving amount from stake to unbonding. An amount whose removal would empty the
+    /// committee stays queued.
     fn let_go(&mut self, uid: Uid, coldkey: Coldkey, amount: Rao) {
         let Some(one) = self.state.participant(uid).copied() else { return };
         let rest = Rao::new(one.stake.get().saturating_sub(amount.get()));
@@ -120,10 +123,11 @@ impl Execution {
 const ZERO_HOTKEY: Hotkey = Hotkey::new([0; 32]);
 const ZERO_COLDKEY: Coldkey = Coldkey::new([0; 32]);
 
-/// What of each waiting amount moves: all, or its part of the capacity.
+/// The part of each queued amount that moves in this epoch: all of it, or its proportional share of
+/// `capacity` if the total exceeds that.
 fn share<K: Copy>(waiting: &std::collections::BTreeMap<K, Rao>, capacity: u64) -> Vec<(K, Rao)> {
     let amounts: Vec<u64> = waiting.values().map(|amount| amount.get()).collect();
-    // Part of the supply, so far below 2^64.
+    // The amounts are part of the supply, so their sum is far below 2^64.
     let all = amounts.iter().fold(0_u64, |sum, amount| sum.saturating_add(*amount));
     let parts = if all <= capacity { amounts } else { split(capacity, &amounts) };
     let parts = waiting.keys().zip(parts).filter(|(_, part)| *part > 0);

@@ -43,7 +43,8 @@ fn the_mode_selects_the_consensus_that_bonds_follow() {
     let of = |mode, penalty, epochs| bonds(&after(&subnet(mode, penalty), epochs));
     let [current, previous, auto] = ConsensusMode::ALL.map(Some);
     assert_eq!(of(previous, MAX, 1), of(current, MAX, 1), "nothing is stored at first");
-    // At distance 0 the rate is near alpha_low, at distance 1 near alpha_high.
+    // The bonds' rate is near `alpha_low` at distance 0 from the consensus, and near `alpha_high`
+    // at distance 1.
     assert!(of(current, MAX, 2)[0].1 < 46_100 && of(previous, MAX, 2)[0].1 > 58_800);
     assert_eq!(of(None, MAX, 2), of(current, MAX, 2));
     assert_eq!(of(auto, MAX, 2), of(previous, MAX, 2));

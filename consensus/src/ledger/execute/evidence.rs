@@ -13,7 +13,7 @@ use super::super::state::Participant;
 use super::Execution;
 
 impl Execution {
-    /// Evidence about weights first, then that of agreement, which may end tenancies.
+    /// Applies evidence about weights first, then agreement evidence, which may end memberships.
     pub(super) fn punish(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
         let mut lost: BTreeMap<(Uid, u64, u32), ItemId> = BTreeMap::new();
         for (id, evidence) in all.iter().filter(|(_, one)| !one.slashes()) {
@@ -41,7 +41,7 @@ impl Execution {
         self.forfeits.insert(loss.uid);
     }
 
-    /// Each offender loses once, under whichever of its names it offended.
+    /// Slashes each offender once, whichever of its hotkeys signed the conflicting messages.
     fn slash(&mut self, all: &BTreeMap<ItemId, &Evidence>) {
         let mut offenders: BTreeMap<Hotkey, Offender> = BTreeMap::new();
         for (id, evidence) in all.iter().filter(|(_, one)| one.slashes()) {
@@ -62,8 +62,10 @@ impl Execution {
         }
     }
 
-    /// Whether the rest of the committee holds as much as those at `seats`. Else whoever staked a trifle would own the subnet
-    /// once they are gone; and against their will no cut could hold the evidence.
+    /// Whether the rest of the committee has stake, and at least as much as the members in `seats`.
+    ///
+    /// If not, removing those members would hand the subnet to validators with negligible stake. In
+    /// that case the evidence also cannot have been certified without the offenders' votes.
     fn can_spare(&self, seats: &BTreeSet<Uid>) -> bool {
         let stake_of = |theirs: bool| {
             let members = self.state.participants().filter(|(_, one)| one.is_member());
@@ -74,15 +76,15 @@ impl Execution {
         !rest.is_zero() && rest >= stake_of(true)
     }
 
-    /// Takes the offender's part out of supply and ends its tenancy. `keep`: the committee cannot spare
-    /// the offenders, so a member stays, with what stake is left to it.
+    /// Slashes an offender and ends its membership. With `keep`, the committee cannot spare the
+    /// offenders, so an offender that is a member stays, with its remaining stake.
     fn retire(&mut self, hotkey: Hotkey, names: &BTreeSet<Hotkey>, keep: bool) {
         let fraction = self.state.hyperparameters().slash_fraction;
         let registered = self.state.uid_of(&hotkey);
         let member = |uid| self.state.participant(uid).is_some_and(Participant::is_member);
         let stays = keep && registered.is_some_and(member);
         let staked = registered.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
-        // Another chain's stake counts for less here until that chain says otherwise; nothing is taken.
+        // External stake only counts for less until the next snapshot. Nothing leaves the supply.
         let staked = if self.state.follows() { 0 } else { staked };
         let waiting = self.slash_waiting(names, fraction);
         let slashed = self.state.chain.slashed.get().saturating_add(staked);
@@ -93,15 +95,16 @@ impl Execution {
         self.state.former.insert(hotkey, Former { successor: None, epoch: self.epoch });
     }
 
-    /// Ends the tenancies of those that were slashed and stayed because the committee could not spare them,
-    /// once it can.
+    /// Ends the memberships of slashed members that were kept on the committee, once the other
+    /// members have at least as much stake.
     pub(super) fn relieve(&mut self) {
         let former = self.state.former.iter();
         let slashed = former.filter(|(_, one)| one.successor.is_none());
         let mut kept: BTreeSet<Uid> =
             slashed.filter_map(|(hotkey, _)| self.state.uid_of(hotkey)).collect();
         if self.state.follows() {
-            // Who is registered elsewhere keeps its uid, only not its seat.
+            // A slashed hotkey that the external chain lists keeps its uid, but not its committee
+            // seat.
             kept.retain(|uid| self.state.participant(*uid).is_some_and(Participant::is_member));
         }
         if self.can_spare(&kept) {
@@ -111,8 +114,8 @@ impl Execution {
         }
     }
 
-    /// Takes the fraction, rounded down, of each amount at stake on a uid, and gives what was taken in
-    /// rao. One that stays keeps 1 rao at least.
+    /// Slashes `fraction / 65535`, rounded down, of the owner's stake and of each delegation on a
+    /// uid. Returns the total in rao. With `stays`, the uid keeps at least 1 rao.
     fn slash_stake(&mut self, uid: Uid, fraction: u16, stays: bool) -> u64 {
         let state = &mut self.state;
         let delegated: Vec<(Coldkey, Rao)> = state.delegations(uid).collect();
@@ -122,7 +125,7 @@ impl Execution {
             take(&mut state.delegations, &(uid, coldkey), Rao::new(part));
             taken = taken.saturating_add(part);
         }
-        // What waits to leave is part of this stake: its share of what stays is as it was.
+        // Leaving amounts are part of this stake, so they shrink by the same fraction.
         for (_, amount) in state.leaving.iter_mut().filter(|(key, _)| key.0 == uid) {
             *amount = less(*amount, fraction);
         }
@@ -137,7 +140,8 @@ impl Execution {
         taken
     }
 
-    /// Takes the fraction, rounded down, of each amount that waits under one of the names, in rao.
+    /// Slashes `fraction / 65535`, rounded down, of each amount that is entering or unbonding under
+    /// one of the hotkeys in `names`. Returns the total in rao.
     fn slash_waiting(&mut self, names: &BTreeSet<Hotkey>, fraction: u16) -> u64 {
         let mut taken = 0_u64;
         let mut slash = |hotkey: &Hotkey, amount: &mut Rao| {
@@ -154,11 +158,11 @@ impl Execution {
     }
 }
 
-/// Who offended, under its last name.
+/// An offender in this cut. It is keyed by its latest hotkey.
 struct Offender {
     /// The piece of evidence that counts.
     by: ItemId,
-    /// The names that it is known to have had.
+    /// The offender's known hotkeys: those named in the evidence, and their successors.
     names: BTreeSet<Hotkey>,
 }
 
@@ -168,7 +172,7 @@ fn part_of(amount: Rao, fraction: u16) -> u64 {
     product.checked_div(65_535).and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
 }
 
-/// What is left of an amount without the fraction of it.
+/// Returns `amount` minus `fraction / 65535` of it. The subtracted part is rounded down.
 fn less(amount: Rao, fraction: u16) -> Rao {
     Rao::new(amount.get().saturating_sub(part_of(amount, fraction)))
 }

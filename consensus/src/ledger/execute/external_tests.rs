@@ -22,7 +22,7 @@ fn followed(stakes: &[u64], miners: usize) -> Subnet {
     })
 }
 
-/// Hotkey and coldkey of one number at a uid, with a permit.
+/// A snapshot member at `uid` with a permit, and with the fixture's hotkey and coldkey `number`.
 fn member(uid: u16, number: u16, stake: u64) -> ExternalMember {
     ExternalMember {
         uid: Uid::new(uid),
@@ -54,7 +54,7 @@ impl Subnet {
         self.say(number, epoch, Operation::ProvideRegistry { registry: registry.clone() })
     }
 
-    /// The snapshot shown by validator 0 and observed by these.
+    /// The items in which validator 0 provides the snapshot and the validators in `by` observe it.
     fn said(&self, by: &[u16], epoch: u64, registry: &ExternalRegistry) -> Vec<Item> {
         let seen = by.iter().map(|number| self.observe(*number, epoch, registry));
         seen.chain([self.show(0, epoch, registry)]).collect()
@@ -79,9 +79,9 @@ fn more_than_a_third_that_read_alike_is_enough_and_a_third_is_not() {
         (subnet.said(&[0], 1, &registry), false),
         (subnet.said(&[0, 1], 1, &registry), true),
         (vec![subnet.observe(0, 1, &registry), subnet.observe(1, 1, &registry)], false),
-        // Two who read differently are two thirds that read nothing alike.
+        // Two members that observe different snapshots each support theirs with only a third.
         ([subnet.said(&[0], 1, &registry), subnet.said(&[1], 1, &other)].concat(), false),
-        // Saying it twice makes it no more.
+        // A repeated observation does not count twice.
         ([subnet.said(&[0], 1, &registry), vec![subnet.observe(0, 1, &registry)]].concat(), false),
     ] {
         let executed = run(&state, &items);
@@ -124,13 +124,13 @@ fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
     ];
     assert_eq!(seats, expected);
     assert_eq!((state.uid_of(&hotkey(3)), state.uid_of(&hotkey(1))), (None, Some(Uid::new(5))));
-    // What was said of the uid that changed hands is gone, the rest stands.
+    // The weight for the vacated uid is removed, and the other entry remains.
     assert_eq!(state.weights(Uid::new(0)), [(2, MAX)]);
     let committee = [(0, 20 * UNIT), (1, 30)]
         .map(|(number, stake)| Member { hotkey: hotkey(number), stake: Rao::new(stake) });
     assert_eq!(state.committee().into_iter().collect::<BTreeSet<_>>(), committee.into());
 
-    // The newcomer signs for itself: with its stake it is on the committee from then on.
+    // The new hotkey takes the validator role, and its external stake puts it on the committee.
     let nonce = state.participant(Uid::new(4)).unwrap().nonce;
     let state = close(&state, &[subnet.serve(8, nonce, Role::Validator)]);
     assert!(!state.participant(Uid::new(4)).unwrap().permit);
@@ -138,7 +138,7 @@ fn participants_are_those_of_the_chain_and_only_who_signed_here_is_permitted() {
     assert!(state.participant(Uid::new(4)).unwrap().is_member());
     assert_eq!(state.participant(Uid::new(4)).unwrap().seed, element(8, 0));
     assert_eq!(state.committee().len(), 3);
-    // Nobody whom the chain permits not gets in by signing.
+    // Taking the validator role gives no permit to a hotkey that has none on the external chain.
     let nonce = state.participant(Uid::new(6)).unwrap().nonce;
     let state = close(&close(&state, &[subnet.serve(9, nonce, Role::Validator)]), &[]);
     assert!(!state.participant(Uid::new(6)).unwrap().permit);
@@ -156,7 +156,7 @@ fn the_newest_is_taken_and_an_older_one_is_not_admitted_after_it() {
     let (old, new) = (snapshot(100, &members), snapshot(200, &members[..4]));
     let both = [subnet.said(&[0, 1, 2], 1, &old), subnet.said(&[3, 4], 1, &new)].concat();
     assert_eq!(height(run(&state, &both).state()), Some(200));
-    // Of one height that which more stake read.
+    // At equal heights, the snapshot that more stake observed wins.
     let other = snapshot(200, &members[..3]);
     let three = [subnet.said(&[0, 1], 1, &other), subnet.said(&[2, 3, 4], 1, &new)].concat();
     let state = close(&state, &three);
@@ -236,7 +236,7 @@ fn the_stake_of_another_chain_is_no_part_of_the_supply() {
     assert_eq!(state.supply_parts().stakes, 0);
     let largest = Rao::SUPPLY_MAX.get() - 20 * UNIT;
     let registry = snapshot(100, &[member(0, 0, largest), member(1, 1, UNIT)]);
-    // The accounts of coldkeys that are new here hold nothing.
+    // The external stake adds nothing to the supply, and new coldkeys get empty accounts.
     let after = close(&state, &subnet.said(&[0, 1], 1, &registry));
     assert_eq!(after.supply_parts().stakes, 0);
     let after = close(&after, &[]);
@@ -248,7 +248,7 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
     let subnet = followed(&[10 * UNIT, 10 * UNIT, 10 * UNIT], 1);
     let state = close(&genesis(&subnet), &[]);
     let executed = run(&state, &[subnet.double_vote(1, 1)]);
-    // Nothing of another chain's stake is taken.
+    // Slashing takes nothing from stake on the external chain.
     assert_eq!(executed.result.header.slashed, Rao::ZERO);
     let state = executed.into_state(CutId::new([9; 32]));
     assert_eq!((state.uid_of(&hotkey(1)), state.unbonding().len()), (None, 0));
@@ -263,7 +263,8 @@ fn who_was_slashed_is_listed_and_not_permitted_until_that_is_forgotten() {
         assert!(!registered(&state).is_member() && state.committee().len() == 2);
         state
     });
-    // Slashed in epoch 2, forgotten at the end of 8, whether or not the chain has it.
+    // The slashing in epoch 2 is forgotten at the end of epoch 8, although the chain lists the
+    // hotkey.
     assert!(state.former().is_empty());
     assert!(registered(&close(&state, &[])).is_member());
 }
@@ -283,12 +284,12 @@ fn a_list_names_words_by_stake_and_only_what_a_third_speaks_of() {
     let all: Vec<Item> = words.iter().chain(&shown).cloned().collect();
     let chosen: BTreeSet<ItemId> = select(&state, &all).into_iter().collect();
     let mut expected: BTreeSet<ItemId> = words.iter().map(Item::id).collect();
-    // One of the two that show the same.
+    // Two items provide the same snapshot, and only the lower id is listed.
     expected.insert(shown[1].id().min(shown[2].id()));
     assert_eq!(chosen, expected);
 }
 
-/// Splitmix64, below a bound.
+/// A `SplitMix64` generator of bounded random numbers.
 struct Random(u64);
 
 impl Random {
@@ -360,7 +361,7 @@ fn whatever_members_read_the_books_hold_and_the_chain_is_followed() {
             if height(&next) != height(&state) {
                 assert!(height(&next) > height(&state), "seed {seed}: an older one was taken");
                 taken += 1;
-                // One of the snapshots that were shown, to the letter.
+                // The participants match one of the provided snapshots exactly.
                 let shown = items.iter().find_map(|item| match item.body() {
                     Body::RegistryOp(op) => match &op.operation {
                         Operation::ProvideRegistry { registry }

@@ -19,8 +19,8 @@ impl Execution {
         Ok(())
     }
 
-    /// A validator that becomes a miner keeps its stake, which counts for nothing then; what was
-    /// entering goes back.
+    /// Sets a participant's role and seed tail. A validator that becomes a miner keeps its stake,
+    /// which then has no weight, and its entering amounts are refunded.
     pub(super) fn serve(
         &mut self,
         uid: Uid,
@@ -53,7 +53,8 @@ impl Execution {
         to: &Hotkey,
     ) -> Result<(), Failure> {
         let uid = self.owned(by, from)?;
-        // Slashed, it keeps its seat only until the others have as much stake.
+        // A slashed member may not rotate: it keeps its seat only until the others have as much
+        // stake.
         if self.state.was_slashed(from) {
             return Err(Failure::FormerHotkey { hotkey: *from, until: None });
         }
@@ -63,7 +64,8 @@ impl Execution {
         }
         let nonce = first_nonce(self.epoch);
         if let Some(one) = self.state.participant_mut(uid) {
-            // The new name may have had a tenancy before, whose operations must not fit this one.
+            // Restart the nonces, so that operations from an earlier membership of `to` cannot be
+            // replayed.
             (one.hotkey, one.nonce) = (*to, nonce);
         }
         self.state.uids.remove(from);
@@ -80,7 +82,8 @@ impl Execution {
         Ok(())
     }
 
-    /// A hotkey may take a uid if it has none and was not rotated or slashed away lately.
+    /// Checks that a hotkey may get a uid: it has none, and was not recently rotated out or
+    /// slashed.
     pub(super) fn must_be_new(&self, hotkey: &Hotkey) -> Result<(), Failure> {
         if let Some(uid) = self.state.uid_of(hotkey) {
             return Err(Failure::HotkeyTaken { hotkey: *hotkey, uid });

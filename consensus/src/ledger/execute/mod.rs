@@ -37,45 +37,46 @@ mod weights;
 pub use registrations::{next_difficulty, raised_burn_price};
 pub use stake::{DELEGATORS_MAX, TAKE_RAISE_EPOCHS};
 
-/// Why items cannot be executed. A node then votes nil and says so.
+/// The reason why a cut's items cannot be executed. A node reports it and votes nil.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExecuteError {
-    /// An item that no cut may hold.
+    /// An item is not admissible in this cut.
     #[error("item {item} is not admissible in this cut: {reason}")]
     Inadmissible {
-        /// The item.
+        /// The id of the item.
         item: ItemId,
         /// The rule it breaks.
         reason: Inadmissible,
     },
-    /// The epoch function refused the state: a broken invariant of the ledger.
+    /// Yuma rejected its input, which means that a ledger invariant is broken.
     #[error("the epoch function rejected the ledger state")]
     Yuma(#[source] YumaError),
-    /// Amounts came from nothing or went nowhere: a broken invariant of the ledger.
+    /// The supply changed by the wrong amount, which means that a ledger invariant is broken.
     #[error("supply is {}, but should be {}: {terms}", terms.after.total(), terms.expected())]
     Conservation {
-        /// The terms of the sum.
+        /// The terms of the conservation equation.
         terms: Box<Terms>,
     },
 }
 
-/// What the supply before an epoch and the supply after it are made of, in rao.
+/// The terms of the equation that relates the supply before an epoch to the supply after it, in
+/// rao.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Terms {
-    /// Before the epoch.
+    /// The supply before the epoch.
     pub before: Supply,
-    /// Paid out in it.
+    /// The amount emitted in the epoch.
     pub emitted: Rao,
-    /// Paid for registrations in it, and burned pay.
+    /// The registration fees and miners' pay burned in the epoch.
     pub burned: Rao,
-    /// Taken for equivocation in it.
+    /// The amount slashed for equivocation in the epoch.
     pub slashed: Rao,
-    /// After it.
+    /// The supply after the epoch.
     pub after: Supply,
 }
 
 impl Terms {
-    /// Supply before + emitted - burned - slashed.
+    /// The expected supply after the epoch: `before + emitted - burned - slashed`.
     #[must_use]
     pub fn expected(&self) -> u128 {
         let [emitted, burned, slashed] =
@@ -102,14 +103,14 @@ impl fmt::Display for Terms {
     }
 }
 
-/// What a cut holds of an execution.
+/// The three roots by which a cut commits to its execution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Roots {
-    /// [`EpochResult::root`].
+    /// The root of the epoch's result, from [`EpochResult::root`].
     pub result_root: Digest,
-    /// [`State::root`].
+    /// The root of the state after the epoch, from [`State::root`].
     pub state_root: Digest,
-    /// [`State::committee_root`].
+    /// The root of the next committee, from [`State::committee_root`].
     pub next_committee_root: Digest,
 }
 
@@ -117,28 +118,30 @@ pub struct Roots {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Executed {
     state: State,
-    /// What each uid got.
+    /// The epoch's totals, and each uid's payment.
     pub result: EpochResult,
-    /// The numbers behind the payments.
+    /// The shares from which the payments were computed.
     pub payout: Payout,
     /// In a subnet with a marking table, the committee's weight vectors that Yuma ran on, ascending
-    /// by uid. Sheets do not contain them, and operations later in the epoch can change the state's.
+    /// by uid. Sheets do not contain them, and later operations in the epoch can change the stored
+    /// vectors.
     pub weights: Vec<(Uid, SparseRow)>,
-    /// One per item, rising by id.
+    /// One receipt per item, in ascending order of item id.
     pub receipts: Vec<Receipt>,
-    /// For the cut.
+    /// The roots that the cut must contain.
     pub roots: Roots,
 }
 
 impl Executed {
-    /// The state after the epoch, except that its head is still the cut before: the id of the cut
-    /// being built stands in no root. See [`into_state`](Self::into_state).
+    /// The state after the epoch, except that its head is still the previous cut. No root depends
+    /// on the id of the cut being built. See [`into_state`](Self::into_state).
     #[must_use]
     pub const fn state(&self) -> &State {
         &self.state
     }
 
-    /// The state after the epoch, once `cut`, which holds [`roots`](Self::roots), is decided.
+    /// Returns the state after the epoch, with `cut` as its head. Call this once that cut, which
+    /// contains [`roots`](Self::roots), is decided.
     #[must_use]
     pub fn into_state(mut self, cut: CutId) -> State {
         self.state.head = cut;
@@ -146,14 +149,14 @@ impl Executed {
     }
 }
 
-/// Executes the items of the next cut, with the time it holds, on the state after the last one.
+/// Executes the items of the next cut on the state after the last one. `time` is the cut's time.
 ///
-/// A pure function of its arguments; the order of `items` does not matter, nor does one that is
-/// given twice. Signatures are taken as checked.
+/// This is a pure function, and neither the order of `items` nor duplicates affect it. The caller
+/// must have verified the signatures.
 ///
 /// # Errors
-/// Names the first inadmissible item. The other errors are broken invariants of the ledger, which
-/// no input is known to cause.
+/// `ExecuteError::Inadmissible` names the inadmissible item with the lowest id. The other errors
+/// indicate a broken ledger invariant, which no input is known to cause.
 pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, ExecuteError> {
     let inputs = Inputs::sort(state, items)?;
     let mut run = Execution::new(state, time);
@@ -205,7 +208,8 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     })
 }
 
-/// What becomes of an admissible operation that is executed alone, with all that comes before it.
+/// Returns the outcome of an admissible operation as the only item of the next cut. Commit expiry,
+/// Yuma and the emission run first, but absent members are not unseated.
 pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, YumaError> {
     let mut run = Execution::new(state, state.chain.time);
     let mut inputs = Inputs::default();
@@ -222,15 +226,16 @@ fn since(now: Rao, before: Rao) -> Rao {
     Rao::new(now.get().saturating_sub(before.get()))
 }
 
-/// Statements of one signer about one thing by number, highest first, then by id.
+/// The versions of one signer's weight vector, commit or reveal, ordered by descending sequence
+/// number, then by id.
 type Statements<'a, T> = BTreeMap<(Reverse<u64>, ItemId), &'a T>;
-/// Of each uid and mechanism.
+/// The versions submitted for each uid and mechanism.
 type ByUid<'a, T> = BTreeMap<(Uid, u16), Statements<'a, T>>;
 
 /// Operations of one signer by nonce, then by id.
 type Queue<'a> = BTreeMap<(u64, ItemId), &'a Operation>;
 
-/// Whose operations a queue holds.
+/// The signer of a queue of operations.
 #[derive(Clone, Copy)]
 enum Signer {
     Coldkey(Coldkey),
@@ -241,30 +246,30 @@ enum Signer {
 #[derive(Default)]
 struct Inputs<'a> {
     evidence: BTreeMap<ItemId, &'a Evidence>,
-    /// By epoch of the commit, uid and mechanism.
+    /// The reveals, by commit epoch, uid and mechanism.
     reveals: BTreeMap<(Epoch, Uid, u16), Statements<'a, WeightReveal>>,
     weights: ByUid<'a, Weights>,
     commits: ByUid<'a, WeightCommit>,
-    /// By account; operations by nonce, then by id.
+    /// The operations signed by each coldkey.
     operations: BTreeMap<Coldkey, Queue<'a>>,
-    /// As above, of hotkeys.
+    /// The operations signed by each hotkey.
     tenancies: BTreeMap<Hotkey, Queue<'a>>,
-    /// By id, each with its signer.
+    /// The link operations with their signers, by item id.
     links: BTreeMap<ItemId, (Hotkey, &'a LinkOp)>,
-    /// The signers, by id.
+    /// The signers of the heartbeats, by item id.
     heartbeats: BTreeMap<ItemId, Hotkey>,
-    /// By work, then by id.
+    /// The proof-of-work registrations, by work digest, then by item id.
     registrations: BTreeMap<(Digest, ItemId), Registration>,
-    /// Of another chain's registry.
+    /// The observations and snapshots of the external registry.
     observed: Observed<'a>,
-    /// The items that it was said in.
+    /// The ids of the items that `observed` was built from.
     observing: Vec<ItemId>,
 }
 
 impl<'a> Inputs<'a> {
     fn sort(state: &State, items: &'a [Item]) -> Result<Self, ExecuteError> {
         let mut inputs = Self::default();
-        // By id, so that the item named by an error does not depend on the order given.
+        // Sort by id, so that the item named in an error does not depend on the input order.
         let items: BTreeMap<ItemId, &Item> = items.iter().map(|item| (item.id(), item)).collect();
         for (id, item) in items {
             let refuse = |reason| ExecuteError::Inadmissible { item: id, reason };
@@ -333,7 +338,7 @@ impl<'a> Inputs<'a> {
 }
 
 struct Execution {
-    /// The state being made. Its epoch is the last one until the end.
+    /// The state being built. Its `chain.epoch` stays at the previous epoch until execution ends.
     state: State,
     epoch: Epoch,
     receipts: BTreeMap<ItemId, Outcome>,
@@ -341,13 +346,14 @@ struct Execution {
     forfeits: BTreeSet<Uid>,
     /// Validators whose weights of this cut come from a new evaluation.
     evaluations: Evaluations,
-    /// The sheets of the epoch before, by validator.
+    /// The sheets of the previous epoch that this cut reveals, by validator.
     sheets: BTreeMap<Uid, Revealed>,
-    /// Registrations taken in this epoch, whatever paid for them.
+    /// The number of successful registrations in this epoch, by burn or by proof of work.
     registered: u16,
-    /// Those paid for by work.
+    /// The number of successful proof-of-work registrations in this epoch.
     worked: u32,
-    /// What delegators took out of stake who yielded to others: a part of what may leave in an epoch.
+    /// The stake of the delegators evicted in this epoch. It reduces the capacity for leaving
+    /// stake.
     displaced: Rao,
 }
 
@@ -371,7 +377,7 @@ impl Execution {
         }
     }
 
-    /// The uid of a signer that still holds it after the evidence of this cut.
+    /// Checks that `hotkey` still has `uid` after this cut's evidence has been applied.
     fn seated(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
         let seated = self.state.uid_of(hotkey) == Some(uid);
         if seated { Ok(()) } else { Err(Failure::NotRegistered { hotkey: *hotkey }) }
@@ -379,14 +385,14 @@ impl Execution {
 }
 
 impl Execution {
-    /// Yuma, the leader rule and the emission.
+    /// Runs Yuma and the leader rule, and pays the emission.
     fn close(&mut self) -> Result<epoch::Closed, YumaError> {
-        // A forfeit may have cleared the weights.
+        // A forfeit may have cleared the validator's weights, so its evaluation does not count.
         self.evaluations.retain(|uid, _| !self.forfeits.contains(uid));
         epoch::close(&mut self.state, &self.forfeits, &self.evaluations)
     }
 
-    /// Operations of accounts, then of hotkeys, then links, then registrations by work.
+    /// Executes account operations, then hotkey operations, links and proof-of-work registrations.
     fn execute_operations(&mut self, inputs: &Inputs<'_>) {
         for (coldkey, operations) in &inputs.operations {
             self.operate(Signer::Coldkey(*coldkey), operations);
@@ -410,7 +416,8 @@ impl Execution {
         }
     }
 
-    /// Takes the snapshot of another chain's registry that `before`'s committee agrees on, if there is one.
+    /// Adopts the external registry snapshot that the committee of `before` agrees on, if there is
+    /// one.
     fn follow(&mut self, before: &State, inputs: &Inputs<'_>) {
         let said = inputs.observing.iter().map(|id| (*id, Outcome::Applied));
         self.receipts.extend(said);

@@ -8,7 +8,7 @@ use super::super::state::Newcomer;
 use super::{Execution, Queue, Signer};
 
 impl Execution {
-    /// The operations of one signer in order of nonce, from its next one to the first gap.
+    /// Executes one signer's operations in nonce order, from its next nonce up to the first gap.
     pub(super) fn operate(&mut self, signer: Signer, operations: &Queue<'_>) {
         let mut next = self.next_nonce(signer);
         let mut last: Option<(u64, ItemId)> = None;
@@ -29,7 +29,7 @@ impl Execution {
         }
     }
 
-    /// The nonce that is due, `None` for a hotkey that lost its uid in this cut.
+    /// The signer's next nonce; `None` for a hotkey that lost its uid in this cut.
     fn next_nonce(&self, signer: Signer) -> Option<u64> {
         match signer {
             Signer::Coldkey(coldkey) => Some(self.state.account(&coldkey).nonce),
@@ -82,7 +82,7 @@ impl Execution {
             Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
                 self.restake(by, hotkey, *on)
             }
-            // Signed by hotkeys; registrations by work and what is said of another chain have an order of their own.
+            // Hotkeys sign these operations, so they never reach an account's queue.
             Operation::Register { .. }
             | Operation::Deregister
             | Operation::Serve { .. }
@@ -110,11 +110,12 @@ impl Execution {
     fn transfer(&mut self, from: &Coldkey, to: &Coldkey, amount: Rao) -> Result<(), Failure> {
         let least = self.state.hyperparameters().min_balance;
         let rest = self.affordable(from, amount)?;
-        // An account stays as long as it owns something, so opening one is not for free.
+        // An account is stored as long as it owns anything, so opening one requires `min_balance`.
         if !self.state.accounts().contains_key(to) && amount < least {
             return Err(Failure::Receiver { least });
         }
-        // Nor is leaving one behind. The holding takes a walk over all uids, which the rest mostly spares.
+        // For the same reason, the sender must not be left with dust. Computing the holding scans
+        // all uids, so it is skipped if the remaining balance alone is enough.
         if from != to && !rest.is_zero() && rest < least {
             let holding = self.state.holding(from).get().saturating_sub(amount.get());
             if holding < least.get() {
@@ -128,12 +129,14 @@ impl Execution {
             self.state.open(*to).balance = balance;
             return Ok(());
         }
-        // Both are part of the supply, which stays below 2^62.
+        // The credit cannot overflow: the amount and the balance are part of the supply, below
+        // 2^62.
         self.state.credit(*to, amount);
         Ok(())
     }
 
-    /// What is left of a balance after paying an amount.
+    /// Returns the balance that would remain after paying `amount`, or fails if the balance is too
+    /// low.
     pub(super) fn affordable(&self, coldkey: &Coldkey, amount: Rao) -> Result<Rao, Failure> {
         let held = self.state.account(coldkey).balance;
         held.checked_sub(amount).ok_or(Failure::Balance { needed: amount, held })
@@ -145,7 +148,7 @@ impl Execution {
         Ok(())
     }
 
-    /// The uid of a hotkey that belongs to a coldkey.
+    /// Returns the uid of `hotkey`, or fails unless it is registered and owned by `coldkey`.
     pub(super) fn owned(&self, coldkey: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
         let missing = Failure::NotRegistered { hotkey: *hotkey };
         let uid = self.state.uid_of(hotkey).ok_or(missing)?;

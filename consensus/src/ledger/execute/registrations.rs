@@ -1,5 +1,5 @@
-//! Registrations by burn (among the operations) and by proof of work (after them), and the cost of
-//! the next one.
+//! Executes registrations by burn (among the account operations) and by proof of work (after all
+//! operations), and updates the burn price and the difficulty.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,8 @@ use super::super::receipt::{Failure, Outcome};
 use super::super::state::{Newcomer, Participant};
 use super::Execution;
 
-/// The difficulty of the next epoch: halved, then raised by 26 % rounded up for each registration
-/// by work; never outside the subnet's bounds.
+/// The difficulty of the next epoch: the current one halved, then raised by 26 % (rounded up) for
+/// each proof-of-work registration. It always stays between `min` and `max`.
 #[must_use]
 pub fn next_difficulty(difficulty: u64, registrations: u32, min: u64, max: u64) -> u64 {
     let rest = (difficulty >> 1).max(min);
@@ -32,7 +32,8 @@ fn raise(price: u64) -> u64 {
 }
 
 impl Execution {
-    /// Takes a uid at the price of this moment, which the next one pays more than.
+    /// Registers a participant by burning the current price, then raises the price for the next
+    /// one.
     pub(super) fn burn_register(
         &mut self,
         newcomer: &Newcomer,
@@ -54,7 +55,8 @@ impl Execution {
         Ok(())
     }
 
-    /// Registrations by work, lowest digest first, then the prices of the next epoch.
+    /// Executes the proof-of-work registrations, lowest digest first, then sets the difficulty and
+    /// the burn price of the next epoch.
     pub(super) fn register(&mut self, registrations: &BTreeMap<(Digest, ItemId), Registration>) {
         for ((_, id), registration) in registrations {
             let newcomer = registration.newcomer();

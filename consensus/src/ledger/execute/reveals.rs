@@ -11,7 +11,8 @@ use super::super::receipt::Outcome;
 use super::{Execution, Statements};
 
 impl Execution {
-    /// All reveals of one commit show the same; the one with the highest number is executed.
+    /// Executes the cut's reveals. All reveals of one commit contain the same weights, so only the
+    /// one with the highest sequence number is executed.
     pub(super) fn reveal(
         &mut self,
         all: &BTreeMap<(Epoch, Uid, u16), Statements<'_, WeightReveal>>,
@@ -36,7 +37,7 @@ impl Execution {
         if let Err(failure) = self.seated(key.uid, &reveal.signer) {
             return Outcome::Failed(failure);
         }
-        // It was open before this cut, so evidence in this cut has closed it.
+        // The commit was open before this cut, so if it is missing, evidence in this cut closed it.
         let Some(commit) = self.state.commits.remove(&key) else { return Outcome::Equivocated };
         let row = self.state.participant(key.uid).map_or(key.epoch, |one| one.last_update);
         if key.epoch < row {
@@ -46,12 +47,12 @@ impl Execution {
         let derived = (commit.marks > 0).then(|| self.open_sheet(key, reveal, commit.marks));
         let (entries, preimage) =
             (derived.as_ref().unwrap_or(&reveal.entries), reveal.task_preimage);
-        // Who came with the commit's cut or later cannot have been meant.
+        // The commit cannot refer to participants that registered in its own epoch or later.
         self.set_row(key.uid, key.epoch, entries, preimage, registrations, |at| at < key.epoch);
         Outcome::Applied
     }
 
-    /// Notes whether the weights that a validator revealed last come from a round that it scored.
+    /// Records whether a validator's latest revealed weights come from a round that it scored.
     fn note_evaluation(&mut self, key: CommitKey, is_new: bool) {
         if is_new || injected::has(RuleBug::StaleWeightsCount) {
             self.evaluations.insert(key.uid, key.epoch);
@@ -60,7 +61,8 @@ impl Execution {
         }
     }
 
-    /// Returns the weights that a sheet gives, and keeps it for comparison unless it is late.
+    /// Returns the weights derived from a reveal's sheet. Keeps the sheet for comparison, unless it
+    /// was revealed later than the epoch after its commit.
     fn open_sheet(&mut self, key: CommitKey, reveal: &WeightReveal, marks: u16) -> Vec<(u16, u16)> {
         // The reveal is admissible, so its sheet decodes.
         let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();

@@ -32,7 +32,7 @@ fn wait(state: State, until: u64) -> State {
     (state.epoch().get()..until).fold(state, |state, _| done(&state, &[]))
 }
 
-/// Three members with 4, 3 and 3 of ten tenths, and an owner that is none.
+/// Makes coldkey 3 the subnet's owner. In these tests it owns no committee member.
 fn owned(manifest: &mut Manifest) {
     manifest.owner = Some(coldkey(3));
 }
@@ -48,7 +48,7 @@ fn the_owner_revises_its_parameters_alone_two_epochs_ahead() {
     let revision = &state.revisions()[&1];
     assert_eq!((revision.effective, revision.approved_at), (Epoch::new(3), Some(Epoch::new(1))));
     assert_eq!(state.hyperparameters().kappa, 32_767);
-    // In force after the cut of epoch 2, so for the whole of epoch 3.
+    // The revision is in force after the cut of epoch 2, so it governs all of epoch 3.
     let state = wait(state, 2);
     assert_eq!(state.hyperparameters().kappa, 40_000);
     assert!(state.revisions().is_empty());
@@ -86,7 +86,7 @@ fn what_concerns_the_committee_takes_more_than_two_thirds_of_it() {
 fn exactly_two_thirds_approve_nothing() {
     let subnet = Subnet::with(&[10, 10, 10], 1, owned);
     let items = [subnet.revise(0, 0, 0, &[(EMISSION, 5)]), subnet.approve(1, 0, 1)];
-    // The approval comes after the proposal only if its coldkey does.
+    // Use two cuts, because within one cut the order of the coldkeys decides which item runs first.
     let state = done(&genesis(&subnet), &items[..1]);
     let state = wait(done(&state, &items[1..]), 20);
     assert_eq!(state.revisions()[&1].approved_at, None);
@@ -126,7 +126,7 @@ fn revisions_that_break_a_rule_are_refused_or_fail_by_its_name() {
     assert_eq!(refusal(&elsewhere, &stranger.revise(1, 0, 0, &[(KAPPA, 9)])), "admissible");
     assert_eq!(refusal(&elsewhere, &stranger.approve(1, 0, 1)), "no_voice");
     assert_eq!(failure(&state, &subnet.approve(0, 0, 7)), Failure::NoRevision { number: 7 });
-    // Below two seconds; fewer uids than are held; without a manifest's limit on emission.
+    // An epoch under two seconds, fewer uids than are occupied, and an emission above the limit.
     for change in [(EPOCH_LENGTH, 1_999), (MAX_UIDS, 3), (EMISSION, u64::MAX)] {
         assert_eq!(
             failure(&state, &subnet.revise(0, 0, 0, &[change])),
@@ -154,7 +154,7 @@ fn a_revision_that_breaks_a_rule_when_it_is_due_does_nothing() {
     let state = done(&genesis(&subnet), &[subnet.revise(0, 0, 0, &[(MAX_UIDS, 64)])]);
     let mut state = done(&state, &[subnet.approve(1, 0, 1)]);
     assert_eq!(state.revisions()[&1].effective, Epoch::new(4));
-    // By the time it is due there are more validators' seats than it leaves uids.
+    // By the time the revision is due, `max_validators` exceeds the number of uids that it allows.
     state.parameters.hyperparameters.max_validators = 65;
     let state = wait(state, 4);
     assert!(state.revisions().is_empty());

@@ -43,7 +43,8 @@ impl Execution {
         Ok(())
     }
 
-    /// If as many wait as may, the newest of those with least support yields to one with more.
+    /// If the maximum number of revisions are pending, evicts the unapproved one with the least
+    /// support (the newest in a tie). Fails unless `newcomer` has more support than that one.
     fn make_room(&mut self, newcomer: &Revision) -> Result<(), Failure> {
         if self.state.revisions.len() < REVISIONS_MAX {
             return Ok(());
@@ -68,8 +69,8 @@ impl Execution {
         Ok(())
     }
 
-    /// Counts approvals, lets old proposals lapse, and puts in force what holds from the next epoch
-    /// on.
+    /// Runs at the end of an epoch: approves revisions with enough support, removes lapsed ones,
+    /// and applies those that take effect in the next epoch.
     pub(super) fn revise(&mut self) {
         let absence = |state: &State| state.hyperparameters().extensions.committee.absence_epochs;
         let period = absence(&self.state);
@@ -89,7 +90,7 @@ impl Execution {
                 (Some(_), _) if due && revision.task_params.is_some() => {
                     self.state.task_params = revision.task_params;
                 }
-                // One that would break a rule by now does nothing.
+                // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}
                 (None, _) if epoch.get() >= lapses => {}

@@ -39,7 +39,8 @@ impl Execution {
         Ok(())
     }
 
-    /// Halves the parameter itself, so that everything that reads it has the emission in force.
+    /// Halves the `emission` parameter if a halving is due. Changing the parameter itself means
+    /// that every reader sees the emission in force.
     pub(super) fn halve_emission(&mut self) {
         let rules = &mut self.state.parameters.hyperparameters;
         let period = rules.extensions.rewards.halving_epochs.into();

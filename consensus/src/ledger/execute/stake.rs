@@ -8,9 +8,10 @@ use super::super::stake::{add, sum};
 use super::super::state::Participant;
 use super::Execution;
 
-/// Coldkeys that may delegate to one uid at a time, waiting ones included.
+/// The maximum number of delegators per uid, including those whose stake is still entering.
 pub const DELEGATORS_MAX: usize = 1_024;
-/// Epochs from one raise of a take to the next: Bittensor's 216,000 blocks, / 360.
+/// The minimum number of epochs between two raises of a take: Bittensor's 216,000 blocks, at 360
+/// blocks per epoch.
 pub const TAKE_RAISE_EPOCHS: u64 = 600;
 
 impl Execution {
@@ -60,9 +61,12 @@ impl Execution {
         self.enter(by, hotkey, amount)
     }
 
-    /// Where a uid has all the delegators that it may have, the one with the least yields to one with more: else whoever
-    /// delegates as little as possible under many names would keep everybody out. What yields leaves at once, so no more of it
-    /// than may leave in an epoch: else whoever outbids all of them would empty a member at once.
+    /// If a uid has the maximum number of delegators, evicts the smallest in favour of a larger
+    /// one.
+    ///
+    /// Without eviction, an attacker could block the uid with many minimal delegations. Evicted
+    /// stake leaves immediately, so it is limited to the epoch's churn capacity. Otherwise an
+    /// attacker that outbids all delegators could drain a member's stake at once.
     fn make_place(&mut self, uid: Uid, hotkey: &Hotkey, amount: Rao) -> Result<(), Failure> {
         let delegators = self.state.delegators(uid);
         if delegators.len() < DELEGATORS_MAX {
@@ -81,7 +85,7 @@ impl Execution {
         Ok(())
     }
 
-    /// A rest below `min_balance` leaves with the amount asked for.
+    /// Queues part of a delegation to leave, or all of it if less than `min_balance` would remain.
     pub(super) fn undelegate(
         &mut self,
         by: &Coldkey,
@@ -117,14 +121,14 @@ impl Execution {
         Ok(())
     }
 
-    /// Out of the balance, towards stake.
+    /// Moves `amount` from the balance of `by` to the queue of entering stake.
     fn enter(&mut self, by: &Coldkey, hotkey: &Hotkey, amount: Rao) -> Result<(), Failure> {
         self.pay(by, amount)?;
         add(&mut self.state.entering, (*hotkey, *by), amount);
         Ok(())
     }
 
-    /// Out of stake, once the epoch has room for it.
+    /// Queues `amount` to leave stake. It starts to unbond when the churn limit allows.
     fn leave(
         &mut self,
         uid: Uid,
@@ -143,8 +147,8 @@ impl Execution {
         Ok(())
     }
 
-    /// Whether no member would have stake left, once all that waits to leave and `amount` of a
-    /// member's have left.
+    /// Whether `uid` is a committee member, and no member would have stake once `amount` of its
+    /// stake and all queued amounts have left.
     fn is_last_stake(&self, uid: Uid, amount: Rao) -> bool {
         let stays = |(other, one): (Uid, &Participant)| {
             let leaves = self.state.leaving_of(other).get();
@@ -168,7 +172,8 @@ impl Execution {
         }
     }
 
-    /// The uid of a hotkey that belongs to another coldkey.
+    /// Returns the uid of `hotkey`, or fails unless it is registered and owned by a coldkey other
+    /// than `by`.
     fn others(&self, by: &Coldkey, hotkey: &Hotkey) -> Result<Uid, Failure> {
         match self.owned(by, hotkey) {
             Ok(_) => Err(Failure::Own { hotkey: *hotkey }),

@@ -23,7 +23,7 @@ pub(super) fn run(state: &State, items: &[Item]) -> Executed {
     execute(state, state.chain().time + 1, items).unwrap()
 }
 
-/// Executes and decides a cut whose id is the epoch.
+/// Executes and decides a cut whose id is derived from the epoch number.
 pub(super) fn close(state: &State, items: &[Item]) -> State {
     let cut = [u8::try_from(state.next_epoch().get()).unwrap(); 32];
     run(state, items).into_state(CutId::new(cut))
@@ -102,7 +102,7 @@ fn a_row_lives_until_it_is_replaced() {
         assert!(paid(&executed, 1) > 0 && paid(&executed, 2) == 0);
         state = close(&state, &[]);
     }
-    // The element of epoch 5 leads to that of epoch 1.
+    // The seed element of epoch 5 hashes to that of epoch 1.
     let executed = run(&state, &[subnet.weights(0, 5, 1, &[(2, MAX)])]);
     assert!(paid(&executed, 2) > 0 && paid(&executed, 1) == 0);
 }
@@ -192,7 +192,7 @@ fn stake_moves_both_ways_after_the_payments() {
     assert_eq!(after.unbonding().get(&waiting), Some(&Rao::new(20)));
     assert_eq!(balance(after, 1), BALANCE + 7 + paid(&executed, 1));
     assert_eq!(after.account(&coldkey(0)).nonce, 3);
-    // Paid by the stake at the deadline: 30 and 10.
+    // The payment follows the stakes before the operations: 30 and 10.
     assert_eq!(paid(&executed, 0), 1_000_000_007 * 3 / 4);
 }
 
@@ -249,7 +249,7 @@ fn nonces_are_used_in_order_and_a_gap_waits() {
     assert_eq!(outcome(&executed, &three), Outcome::Gap { next: 2 });
     let state = executed.into_state(CutId::new([1; 32]));
     assert_eq!(state.account(&coldkey(1)).nonce, 2);
-    // What waited comes again with what it waited for.
+    // The operation after the gap succeeds when it is included again with the missing nonce.
     let executed = run(&state, &[three.clone(), subnet.transfer(1, 2, 2, 1)]);
     assert_eq!(outcome(&executed, &three), Outcome::Applied);
 }
@@ -273,13 +273,13 @@ fn an_amount_that_is_passed_on_and_on_leaves_no_accounts_behind() {
     for number in 50..55 {
         let nonce = state.account(&coldkey(number)).nonce;
         assert_eq!(nonce, state.epoch().get() << 20);
-        // Nor does a rao hold its place.
+        // Leaving one rao behind cannot keep the account open either.
         let most = subnet.transfer(number, nonce, 1, 999_999);
         assert_eq!(failure(&state, &most), Failure::Rest { least: Rao::new(1_000_000) });
         state = close(&state, &[subnet.transfer(number, nonce, number + 1, 1_000_000)]);
         assert_eq!(state.accounts().len(), accounts);
     }
-    // Whoever comes back finds no old operation that fits.
+    // A reopened account starts at a higher nonce, so its old operations cannot be replayed.
     let state = close(&state, &[subnet.transfer(1, 1, 50, 1_000_000)]);
     let old = subnet.transfer(50, 1 << 20, 51, 1_000_000);
     assert_eq!(admissible(&state, &old).unwrap_err().name(), "nonce");
@@ -296,7 +296,7 @@ fn an_account_stays_as_long_as_it_owns_anything_anywhere() {
     let (all, unit) = (BALANCE, Rao::PER_UNIT);
     let state = close(&genesis(&subnet), &[subnet.transfer(2, 0, 50, 4 * unit)]);
     assert!(there(&state, 0) && there(&state, 1), "they have participants");
-    // Entering, at stake, unbonding, and balance again.
+    // The account persists while its funds are entering, staked, unbonding and back in the balance.
     let first = state.account(&coldkey(50)).nonce;
     let mut state = close(&state, &[subnet.delegate(50, first, 0, 4 * unit)]);
     assert!(!state.entering().is_empty() && there(&state, 50));
@@ -327,7 +327,7 @@ fn the_last_committee_member_keeps_some_stake() {
 
 #[test]
 fn members_keep_their_seats_where_no_permit_would_be_left() {
-    // The threshold takes every stake out of Yuma, so it gives no permit at all.
+    // Both stakes are below the threshold, so Yuma gives no permit at all.
     let subnet = Subnet::with(&[30, 10], 1, |m| m.hyperparameters.stake_threshold = Rao::new(31));
     let state = genesis(&subnet);
     let after = close(&state, &[]);
@@ -405,7 +405,7 @@ fn registrations_beyond_the_last_uid_fail() {
     let items = [10, 11].map(|n| subnet.register(n, Role::Miner, state.head(), 1));
     let executed = run(&state, &items);
     let full = Outcome::Failed(Failure::Full { max: 3 });
-    // The first of the two holds the last uid since this very epoch, and is not replaced in it.
+    // The first registration gets the last uid, and cannot be pruned in the same epoch.
     assert!(items.iter().any(|item| outcome(&executed, item) == full));
 }
 
@@ -419,12 +419,12 @@ fn a_newcomer_earns_from_the_weights_of_the_next_epoch_on() {
     assert_eq!((newcomer.registered_at, newcomer.last_update), (Epoch::new(1), Epoch::new(1)));
     assert!(!newcomer.permit && newcomer.stake.is_zero());
     assert!(state.accounts().contains_key(&coldkey(10)));
-    // Weights of epoch 1 say nothing about it, those of epoch 2 do.
+    // The weights of epoch 1 have no entry for the new miner, but those of epoch 2 do.
     assert_eq!(paid(&run(&state, &[]), 2), 0);
     assert!(paid(&run(&state, &[subnet.weights(0, 2, 1, &[(2, MAX)])]), 2) > 0);
 }
 
-/// Uid 1 of three falls vacant: rows without it.
+/// Makes `uid` vacant by reloading the state without its participant, weight and bond rows.
 fn with_vacancy(state: &State, uid: u16) -> State {
     let mut rows = state.rows();
     for table in [3, 4, 5] {
@@ -441,7 +441,7 @@ fn a_vacant_uid_is_filled_first_and_inherits_nothing() {
     assert!(before.bonds(Uid::new(0)).iter().any(|(uid, _)| *uid == 3));
     let state = with_vacancy(&before, 3);
     assert_eq!(state.vacancy(), Some(Uid::new(3)));
-    // Nothing is paid to a vacant uid, and new rows leave it out.
+    // A vacant uid is paid nothing, and its entry is dropped from new weight vectors.
     let again = subnet.weights(0, 2, 1, &[(2, MAX), (3, MAX)]);
     let executed = run(&state, &[again]);
     assert!(executed.result.rows.iter().all(|row: &ResultRow| row.uid.get() != 3));

@@ -7,7 +7,7 @@ use super::super::receipt::Outcome;
 use super::{ByUid, Execution, Statements};
 
 impl Execution {
-    /// Plain rows: the one with the highest number of each signer counts.
+    /// Stores the plain weight vector with the highest sequence number of each signer.
     pub(super) fn set_weights(&mut self, all: &ByUid<'_, Weights>) {
         let registrations = self.registration_epochs();
         for ((uid, _), rows) in all {
@@ -19,7 +19,7 @@ impl Execution {
         }
     }
 
-    /// Commits: the one with the highest number of each signer waits to be shown.
+    /// Records each signer's commit with the highest sequence number as open.
     pub(super) fn commit(&mut self, all: &ByUid<'_, WeightCommit>) {
         for ((uid, mechid), commits) in all {
             let Some((id, one)) = self.counting(*uid, commits, |one| &one.signer) else { continue };
@@ -34,7 +34,9 @@ impl Execution {
         }
     }
 
-    /// The statement that counts, if any does, with receipts for those that do not.
+    /// Writes provisional receipts for all versions in `all`, and returns the version that counts.
+    /// Returns `None` if the signer lost its uid in this cut, or equivocated and so forfeits the
+    /// epoch.
     fn counting<'a, T>(
         &mut self,
         uid: Uid,
@@ -57,7 +59,8 @@ impl Execution {
         (away.is_none() && !twice).then_some((*first, *statement))
     }
 
-    /// The signer said two things for the epoch being closed: the row falls, and the dividend.
+    /// Penalises an equivocation within this cut: the uid forfeits its dividend and, without
+    /// commit-reveal, its stored weight vector.
     fn lose_epoch(&mut self, uid: Uid) {
         self.forfeits.insert(uid);
         if !self.state.hyperparameters().commit_reveal_weights_enabled {
@@ -65,7 +68,8 @@ impl Execution {
         }
     }
 
-    /// Commits that nobody showed in time fall, with what stood before them.
+    /// Removes the commits that were not revealed in time. Each one's uid forfeits its dividend,
+    /// and its stored weight vector unless that is newer than the commit.
     pub(super) fn expire(&mut self) {
         let grace = u64::from(self.state.hyperparameters().reveal_grace);
         let closing = self.epoch.get();
@@ -88,13 +92,15 @@ impl Execution {
     }
 
     /// The epoch in which each uid was registered; `None` for a vacant one. Every weight is checked
-    /// against it, and the participants of a large subnet would not stay in the processor's cache.
+    /// against this compact copy, because the participants of a large subnet would not stay in the
+    /// CPU cache.
     pub(super) fn registration_epochs(&self) -> Vec<Option<Epoch>> {
         self.state.slots.iter().map(|slot| slot.as_ref().map(|one| one.registered_at)).collect()
     }
 
-    /// Sets a row of `epoch` without the entries for vacant uids and for those whose registration is
-    /// not `known`.
+    /// Stores a uid's weight vector of `epoch`, and advances its seed to `preimage` if that is
+    /// newer. Drops the entries for vacant uids, and for uids whose registration epoch fails
+    /// `known`.
     pub(super) fn set_row(
         &mut self,
         uid: Uid,

@@ -50,14 +50,15 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
     agreement.keys().filter_map(|uid| Some((*uid, assessment(*uid)?))).collect()
 }
 
-/// Multiplies each share for validating by its factor, and scales all back to their former sum.
+/// Multiplies each validating share by its applied factor, then scales all of them back to their
+/// former sum. The shares stay unchanged if all would become 0.
 pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<Uid, Assessment>) {
     if assessments.values().all(|one| one.applied_factor() == WHOLE) {
         return;
     }
     let factor =
         |share: &Share| assessments.get(&share.uid).map_or(WHOLE, Assessment::applied_factor);
-    // Shares are at most 2^32.
+    // Shares are at most 2^32, so the products fit in `u64`.
     let claims: Vec<u64> =
         shares.iter().map(|share| share.validating.saturating_mul(factor(share).into())).collect();
     if claims.iter().all(|claim| *claim == 0) {
@@ -99,7 +100,8 @@ impl Committee<'_> {
         (over_partners(&|marker| pair(uid, marker)), over_partners(&|author| pair(author, uid)))
     }
 
-    /// One measure for each member. `least` and `tolerance` are in millionths.
+    /// Computes one measure (agreement or coverage) for each committee member. `least` and
+    /// `tolerance` are in millionths.
     fn measures(
         &self,
         sides: impl Fn(Uid) -> Sides,

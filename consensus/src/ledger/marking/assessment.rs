@@ -5,18 +5,19 @@ use ganglion_types::proto;
 
 use super::{WHOLE, fraction};
 
-/// Whether a validator's factor is applied, and why not.
+/// Whether a validator's factor is applied and, if not, the reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MarkingStatus {
-    /// It has been compared for fewer than `warm_up` epochs.
+    /// The validator's first comparison was fewer than `warm_up` epochs ago, or has not happened
+    /// yet.
     WarmingUp,
-    /// It has at least a third of the active stake.
+    /// The validator has at least a third of the active stake.
     Exempt,
     /// Half of the active stake would have factor 0, so marking does not work in this subnet.
     Suspended,
-    /// The factor is only published.
+    /// The factor is published but not applied, because `enforce` is false.
     Observed,
-    /// The factor multiplies its dividend.
+    /// The factor multiplies the validator's dividend.
     Enforced,
 }
 
@@ -50,27 +51,29 @@ impl MarkingStatus {
     }
 }
 
-/// A validator's agreement or coverage, and what is expected of it. Fractions are of 65535.
+/// A validator's agreement or coverage, with the thresholds that it is judged by. Fractions are out
+/// of 65535.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Measure {
-    /// The median over its markers; `None` if unknown.
+    /// The stake-weighted median over the validators that mark its tasks; `None` if unknown.
     pub as_author: Option<u16>,
-    /// The median over its authors; `None` if unknown.
+    /// The stake-weighted median over the validators whose tasks it marks; `None` if unknown.
     pub as_marker: Option<u16>,
-    /// The median standing of all validators, or the least standard.
+    /// The stake-weighted median standing of the active members, or the minimum standard if higher.
     pub standard: u16,
     /// The lowest standing with factor 1.
     pub floor: u16,
 }
 
 impl Measure {
-    /// The lower of the two values; `None` if both are unknown.
+    /// The lower of `as_author` and `as_marker`; `None` if both are unknown.
     #[must_use]
     pub fn standing(&self) -> Option<u16> {
         self.as_author.into_iter().chain(self.as_marker).min()
     }
 
-    /// 1 down to the floor, and 0 from twice the floor's distance below the standard.
+    /// The factor for this measure, out of 65535. It is 1 for a standing that is unknown or at
+    /// least the floor, and falls linearly to 0 at twice the floor's distance below the standard.
     #[must_use]
     pub fn factor(&self) -> u16 {
         let shortfall = self.floor.saturating_sub(self.standing().unwrap_or(WHOLE));
@@ -97,18 +100,18 @@ impl Measure {
     }
 }
 
-/// What cross-marking found about one validator in an epoch. Fractions are of 65535.
+/// The cross-marking result of one validator in an epoch. Fractions are out of 65535.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Assessment {
     /// Whether the factor is applied.
     pub status: MarkingStatus,
-    /// The factor on its dividend; 1 unless the status is observed or enforced.
+    /// The factor on the validator's dividend; 1 unless the status is observed or enforced.
     pub factor: u16,
-    /// The share of its own tasks that it has scored lately.
+    /// The moving average of the share of its own tasks that the validator scored.
     pub completion: u16,
-    /// How well its scores match those of other validators for the same answers.
+    /// How well the validator's scores match those of other validators for the same answers.
     pub agreement: Measure,
-    /// How much of its work could be compared.
+    /// The share of the validator's work that could be compared.
     pub coverage: Measure,
 }
 
@@ -127,7 +130,7 @@ impl Assessment {
         if is_applied { self.factor } else { WHOLE }
     }
 
-    /// The published message.
+    /// Converts the assessment to its protobuf message.
     #[must_use]
     pub fn to_proto(self) -> proto::Assessment {
         proto::Assessment {
@@ -139,7 +142,7 @@ impl Assessment {
         }
     }
 
-    /// Reads the message; `None` if a field is missing or out of range.
+    /// Converts from the protobuf message; `None` if a field is missing or out of range.
     #[must_use]
     pub fn from_proto(proto: proto::Assessment) -> Option<Self> {
         Some(Self {

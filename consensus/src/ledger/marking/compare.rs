@@ -9,20 +9,21 @@ use super::super::state::State;
 use super::importance::Importance;
 use super::{PairSums, WHOLE, fraction, total};
 
-/// A pair's sums lose this fraction, as a divisor, whenever they are compared.
+/// A pair's sums decay by `1 / PAIR_MEMORY` in each comparison.
 const PAIR_MEMORY: u64 = 16;
-/// Completion moves by this fraction, as a divisor, in each epoch.
+/// In each epoch, completion moves `1 / COMPLETION_MEMORY` of the way to the epoch's value.
 const COMPLETION_MEMORY: u64 = 64;
-/// Units of `miss` and `chance` in one score step, so that small sums decay evenly.
+/// The number of `miss` and `chance` units in one score step. The fine unit lets small sums decay
+/// evenly.
 const DISTANCE_UNIT: u64 = 256;
-/// The largest common offset of two lines that is forgiven, in score steps: 0.1.
+/// The largest common offset between two lines that is ignored, in score steps: a score of 0.1.
 const OFFSET_MAX: i16 = 25;
 
 /// A sheet of the epoch before the one being closed, with the rest of its reveal.
 #[derive(Debug)]
 pub(in crate::ledger) struct Revealed {
     pub(in crate::ledger) sheet: Sheet,
-    /// The validator's chain element.
+    /// The element of the validator's task-seed chain for the sheet's epoch.
     pub(in crate::ledger) element: Digest,
     /// The parameter `marks` in the sheet's epoch.
     pub(in crate::ledger) marks: u16,
@@ -70,7 +71,8 @@ pub(in crate::ledger) fn compare(
     }
 }
 
-/// Rounds the step up, so that the average reaches a constant share.
+/// Moves the completion `average` one step towards `share`. The step is rounded up, so that the
+/// average eventually reaches a constant share.
 fn moved(average: u16, share: u16) -> u16 {
     let step = u64::from(average.abs_diff(share)).div_ceil(COMPLETION_MEMORY);
     let step = u16::try_from(step).unwrap_or(0);
@@ -99,11 +101,11 @@ struct Column {
     importance: u64,
 }
 
-/// A miner for which the author or the marker is excused if it has no score of it.
+/// The coverage that the author and the marker are excused from if they have no score for a miner.
 struct Excuse {
-    /// Its column in the author's sheet and in the marker's.
+    /// The miner's column in the author's sheet and in the marker's.
     columns: [Option<usize>; 2],
-    /// The importance that each need not cover.
+    /// The part of the miner's importance that the author, and the marker, need not cover.
     unclaimed: [u64; 2],
 }
 
@@ -120,7 +122,8 @@ fn score(line: &[u8], column: usize) -> Option<i16> {
 }
 
 impl Round<'_> {
-    /// What one selection adds to its pair; `None` if the author has no lines to compare.
+    /// The amounts that one selection of tasks adds to the sums of its author and marker; `None` if
+    /// the author has no lines to compare.
     fn sums(
         &self,
         author: &Revealed,
@@ -152,7 +155,8 @@ impl Round<'_> {
         (sums.due > 0).then_some(sums)
     }
 
-    /// The miners that are in both sheets with equal tags. Others showed the two different answers.
+    /// The miners that are in both sheets with equal answer tags. A miner whose tags differ gave
+    /// the author and the marker different answers.
     fn columns(&self, author: (&[Uid], &Lines), marker: (&[Uid], &Lines)) -> Vec<Column> {
         let tagged = author.0.iter().zip(&author.1.tags).enumerate();
         tagged
@@ -176,7 +180,8 @@ impl Round<'_> {
         miners.map(excuse).collect()
     }
 
-    /// Two thirds of the miners count as all, because honest validators lose some answers. With
+    /// The coverage credit for one mark, in units of 1/65535. Covering two thirds of the expected
+    /// importance earns full credit, because honest validators lose some answers. With
     /// `excuse_unanswered`, a mark that covers more makes up for one that covers less.
     fn done(&self, covered: u128, excused: u128) -> u64 {
         let expected = self.importance.total.saturating_sub(excused);
@@ -222,11 +227,12 @@ fn add_distances(
     covered
 }
 
-/// How far two lines differ beyond a common offset, without the largest eighth of the differences.
+/// The distance between two lines of scores, given their `differences`. It ignores a common offset
+/// and the largest eighth of the differences.
 ///
-/// The offset forgives a stricter judge. It is limited, because any two lines of a single miner
-/// differ only by an offset. The trimming keeps a few miners, with answers that judges score at
-/// random, from making honest validators disagree.
+/// Ignoring the offset tolerates a stricter judge. The offset is limited, because any two lines
+/// with a single miner differ only by an offset. The trimming keeps a few miners, whose answers
+/// judges score at random, from making honest validators disagree.
 fn distance(mut differences: Vec<i16>) -> u64 {
     let count = differences.len();
     if count == 0 {

@@ -8,7 +8,8 @@ use ganglion_types::{Role, Uid};
 use super::super::state::State;
 use super::total;
 
-/// Each miner's last payment, or 1 if no miner was paid.
+/// Each miner's weight in coverage: its last payment (its incentive with `[payout]`), or 1 if no
+/// miner was paid.
 pub(super) struct Importance {
     pub(super) by_miner: BTreeMap<Uid, u64>,
     pub(super) total: u128,
@@ -23,8 +24,9 @@ impl Importance {
         Self { total: total(by_miner.values().copied()), by_miner }
     }
 
-    /// For each miner, ascending: the part of its importance that a validator's `weights` do not claim.
-    /// Yuma pays the validator nothing for that part, so it need not cover it.
+    /// For each miner in order of uid, the part of its importance that a validator's `weights` do
+    /// not claim. Yuma pays the validator nothing for that part, so the validator need not cover
+    /// it.
     pub(super) fn unclaimed(&self, weights: &[(u16, u16)]) -> Vec<u64> {
         let weights = if injected::has(RuleBug::ClaimedMinerExcused) { &[] } else { weights };
         let all = total(weights.iter().map(|(_, weight)| (*weight).into()));

@@ -22,10 +22,10 @@ pub use record::{MarkingRecord, PairSums};
 use super::state::State;
 use crate::yuma::SparseRow;
 
-/// A fraction of 1.
+/// The value that represents 1 in fractions out of 65535.
 const WHOLE: u16 = u16::MAX;
 
-/// `part / whole` as a fraction of at most 1; `None` if `whole` is 0.
+/// Returns `part / whole` out of 65535, capped at 1; `None` if `whole` is 0.
 fn fraction(part: u128, whole: u128) -> Option<u16> {
     let scaled = part.saturating_mul(WHOLE.into()).checked_div(whole)?;
     Some(u16::try_from(scaled).unwrap_or(WHOLE))
@@ -36,13 +36,13 @@ fn total(values: impl Iterator<Item = u64>) -> u128 {
 }
 
 impl State {
-    /// What cross-marking keeps about a validator.
+    /// A validator's cross-marking record, if it has one.
     #[must_use]
     pub fn marking_record(&self, uid: Uid) -> Option<&MarkingRecord> {
         self.marking.get(&uid)
     }
 
-    /// The tasks that `marker` marks; empty if marking is off.
+    /// The other validators' tasks that `marker` must score; empty if marking is off.
     #[must_use]
     pub fn tasks_to_mark(&self, marker: Uid, sample: &Sample) -> Vec<Selection> {
         let marks = self.hyperparameters().marking.map_or(0, |marking| marking.marks);
@@ -64,7 +64,8 @@ impl State {
             .map(|(uid, one)| (uid, one.stake.get()))
     }
 
-    /// The committee's weight vectors if any can stem from a sheet, which outlasts `marks = 0`.
+    /// The committee's weight vectors; empty if the subnet has no marking table. They are returned
+    /// even with `marks = 0`, because a stored vector may come from an earlier sheet.
     pub(super) fn derived_weights(&self) -> Vec<(Uid, SparseRow)> {
         if self.hyperparameters().marking.is_none() {
             return Vec::new();
@@ -73,7 +74,7 @@ impl State {
         members.map(|(uid, _)| (uid, self.weights(uid).to_vec())).collect()
     }
 
-    /// Removes all that marking keeps about a uid.
+    /// Removes a uid's cross-marking record, and its entries in all other records.
     pub(super) fn forget_marking(&mut self, uid: Uid) {
         self.marking.remove(&uid);
         for record in self.marking.values_mut() {

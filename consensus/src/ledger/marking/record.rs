@@ -9,21 +9,22 @@ use super::super::state::State;
 use super::{WHOLE, fraction};
 use crate::yuma::SparseRow;
 
-/// Millionths in one step of a sheet's score.
+/// The number of millionths in one step of a sheet's score.
 const SCORE_STEP: u64 = 4_000;
-/// Marks with which a new pair is credited, so that one lost seed does not decide its coverage.
+/// The number of completed marks that a new pair starts with, so that one lost seed does not decide
+/// its coverage.
 const PRIOR_MARKS: u64 = 8;
 
-/// What cross-marking keeps about one validator.
+/// The cross-marking state of one validator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MarkingRecord {
-    /// The epoch of the first comparison in which it was active; genesis before that.
+    /// The epoch of the first comparison in which the validator was active; genesis before that.
     pub since: Epoch,
-    /// The moving average of the share of its own tasks that it scored, of 65535.
+    /// The moving average of the share of its own tasks that the validator scored, out of 65535.
     pub completion: u16,
-    /// Its moving average of each miner's score, in billionths. Zeros are not kept.
+    /// The validator's moving average of each miner's score, in billionths. Zeros are not stored.
     pub averages: BTreeMap<Uid, u32>,
-    /// Comparisons of its lines with the marks of each marker.
+    /// The sums of the comparisons in which the validator is the author, by marker.
     pub pairs: BTreeMap<Uid, PairSums>,
 }
 
@@ -43,7 +44,7 @@ pub struct PairSums {
     pub done: u64,
     /// Distance of the marks from the author's lines of the same tasks, in 1/256 of a score step.
     pub miss: u64,
-    /// Their distance from the author's lines of other tasks, in the same unit.
+    /// Distance of the marks from the author's lines of other tasks, in 1/256 of a score step.
     pub chance: u64,
 }
 
@@ -55,14 +56,15 @@ impl Default for PairSums {
 }
 
 impl PairSums {
-    /// `1 − miss / chance`, at least 0; `None` while no comparison has shown any difference.
+    /// The pair's agreement, out of 65535: `1 − miss / chance`, at least 0. `None` while no
+    /// comparison has shown any difference.
     #[must_use]
     pub fn agreement(&self) -> Option<u16> {
         let matched = self.chance.saturating_sub(self.miss);
         fraction(matched.into(), self.chance.max(self.miss).into())
     }
 
-    /// `done / due`.
+    /// The pair's coverage, out of 65535: `done / due`. `None` if `due` is 0.
     #[must_use]
     pub fn coverage(&self) -> Option<u16> {
         fraction(self.done.into(), self.due.into())

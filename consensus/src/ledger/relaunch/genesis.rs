@@ -1,4 +1,4 @@
-//! Builds a successor's genesis state from what its manifest carries.
+//! Builds a successor's genesis state from the ledger data in its manifest.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,8 @@ use super::super::state::{Participant, State, index};
 use crate::yuma::SparseRow;
 
 impl State {
-    /// Completes a genesis state in which uids are positions. A subnet that is no successor is unchanged.
+    /// Completes a successor's genesis state: moves the participants from their manifest positions
+    /// to their carried uids, and adds the carried amounts and rows. Other subnets are unchanged.
     pub(in crate::ledger) fn inherit(mut self) -> Result<Self, Vec<Violation>> {
         let manifest = self.manifest.clone();
         let Some(succession) = manifest.succession() else { return Ok(self) };
@@ -44,7 +45,8 @@ impl State {
     fn place_amounts(&mut self, succession: &Succession) {
         for one in &succession.amounts {
             let (hotkey, coldkey, amount) = (one.hotkey, one.coldkey, one.amount);
-            // The manifest's rules leave only unbonding amounts without a uid.
+            // The manifest's rules ensure that only unbonding amounts can name a hotkey without a
+            // uid.
             match (one.kind, self.uid_of(&hotkey)) {
                 (AmountKind::Delegated, Some(uid)) => {
                     add(&mut self.delegations, (uid, coldkey), amount);
@@ -60,7 +62,8 @@ impl State {
         }
     }
 
-    /// The place that each submission had in the parent's queue, while it has not been replaced.
+    /// The position in the parent's queue of each carried submission that has not been replaced
+    /// since.
     pub(in crate::ledger) fn carried_places(&self) -> BTreeMap<Uid, u16> {
         let queue = self.manifest.succession().into_iter().flat_map(|one| &one.queue);
         let is_carried = |uid: &Uid| {

@@ -16,11 +16,13 @@ use super::RelaunchError;
 const FIRST: Epoch = Epoch::GENESIS.next();
 
 impl State {
-    /// The manifest of the subnet that continues this state, with the stake on the hotkeys in `without`
-    /// unbonding. It depends on nothing else, so operators with the same arguments get the same id.
+    /// Builds the manifest of a subnet that continues this state, with all stake on the hotkeys in
+    /// `without` unbonding. This is a pure function, so operators with the same arguments get the
+    /// same subnet id.
     ///
     /// # Errors
-    /// See [`RelaunchError`].
+    /// A [`RelaunchError`] if the subnet has an external registry, a hotkey in `without` has no
+    /// stake, or no committee would remain.
     pub fn successor(
         &self,
         without: &BTreeSet<Hotkey>,
@@ -78,7 +80,7 @@ impl State {
         Hyperparameters { activity_cutoff, ..rules }
     }
 
-    /// Unbonds all stake on a uid and refunds what was entering. The registration stays.
+    /// Unbonds all stake on a uid and refunds its entering amounts. The uid stays registered.
     fn unbond_all(&mut self, uid: Uid) {
         let Some(one) = self.participant(uid).copied() else { return };
         let (own, epoch) = (self.own_stake(uid), self.epoch());
@@ -94,8 +96,9 @@ impl State {
         self.change_seat(uid, |seat| (seat.admitted, seat.approvals) = (false, BTreeSet::new()));
     }
 
-    /// The next elements of the parent's seed chains may be public. No chain leads to the zero tail, so
-    /// every validator's node registers a new one in the first epoch.
+    /// The successor's genesis participants. Validators get a zero seed tail, because the next
+    /// elements of the parent's seed chains may be public. No chain hashes to zero, so every
+    /// validator's node registers a new chain in the first epoch.
     fn carried_participants(&self) -> Vec<GenesisParticipant> {
         let carried = self.participants().map(|(_, one)| GenesisParticipant {
             hotkey: one.hotkey,
@@ -130,7 +133,8 @@ impl State {
         all
     }
 
-    /// Rewrites the epochs in the rows that are carried, and drops what rests on the parent's weights.
+    /// Rebases the epochs in the carried rows to the successor's genesis, and drops the data that
+    /// depends on the parent's weights.
     fn restart_epochs(&mut self) {
         let restart = |one: &Reign| Reign { since: FIRST, until: one.until.map(|_| FIRST), ..*one };
         self.lead = Lead {
@@ -146,14 +150,16 @@ impl State {
             (one.submitted_at, one.starts) = (Epoch::GENESIS, None);
             one.decided_at = one.decided_at.map(|_| FIRST);
         }
-        // A member gets a whole period, and a validator without a permit needs a heartbeat.
+        // Each member gets a full absence period, and a validator without a permit needs a
+        // heartbeat.
         for uid in self.seats.keys().copied().collect::<Vec<_>>() {
             self.change_seat(uid, |seat| seat.heard = None);
         }
         self.records.values_mut().for_each(|record| record.epoch = Epoch::GENESIS);
         self.links.retain(|_, link| link.key.is_some());
         self.links.values_mut().for_each(|link| link.epoch = FIRST);
-        // A hotkey that was rotated out never signs for the successor, so it must not answer for its uid there.
+        // A rotated-out hotkey never signs for the successor, so its uid must not be liable for it
+        // there.
         self.former.retain(|_, one| one.successor.is_none());
         self.former.values_mut().for_each(|one| one.epoch = Epoch::GENESIS);
     }

@@ -18,27 +18,29 @@ pub use verify::SuccessorError;
 use super::stake::add;
 use super::state::{Participant, State};
 
-/// Epochs of a successor in which no carried participant is pruned. Pruning goes by pay, and nobody has
-/// any until the validators have renewed their seed chains, scored and revealed.
+/// The number of initial epochs of a successor in which no carried participant is pruned. Pruning
+/// ranks by pay, which reflects merit only after the validators have renewed their seed chains,
+/// scored and revealed.
 const UNPRUNED_EPOCHS: u64 = 8;
 
-/// Why a state has no successor.
+/// The reason why a successor cannot be built from a state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RelaunchError {
-    /// The stake is another chain's, so it cannot be unbonded here.
+    /// The subnet has an external registry, so its stake is on another chain and cannot be
+    /// unbonded.
     #[error("a subnet with [registry] cannot be relaunched: its stake is kept on another chain")]
     Registry,
-    /// A named hotkey has nothing to unbond.
+    /// A hotkey to be left out has no stake.
     #[error("hotkey {0} has no stake in the subnet")]
     NoStake(Hotkey),
-    /// Every member was named.
+    /// Every committee member would be left out.
     #[error("no validator with a permit and stake would remain")]
     NoCommittee,
 }
 
 impl State {
-    /// All that each coldkey owns: its [holding](Self::holding) and what unbonds.
+    /// Each coldkey's total funds: its [holding](Self::holding) plus its unbonding amounts.
     #[must_use]
     pub fn totals(&self) -> BTreeMap<Coldkey, Rao> {
         let mut totals = self.holdings();

@@ -13,37 +13,38 @@ use super::RelaunchError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SuccessorError {
-    /// It has no `[relaunch]`.
+    /// The manifest has no `[relaunch]` table.
     #[error("the manifest is not a successor: it has no [relaunch] table")]
     NotSuccessor,
-    /// It continues another subnet.
+    /// The manifest continues another subnet.
     #[error("the manifest continues subnet {named}, not {ours}")]
     OtherParent {
-        /// Its parent.
+        /// The parent subnet named in the manifest.
         named: SubnetId,
         /// The subnet of the state.
         ours: SubnetId,
     },
-    /// It continues another epoch.
+    /// The manifest continues from another epoch.
     #[error("the manifest continues epoch {named}, but the last certified epoch here is {ours}")]
     OtherEpoch {
-        /// The epoch that it names.
+        /// The parent epoch named in the manifest.
         named: Epoch,
         /// The epoch of the state.
         ours: Epoch,
     },
-    /// It continues another cut of the same epoch.
+    /// The manifest continues from another cut of the same epoch.
     #[error("the manifest continues cut {named}, but the certified cut here is {ours}")]
     OtherCut {
-        /// The cut that it names.
+        /// The parent cut named in the manifest.
         named: CutId,
         /// The last cut of the state.
         ours: CutId,
     },
-    /// The state has no successor without the hotkeys that it names.
+    /// No successor can be built without the hotkeys that the manifest leaves out.
     #[error(transparent)]
     Relaunch(#[from] RelaunchError),
-    /// Its contents differ. There is at least one difference, and each is a phrase.
+    /// The manifest differs from the expected successor. Each string describes one difference, and
+    /// there is at least one.
     #[error("the manifest differs from the parent's last certified state")]
     Differs(Vec<String>),
 }
@@ -53,7 +54,8 @@ impl State {
     /// genesis time and the validators that are left out.
     ///
     /// # Errors
-    /// See [`SuccessorError`].
+    /// A [`SuccessorError`] if the manifest does not continue this subnet, epoch and cut, leaves
+    /// out an invalid set of hotkeys, or differs from the expected successor.
     pub fn check_successor(&self, manifest: &Manifest) -> Result<(), SuccessorError> {
         let succession = manifest.succession().ok_or(SuccessorError::NotSuccessor)?;
         if succession.subnet != self.subnet {
@@ -106,7 +108,8 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
     fields.map(|(field, _)| format!("{field} differs")).chain(parameters).collect()
 }
 
-/// The accounts whose totals differ, then the rows of the genesis states that do.
+/// Describes the differences between two manifests' genesis states: account totals first, then
+/// rows.
 fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
     let genesis = |manifest: &Manifest| State::genesis(Arc::new(manifest.clone()));
     let (theirs, ours) = match (genesis(given), genesis(expected)) {

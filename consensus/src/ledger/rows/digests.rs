@@ -8,9 +8,9 @@ use super::Table;
 /// Name and Merkle root of each table.
 type Digests = Vec<(&'static str, Digest)>;
 
-/// The digests that the execution of an epoch computed for the state it produced.
+/// The table digests cached by the execution that produced a state; `None` for any other state.
 ///
-/// They follow from the rest of the state, so they never make two states differ.
+/// They are derived from the rest of the state, so equality ignores them.
 #[derive(Clone, Debug, Default, Eq)]
 pub(in crate::ledger) struct KnownDigests(Option<Digests>);
 
@@ -21,27 +21,29 @@ impl PartialEq for KnownDigests {
 }
 
 impl State {
-    /// Name and Merkle root of each table, in the order of the state root's leaves.
+    /// Name and Merkle root of each table, in the order of the state root's leaves. Uses the
+    /// digests cached by execution, if there are any.
     #[must_use]
     pub fn stage_digests(&self) -> Vec<(&'static str, Digest)> {
         self.digests.0.clone().unwrap_or_else(|| self.hash_tables())
     }
 
-    /// The state root of a cut. The id of that cut is not in it.
+    /// The state root that a cut contains. It does not depend on that cut's id.
     ///
-    /// It always hashes the rows, so it also detects a state that was damaged in memory.
+    /// This always hashes the rows and ignores the cache, so it also detects a state damaged in
+    /// memory.
     #[must_use]
     pub fn root(&self) -> Digest {
         root_of(&self.hash_tables())
     }
 
-    /// Returns the root of a state that will not change any more, and keeps its digests.
+    /// Caches the table digests and returns the state root. No row may change afterwards.
     pub(in crate::ledger) fn seal(&mut self) -> Digest {
         let digests = self.hash_tables();
         root_of(self.digests.0.insert(digests))
     }
 
-    /// A copy without the digests that a change would outdate.
+    /// A copy without the cached digests, which any change to a row would make stale.
     pub(in crate::ledger) fn to_modify(&self) -> Self {
         Self { digests: KnownDigests::default(), ..self.clone() }
     }

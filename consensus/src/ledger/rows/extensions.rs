@@ -24,7 +24,7 @@ const RECORD: u8 = 5;
 const LINK: u8 = 6;
 const SEAT: u8 = 7;
 
-/// The key of one of these rows.
+/// The key of a lead, submission, record, link or seat row in the chain table.
 pub(super) enum ExtensionKey {
     Lead,
     Submission(Uid),
@@ -74,7 +74,7 @@ impl ExtensionKey {
     }
 }
 
-/// These rows while a state is read.
+/// Collects the decoded extension rows while a state is being loaded.
 #[derive(Default)]
 pub(super) struct ExtensionRows {
     pub(super) lead: Lead,
@@ -109,7 +109,7 @@ impl ExtensionRows {
 }
 
 impl State {
-    /// Ascending by key.
+    /// The lead, submission, record, link and seat rows, in ascending order of key.
     pub(super) fn extension_rows(&self) -> Rows<'_> {
         let lead = Some(&self.lead).filter(|lead| **lead != Lead::default());
         let lead = lead.map(|lead| (ExtensionKey::Lead, Cell::Lead(lead)));
@@ -170,13 +170,13 @@ fn uid(number: u32) -> Option<Uid> {
     number.try_into().ok().map(Uid::new)
 }
 
-/// 0 stands for none.
+/// Decodes an optional epoch, for which 0 means `None`.
 fn epoch(number: u64) -> Option<Epoch> {
     (number > 0).then_some(Epoch::new(number))
 }
 
-// In all of these, an entry that is repeated, out of order or dropped as invalid does not encode to
-// the same bytes again, and so is refused.
+// The decoders below need not reject entries that are repeated, out of order or dropped as invalid.
+// Such a value re-encodes to different bytes, so `Value::from_bytes` refuses it.
 
 impl Value for Reign {
     type Proto = proto::Reign;

@@ -4,18 +4,18 @@ use ganglion_types::{Coldkey, Epoch, Hotkey, Uid};
 
 use super::super::commits::CommitKey;
 
-/// A value that rows are stored under.
+/// A type that can be the key of a state row.
 pub(super) trait Key: Ord + Sized {
-    /// What is said of bytes that are none.
+    /// The error text for bytes that are not a valid key of this type.
     const RULE: &'static str;
 
     fn to_key(&self) -> Vec<u8>;
     fn from_key(bytes: &[u8]) -> Option<Self>;
-    /// For people.
+    /// Formats the key for display.
     fn show(&self) -> String;
 }
 
-/// The key of a table of one row.
+/// The empty key of a table's single row.
 impl Key for () {
     const RULE: &'static str = "has a key, but must have none";
 
@@ -38,7 +38,7 @@ pub(super) const TASK_PARAMS: &[u8] = &[1];
 /// The key of the stored consensus in the chain table.
 pub(super) const CONSENSUS: &[u8] = &[2];
 
-/// A public key is its own row key, and is shown as an address.
+/// Implements `Key` for a public key type: its bytes are the row key, displayed as an address.
 macro_rules! public_key {
     ($key:ident, $rule:literal) => {
         impl Key for $key {
@@ -130,7 +130,7 @@ impl Key for CommitKey {
     }
 }
 
-/// A key of two parts; the last 32 bytes are the second.
+/// A composite key whose last 32 bytes are the coldkey.
 impl<A: Key> Key for (A, Coldkey) {
     const RULE: &'static str = "has a key with the wrong parts for its table";
 

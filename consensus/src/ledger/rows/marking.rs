@@ -22,7 +22,8 @@ impl Value for MarkingRecord {
         }
     }
 
-    /// Repeated, unordered or unpaired entries do not encode to the same bytes again.
+    /// Repeated, unordered or unpaired entries re-encode to different bytes, so `from_bytes`
+    /// refuses them.
     fn from_proto(proto: proto::MarkingRow) -> Option<Self> {
         let uid = |uid: u32| uid.try_into().ok().map(Uid::new);
         let averages = proto.miners.into_iter().zip(proto.averages).map(|(miner, value)| {

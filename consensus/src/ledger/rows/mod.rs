@@ -52,13 +52,13 @@ pub enum Table {
     Bonds,
     /// By uid, mechanism and epoch: [`Commit`].
     Commits,
-    /// By uid and coldkey: amounts. Like all amounts here, 0 is not stored.
+    /// By uid and coldkey: delegated amounts. As in all tables of amounts, 0 is not stored.
     Delegations,
-    /// By hotkey and coldkey: amounts on their way into stake.
+    /// By hotkey and coldkey: amounts queued to become stake.
     Entering,
-    /// By uid and coldkey: amounts of stake that wait to leave it.
+    /// By uid and coldkey: amounts queued to leave stake.
     Leaving,
-    /// By release epoch, u64 BE, hotkey and coldkey: amounts that left stake.
+    /// By release epoch (u64 BE), hotkey and coldkey: unbonding amounts.
     Unbonding,
     /// By hotkey: [`Former`].
     Former,
@@ -67,9 +67,10 @@ pub enum Table {
     Parameters,
     /// By number, u64 BE: [`Revision`].
     Revisions,
-    /// One row with an empty key: [`External`]; none before the first snapshot, and then no stage.
+    /// One row with an empty key: [`External`]. The table is empty until a snapshot is adopted, and
+    /// is left out of the state root while it and all later tables are empty.
     External,
-    /// By uid: [`MarkingRecord`]. It is no stage while it has no rows.
+    /// By uid: [`MarkingRecord`]. The table is left out of the state root while it is empty.
     Marking,
 }
 
@@ -93,7 +94,7 @@ impl Table {
         Self::Marking,
     ];
 
-    /// The number that rows are stored under.
+    /// The table's number, under which its rows are stored.
     #[must_use]
     pub const fn number(self) -> u8 {
         match self {
@@ -115,7 +116,7 @@ impl Table {
         }
     }
 
-    /// The table of a number.
+    /// The table with this number, if any.
     #[must_use]
     pub fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|table| table.number() == number)
@@ -130,7 +131,7 @@ impl Table {
         tables
     }
 
-    /// Name for people and logs.
+    /// The table's name in messages and logs.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -182,11 +183,11 @@ pub type RowKey = (u8, Vec<u8>);
 pub struct RowDifference {
     /// The table.
     pub table: Table,
-    /// The key.
+    /// The key of the row.
     pub key: Vec<u8>,
-    /// The value in this state, `None` without such a row.
+    /// The row's value in this state; `None` if the row is absent.
     pub ours: Option<Vec<u8>>,
-    /// The value in the other.
+    /// The row's value in the other state; `None` if the row is absent.
     pub theirs: Option<Vec<u8>>,
 }
 
@@ -201,34 +202,34 @@ impl fmt::Display for RowDifference {
     }
 }
 
-/// Why rows are no state.
+/// The reason why a set of rows is not a valid state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StateError {
-    /// A table that no state has.
+    /// A row has an unknown table number.
     #[error("the state has rows of unknown table {0}")]
     UnknownTable(u8),
-    /// A row that is none of its table.
+    /// A row is malformed or violates an invariant.
     #[error("the row of {} in table {} {rule}", table.show_key(key), table.name())]
     Row {
         /// The table.
         table: Table,
-        /// The key.
+        /// The key of the row.
         key: Vec<u8>,
         /// The rule it breaks.
         rule: &'static str,
     },
-    /// A table of one row has none.
+    /// The mandatory row of a table is missing.
     #[error("the row of table {} is missing", .0.name())]
     Missing(Table),
-    /// Balances, stakes and what lies between them reach [`Rao::SUPPLY_MAX`].
+    /// Balances, stakes, and entering and unbonding amounts total at least [`Rao::SUPPLY_MAX`].
     #[error("the total supply of {0} rao is too large: it must be below 2^62")]
     Supply(u128),
-    /// Nobody could close the next epoch.
+    /// The state has no committee for the next epoch.
     #[error("no participant is a validator with a permit and stake")]
     NoCommittee,
 }
 
-/// The value of a row, on its way to its bytes.
+/// A borrowed row value that has not been encoded yet.
 #[derive(Clone, Copy, PartialEq)]
 enum Cell<'a> {
     Chain(&'a Chain),
@@ -287,7 +288,7 @@ impl Cell<'_> {
     }
 }
 
-/// Rows of one table, rising by key.
+/// The rows of one table, in ascending order of key.
 type Rows<'a> = Box<dyn Iterator<Item = (Vec<u8>, Cell<'a>)> + 'a>;
 
 fn rows_of<'a, K: Key, V>(
@@ -306,8 +307,8 @@ fn only_row(value: Cell<'_>) -> Rows<'_> {
     Box::new(std::iter::once((().to_key(), value)))
 }
 
-/// Calls `visit` with key and values of each row that differs, as long as it says so. Both sides
-/// rise by key.
+/// Calls `visit` with the key and both values of each row that differs, until it returns `false`.
+/// Both iterators must be in ascending order of key.
 fn differ<'a>(
     ours: Rows<'a>,
     theirs: Rows<'a>,
@@ -374,7 +375,7 @@ impl State {
         Table::staged(|table| self.table(table).next().is_some())
     }
 
-    /// The whole state as rows: by table number and key, the value being canonical protobuf.
+    /// The entire state as rows, by table number and key. The values are canonical protobuf.
     #[must_use]
     pub fn rows(&self) -> BTreeMap<RowKey, Vec<u8>> {
         let stored = |table: Table| {
@@ -383,7 +384,8 @@ impl State {
         Table::ALL.into_iter().flat_map(stored).collect()
     }
 
-    /// The rows to write, `None` for those to delete, to turn `previous` into this state on disk.
+    /// The changes that turn the stored rows of `previous` into those of this state: table number,
+    /// key and new value, or `None` for a row to delete.
     #[must_use]
     pub fn changed_rows(&self, previous: &Self) -> Vec<(u8, Vec<u8>, Option<Vec<u8>>)> {
         let mut changed = Vec::new();

@@ -21,7 +21,7 @@ use crate::yuma::SparseRow;
 
 const PAST_THE_LAST: &str = "is past the last uid that the subnet may have";
 
-/// Rows on their way to a state.
+/// Collects the decoded rows while a state is being loaded.
 #[derive(Default)]
 struct Reader {
     chain: BTreeMap<(), Chain>,
@@ -123,10 +123,12 @@ impl Reader {
 }
 
 impl State {
-    /// Reads a state back. That it is the certified one is shown by its [`root`](Self::root).
+    /// Rebuilds a state from its rows. To verify that it is the certified state, compare its
+    /// [`root`](Self::root) with the cut's.
     ///
     /// # Errors
-    /// Names the row that is none, or the invariant that the rows break together.
+    /// A `StateError` that names the invalid or missing row, or the invariant that the rows
+    /// violate.
     pub fn from_rows(
         manifest: Arc<Manifest>,
         head: CutId,
@@ -171,7 +173,7 @@ impl State {
         Ok(())
     }
 
-    /// Task params are in the state exactly if the manifest has them.
+    /// Checks that the state has task params if and only if the manifest has them.
     fn check_task_params(&self) -> Result<(), StateError> {
         const UNEXPECTED: &str = "has task params, but the manifest has none";
         let row =
@@ -185,7 +187,8 @@ impl State {
         }
     }
 
-    /// Consensus is stored after every epoch, exactly if the manifest has a consensus mode.
+    /// Checks that a state after genesis stores the consensus if and only if the manifest has a
+    /// consensus mode.
     fn check_consensus(&self) -> Result<(), StateError> {
         let has_mode = self.manifest.hyperparameters.liquid_alpha_consensus_mode.is_some();
         let rule = match (has_mode && self.epoch() > Epoch::GENESIS, &self.consensus) {
@@ -207,7 +210,7 @@ impl State {
     }
 
     fn check_participants(&self) -> Result<(), StateError> {
-        // Another chain's uids are bounded by its own rules.
+        // `max_allowed_uids` does not bound the uids of an external registry.
         let own = usize::from(self.hyperparameters().max_allowed_uids);
         let limit = if self.follows() { limits::UIDS } else { own };
         for (uid, one) in self.participants() {
@@ -241,7 +244,8 @@ impl State {
         Ok(())
     }
 
-    /// What stands behind a uid belongs to its stake, and what leaves it was there.
+    /// Checks that delegations fit within their uid's stake, that leaving amounts fit within their
+    /// coldkey's stake, and that entering amounts belong to registered hotkeys.
     fn check_stake(&self) -> Result<(), StateError> {
         for key in self.delegations.keys() {
             match self.participant(key.0) {
@@ -274,8 +278,8 @@ fn bad(table: Table, key: &impl Key, rule: &'static str) -> StateError {
     StateError::Row { table, key: key.to_key(), rule }
 }
 
-/// As many slots as the last uid needs, which no subnet lets grow past a bound: rows may come from anybody, and one of them
-/// must not take room for all uids that a number can name.
+/// Builds the slots up to the highest uid. That uid is first checked against `limits::UIDS`,
+/// because rows are untrusted and a single one must not force an allocation for all 65,536 uids.
 fn slots(participants: BTreeMap<Uid, Participant>) -> Result<Vec<Option<Participant>>, StateError> {
     if let Some((uid, _)) =
         participants.last_key_value().filter(|(uid, _)| uid.index() >= limits::UIDS)
@@ -290,7 +294,8 @@ fn slots(participants: BTreeMap<Uid, Participant>) -> Result<Vec<Option<Particip
     Ok(slots)
 }
 
-/// One row per slot, each belonging to a participant and naming uids of the subnet only.
+/// Expands weight or bond rows to one vector per slot. Fails if a row belongs to a vacant uid or
+/// has an entry past the last slot.
 fn dense(
     table: Table,
     rows: BTreeMap<Uid, SparseRow>,

@@ -23,7 +23,7 @@ pub(super) trait Value: PartialEq + Sized {
         self.to_proto().encode_to_vec()
     }
 
-    /// Appends what [`to_bytes`](Self::to_bytes) returns.
+    /// Appends the result of [`to_bytes`](Self::to_bytes) to `bytes`.
     fn write(&self, bytes: &mut Vec<u8>) {
         self.to_proto().encode_raw(bytes);
     }
@@ -292,7 +292,7 @@ impl Value for Revision {
             changes: proto.changes.iter().map(Change::from_proto).collect(),
             effective: Epoch::new(proto.effective),
             proposed_at: Epoch::new(proto.proposed_at),
-            // A repeated or unordered coldkey does not come back in the same bytes.
+            // Repeated or unordered coldkeys re-encode differently, so `from_bytes` refuses them.
             approvals: approvals.collect::<Option<_>>()?,
             approved_at: (approved_at != Epoch::GENESIS).then_some(approved_at),
             task_params,
@@ -316,7 +316,7 @@ impl Value for External {
         let block = Digest::from_slice(&proto.block)?;
         let digest = Digest::from_slice(&proto.digest)?;
         let uid = |uid: &u32| u16::try_from(*uid).ok().map(Uid::new);
-        // A repeated or unordered uid does not come back in the same bytes.
+        // Repeated or unordered uids re-encode differently, so `from_bytes` refuses them.
         let permits = proto.permits.iter().map(uid).collect::<Option<_>>()?;
         Some(Self { point: ExternalPoint { height: proto.height, block, digest }, permits })
     }

@@ -1,4 +1,4 @@
-//! What is told beforehand, and what is told when a sum is wrong.
+//! Tests of preflight predictions, and of the error message for a conservation failure.
 
 use super::*;
 
@@ -8,7 +8,7 @@ fn an_operation_is_told_as_the_next_cut_would_have_it() {
     let state = genesis(&subnet);
     assert_eq!(told(&state, &subnet.stake(0, 0, 5)), Preflight::Succeeds);
     assert_eq!(told(&state, &subnet.stake(0, 3, 5)), Preflight::Waits { next: 0 });
-    // The payment of the epoch comes before it.
+    // The epoch's payment is credited before the operation runs.
     let emission = subnet.manifest.hyperparameters.emission.get();
     assert_eq!(told(&state, &subnet.stake(0, 0, BALANCE + emission / 2)), Preflight::Succeeds);
     let register = subnet.register(9, Role::Miner, state.head(), 1);

@@ -1,4 +1,4 @@
-//! What others put at stake, and what their share of it is.
+//! Tests of delegated stake and of the delegators' share of payments.
 
 use super::*;
 
@@ -13,7 +13,7 @@ fn delegated_stake_counts_and_earns_for_its_owner_less_the_take() {
     let before = [balance(&state, 0), balance(&state, 2)];
     let executed = run(&state, &[]);
     let row = executed.result.row(uid).unwrap();
-    // Paid by stake alone: all of it is for validating.
+    // Without weights the payment follows stake, so all of it counts as validating.
     let shared = row.paid.get() - row.paid.get() * 11_796 / 65_535;
     let expected = shared * 3 / 33;
     assert!(row.delegated.get().abs_diff(expected) <= 1);
@@ -69,7 +69,7 @@ fn delegations_that_break_a_rule_fail_by_its_name() {
     }
 }
 
-/// One of many coldkeys without a key of their own.
+/// A made-up coldkey that has no signing key.
 fn crowd(number: u16) -> Coldkey {
     Coldkey::new([number.to_be_bytes(); 16].concat().try_into().unwrap())
 }
@@ -90,7 +90,7 @@ fn of_a_thousand_and_twenty_four_delegators_the_least_yields_to_a_larger_one() {
     let alike = subnet.delegate(1, 0, 0, UNIT);
     assert_eq!(failure(&state, &alike), Failure::Delegators { hotkey: hotkey(0) });
     let larger = [subnet.delegate(1, 0, 0, UNIT + 1)];
-    // Of equal ones the lowest key: what it had waits is balance again, what it had at stake unbonds.
+    // A tie evicts the lowest key. Its entering amount is refunded, and its stake unbonds.
     let after = done(&state, &larger);
     assert_eq!(after.account(&crowd(0)).balance, Rao::new(UNIT));
     assert_eq!(after.delegators(Uid::new(0)).len(), 1_024);
@@ -123,7 +123,7 @@ fn delegators_yield_within_what_may_leave_in_an_epoch() {
     let mut outcomes = items.map(|item| outcome(&executed, &item));
     outcomes.sort_by_key(|one| *one == refused);
     assert_eq!(outcomes, [Outcome::Applied, refused]);
-    // What others unstake has the rest of the one unit.
+    // The unstaked amount gets only the remainder of the epoch's capacity of one unit.
     assert_eq!(executed.state().supply_parts().unbonding, u128::from(UNIT));
 }
 

@@ -1,4 +1,4 @@
-//! What a hotkey does with its uid, and what is left of it.
+//! Tests of deregistration, role changes and hotkey rotation.
 
 use super::*;
 
@@ -8,7 +8,7 @@ fn who_deregisters_leaves_nothing_behind_but_unbonding_stake() {
     let rows = [0, 1].map(|n| subnet.weights(n, 1, 1, &[(2, MAX), (3, 7)]));
     let items = [subnet.delegate(2, 0, 1, 2 * UNIT), subnet.delegate(3, 0, 1, 2 * UNIT)];
     let state = close(&genesis(&subnet), &[rows.as_slice(), &items].concat());
-    // 4 of a tenth of 50 units entered. More is on its way in and out when it goes.
+    // The 4 delegated units fit the capacity of 5. More stake is in transit when uid 1 deregisters.
     let moving = [subnet.stake(1, 0, 50 * UNIT), subnet.undelegate(2, 1, 1, UNIT)];
     let state = done(&state, &moving);
     let entering = state.entering()[&(hotkey(1), coldkey(1))].get();
@@ -38,7 +38,7 @@ fn the_last_slot_is_taken_away_with_who_held_it() {
     assert_eq!(state.weights(Uid::new(0)), []);
     let back = State::from_rows(state.manifest().clone(), state.head(), &state.rows());
     assert_eq!(back.as_ref(), Ok(&state));
-    // Who left may come again at once, with nonces that no old operation has.
+    // A deregistered hotkey may register again at once. Its nonces start above all old ones.
     let register = subnet.register(3, Role::Miner, state.head(), 1);
     let state = done(&state, &[register]);
     assert_eq!(seat(&state, 3).nonce, 3 << 20);
@@ -94,7 +94,8 @@ fn a_hotkey_changes_its_role_and_its_chain() {
     let after = done(&state, &items);
     let one = seat(&after, 1);
     assert_eq!((one.role, one.permit, one.seed), (Role::Miner, false, Digest::ZERO));
-    // It keeps its stake; what was entering went back, and its rows are gone.
+    // The new miner keeps its stake. Its entering amount is refunded, and its weights and bonds are
+    // cleared.
     assert_eq!((one.stake.get(), one.nonce), (20 * UNIT, 1));
     assert!(after.entering().is_empty() && after.committee().len() == 1);
     assert!(after.weights(Uid::new(1)).is_empty() && after.bonds(Uid::new(1)).is_empty());
@@ -104,9 +105,9 @@ fn a_hotkey_changes_its_role_and_its_chain() {
         (one.role, one.seed, one.seed_epoch),
         (Role::Validator, element(1, 0), Epoch::new(3))
     );
-    // With the stake that it kept it gets a permit at the end of the next epoch.
+    // As a validator again, it earns a permit with that stake at the end of the next epoch.
     assert_eq!(done(&after, &[]).committee().len(), 2);
-    // A validator may begin a new chain.
+    // A validator may start a new task-seed chain.
     let after = done(&after, &[subnet.serve(1, 2, Role::Validator)]);
     assert_eq!(seat(&after, 1).seed_epoch, Epoch::new(4));
     assert_eq!(
@@ -137,7 +138,7 @@ fn a_rotated_hotkey_passes_everything_on() {
     assert_eq!(state.weights(uid), [(2, MAX)]);
     let former = Former { successor: Some(hotkey(30)), epoch: Epoch::new(2) };
     assert_eq!(state.former().get(&hotkey(0)), Some(&former));
-    // It may not come back before its last signatures can no longer be held against it.
+    // The old hotkey may not register until its last signatures are too old to be evidence.
     let again = |state: &State| refusal(state, &subnet.register(0, Role::Miner, state.head(), 1));
     assert_eq!(again(&state), "former_hotkey");
     assert_eq!(state.former_until(&hotkey(0)), Some(Epoch::new(7)));
@@ -223,7 +224,7 @@ fn an_offence_of_an_earlier_tenancy_is_answered_for_by_what_is_left_of_that_one(
     let state = done(&wait(genesis(&subnet), 2), &[subnet.deregister(1, 0)]);
     let back = subnet.register(1, Role::Validator, state.head(), 1);
     let state = done(&state, &[back]);
-    // Who leaves and comes back does not escape.
+    // Deregistering and registering again does not avoid slashing.
     assert_eq!(refusal(&state, &offence), "admissible");
     assert_eq!(state.answering()[&hotkey(1)], Epoch::GENESIS);
     let mut state = done(&wait(state, 3), &[subnet.stake(1, 0, UNIT)]);
@@ -233,7 +234,7 @@ fn an_offence_of_an_earlier_tenancy_is_answered_for_by_what_is_left_of_that_one(
     assert_eq!(refusal(&state, &subnet.double_vote(1, 4)), "not_slashable");
     assert_eq!(refusal(&state, &subnet.double_vote(1, 5)), "admissible");
     assert_eq!(state.answering()[&hotkey(1)], Epoch::new(5));
-    // A name that was given up answers as the one that took its place.
+    // A rotated-out hotkey is liable from the same epoch as its successor.
     let state = done(&state, &[subnet.rotate(1, 1, 1, 30)]);
     assert_eq!(refusal(&state, &subnet.double_vote(1, 5)), "admissible");
     assert_eq!(state.answering()[&hotkey(1)], Epoch::new(5));
@@ -257,7 +258,7 @@ fn operations_of_hotkeys_come_after_those_of_accounts() {
     assert_eq!(outcome(&executed, &items[1]), Outcome::Applied);
     let gone = Failure::NotRegistered { hotkey: hotkey(1) };
     assert_eq!(outcome(&executed, &items[0]), Outcome::Failed(gone));
-    // Nonces of a hotkey go in order like an account's.
+    // A hotkey's operations run in nonce order, like an account's.
     let items = [subnet.serve(1, 1, Role::Validator), subnet.serve(1, 0, Role::Validator)];
     assert_eq!(seat(&done(&state, &items), 1).nonce, 2);
     let executed = run(&state, &items[..1]);

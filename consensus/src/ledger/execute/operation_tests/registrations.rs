@@ -1,4 +1,4 @@
-//! Registrations by burn, and who yields to whom.
+//! Tests of registration by burn and of pruning.
 
 use super::*;
 
@@ -16,7 +16,7 @@ fn a_registration_by_burn_costs_the_price_and_raises_it_at_once() {
     assert_eq!((after.chain().burned.get(), executed.result.header.burned.get()), (price, price));
     assert_eq!(balance(after, 1), BALANCE - price + paid(&executed, 1));
     assert_eq!((after.uid_count(), after.chain().registrations), (5, 2));
-    // Raised twice, then halved for the next epoch; work costs what it did.
+    // The burn price was raised twice, then halved for the next epoch. The difficulty is unchanged.
     assert_eq!(after.chain().burn_price.get(), UNIT * 126 / 100 * 126 / 100 / 2);
     assert_eq!(after.chain().difficulty, 1);
     assert_eq!(seat(after, 20).coldkey, coldkey(1));
@@ -44,7 +44,7 @@ fn registrations_by_burn_that_break_a_rule_fail_by_its_name() {
     let max = Rao::new(UNIT - 1);
     let low = subnet.burn(1, 0, 20, UNIT - 1);
     assert_eq!(failure(&state, &low), Failure::Price { price: Rao::new(UNIT), max });
-    // Half a unit in the next epoch but one at most: the price halves at each end.
+    // The price halves at the end of each epoch, so it is low enough in epoch 2.
     let from = Some(Epoch::new(2));
     let failure_of = Failure::Price { price: Rao::new(UNIT), max };
     assert_eq!(told(&state, &low), Preflight::Fails { failure: failure_of, from });
@@ -57,7 +57,7 @@ fn registrations_by_burn_that_break_a_rule_fail_by_its_name() {
     let two = [subnet.burn(1, 0, 20, UNIT), subnet.burn(1, 1, 21, 2 * UNIT)];
     let executed = run(&state, &two);
     assert_eq!(outcome(&executed, &two[1]), Outcome::Failed(Failure::EpochLimit { max: 1 }));
-    // A registration by work finds the epoch taken as well.
+    // The epoch's limit also applies to a proof-of-work registration.
     let work = subnet.register(22, Role::Miner, state.head(), 1);
     let executed = run(&state, &[two[0].clone(), work.clone()]);
     assert_eq!(outcome(&executed, &work), Outcome::Failed(Failure::EpochLimit { max: 1 }));
@@ -134,10 +134,10 @@ fn newcomers_are_spared_while_enough_others_are_there() {
     };
     // Closing epoch 10: ages 10, 8 and 4.
     assert_eq!(with(5, 1), Some(1));
-    // As few non-immune ones as must stay: the immune one goes.
+    // Only `min_non_immune_uids` candidates are not immune, so the immune uid is pruned.
     assert_eq!(with(5, 2), Some(3));
     assert_eq!(with(8, 0), Some(1));
-    // Nobody is immune, so it is one of them all the same.
+    // No uid is immune, so a non-immune one is pruned despite the minimum.
     assert_eq!(with(0, 10), Some(1));
     // All are immune.
     assert_eq!(with(11, 0), None.or(with(11, 10)));
@@ -158,7 +158,8 @@ fn members_and_the_owner_are_never_replaced() {
     assert_eq!(state.prunable(), Some(Uid::new(1)));
 }
 
-/// Two validators where one may sit: allowed after genesis only.
+/// The genesis state with `max_validators` raised to 2, because a manifest may not list more
+/// validators than that.
 fn genesis_of(subnet: &Subnet) -> State {
     let mut manifest = (*subnet.manifest).clone();
     manifest.hyperparameters.max_validators = 2;

@@ -1,4 +1,4 @@
-//! Stake on its way in and out.
+//! Tests of entering, leaving and unbonding stake.
 
 use super::*;
 
@@ -53,12 +53,12 @@ fn an_amount_can_be_unstaked_once_only() {
 fn the_last_stake_of_the_last_member_never_leaves_the_queue() {
     let subnet = Subnet::new(&[30, 10], 1);
     let state = genesis(&subnet);
-    // Two coldkeys ask for all there is: the second is refused, for the first will have gone.
+    // Both members unstake everything. The second fails, because the first is already leaving.
     let items = [subnet.unstake(0, 0, 30), subnet.unstake(1, 0, 10)];
     let executed = run(&state, &items);
     let failed = items.iter().filter(|item| outcome(&executed, item) != Outcome::Applied);
     assert_eq!(failed.count(), 1);
-    // A member that queued all its stake while another was there keeps it when that one goes.
+    // A member that queued all its stake to leave keeps some once the only other member has left.
     let subnet = Subnet::new(&[30 * UNIT, 30 * UNIT], 1);
     let state = done(&genesis(&subnet), &[subnet.unstake(0, 0, 30 * UNIT)]);
     let state = done(&state, &[subnet.deregister(1, 0)]);

@@ -1,4 +1,4 @@
-//! What two statements where there may be one cost.
+//! Tests of the penalties for equivocation.
 
 use ganglion_types::Manifest;
 
@@ -30,7 +30,7 @@ fn emission(subnet: &Subnet) -> u128 {
     subnet.manifest.hyperparameters.emission.get().into()
 }
 
-/// Hotkey `from` of a uid becomes hotkey `to`.
+/// A copy of `state` in which the fixture's hotkey `from` has been rotated to hotkey `to`.
 fn rotated(state: &State, from: u16, to: u16) -> State {
     let mut state = state.clone();
     let uid = state.uids.remove(&hotkey(from)).unwrap();
@@ -56,7 +56,7 @@ fn a_double_vote_costs_a_part_of_the_stake_and_the_seat() {
         assert_eq!((after.uid_of(&hotkey(1)), after.vacancy()), (None, Some(Uid::new(1))));
         assert!(after.committee().iter().all(|member| member.hotkey != hotkey(1)));
         assert_eq!(after.former().get(&hotkey(1)).unwrap().successor, None);
-        // Evidence comes before Yuma: nothing is paid to who was there.
+        // Evidence is applied before Yuma, so the slashed validator is paid nothing.
         assert!(executed.result.row(Uid::new(1)).is_none());
     }
 }
@@ -130,13 +130,13 @@ fn only_who_has_something_to_lose_is_slashed() {
     let state = genesis(&subnet);
     assert_eq!(refusal(&state, &subnet.double_vote(3, 1)), "not_slashable");
     assert_eq!(refusal(&state, &subnet.double_vote(77, 1)), "not_slashable");
-    // Nor one that never had a seat to sign for, under whichever name.
+    // A validator that never had stake cannot be slashed either, under its old or its new hotkey.
     let newcomers = [10, 11].map(|n| subnet.register(n, Role::Validator, state.head(), 1));
     let seated = rotated(&close(&state, &newcomers), 11, 12);
     for number in [10, 11, 12] {
         assert_eq!(refusal(&seated, &subnet.double_vote(number, 2)), "not_slashable", "{number}");
     }
-    // A validator that makes itself a miner in the cut of its offence has its stake still.
+    // A validator that becomes a miner in the epoch of its offence still has slashable stake.
     let state = close(&state, &[subnet.serve(1, 0, Role::Miner)]);
     let evidence = subnet.double_vote(1, 1);
     assert_eq!(refusal(&state, &evidence), "admissible");
@@ -259,7 +259,7 @@ fn two_rows_with_one_number_cost_the_row_also_when_seen_later() {
     assert_eq!((forfeits(&executed), paid(&executed, 1)), (vec![1], 0));
     assert_eq!(stake_of(after, 1), 20 * UNIT, "it is not slashed");
     assert_eq!(refusal(after, &evidence), "nothing_to_lose");
-    // A row that was set since is not touched.
+    // Evidence does not affect a weight vector from a later epoch.
     let newer = close(&state, &[subnet.weights(1, 2, 1, &[(4, MAX)])]);
     assert_eq!(refusal(&newer, &evidence), "nothing_to_lose");
 }
@@ -275,7 +275,7 @@ fn two_commits_with_one_number_cost_the_epoch_until_it_is_past() {
     let open = close(&before, &commits[..1]);
     let reveal = subnet.reveal(1, 1, 7, &row);
 
-    // While it is open, the commit is closed, and a reveal in the same cut does nothing.
+    // Evidence closes an open commit, so a reveal in the same cut has no effect.
     let executed = run(&open, &[evidence.clone(), reveal.clone()]);
     assert_eq!(outcome(&executed, &evidence), Outcome::Applied);
     assert_eq!(outcome(&executed, &reveal), Outcome::Equivocated);
@@ -283,13 +283,13 @@ fn two_commits_with_one_number_cost_the_epoch_until_it_is_past() {
     assert!(after.weights(Uid::new(1)).is_empty() && after.commits().count() == 0);
     assert_eq!((forfeits(&executed), paid(&executed, 1)), (vec![1], 0));
 
-    // Once it was shown, the row falls.
+    // After the reveal, the evidence clears the stored weight vector.
     let shown = close(&open, std::slice::from_ref(&reveal));
     let executed = run(&shown, std::slice::from_ref(&evidence));
     assert!(executed.state().weights(Uid::new(1)).is_empty());
     assert_eq!(forfeits(&executed), [1]);
 
-    // Once another row stands, nothing.
+    // After a newer vector has replaced that one, the evidence is inadmissible.
     let later = close(&shown, &[subnet.commit(1, 3, 9, &other)]);
     let later = close(&later, &[subnet.reveal(1, 3, 9, &other)]);
     assert_eq!(refusal(&later, &evidence), "nothing_to_lose");
@@ -342,7 +342,8 @@ fn everything_behind_a_slashed_hotkey_loses_the_same_part() {
     let part = |amount: u64| amount * 3_277 / 65_535;
     let before = genesis(&subnet);
     let mut state = before.clone();
-    // 4 units are delegated, 3 of them wait to leave; 5 enter, 6 unbond under the hotkey, 7 under another.
+    // 4 units are delegated, of which 3 are leaving. 5 are entering, 6 are unbonding under the
+    // offender's hotkey, and 7 under another hotkey.
     let (offender, other, delegator) = (hotkey(1), hotkey(0), coldkey(3));
     let moved = [4, 5, 6, 7].map(|units| Rao::new(units * UNIT));
     state.slots[1].as_mut().unwrap().stake = Rao::new(24 * UNIT);
@@ -361,7 +362,7 @@ fn everything_behind_a_slashed_hotkey_loses_the_same_part() {
     assert_eq!(unbonds(50, other, delegator), 7 * UNIT);
     assert_eq!(unbonds(101, offender, delegator), 4 * UNIT - part(4 * UNIT));
     assert_eq!(unbonds(101, offender, coldkey(1)), 20 * UNIT - part(20 * UNIT));
-    // What was entering is balance again, less its part.
+    // The entering amount is refunded, minus the slashed fraction.
     let back = after.account(&delegator).balance.get() - before.account(&delegator).balance.get();
     assert!(back >= 5 * UNIT - part(5 * UNIT));
     assert!(after.leaving().is_empty() && after.entering().is_empty());

@@ -1,4 +1,4 @@
-//! Rows that are committed to in one epoch and shown in a later one.
+//! Tests of commit-reveal: weights that are committed in one epoch and revealed in a later one.
 
 use ganglion_types::{Manifest, WeightReveal};
 
@@ -38,7 +38,7 @@ fn forfeits(executed: &Executed) -> Vec<u16> {
     shares.filter(|share| share.forfeited).map(|share| share.uid.get()).collect()
 }
 
-/// Hotkey `from` of a uid becomes hotkey `to`.
+/// A copy of `state` in which the fixture's hotkey `from` has been rotated to hotkey `to`.
 fn rotated(state: &State, from: u16, to: u16) -> State {
     let mut state = state.clone();
     let uid = state.uids.remove(&hotkey(from)).unwrap();
@@ -49,14 +49,14 @@ fn rotated(state: &State, from: u16, to: u16) -> State {
     state
 }
 
-/// Miner `number`, who came with the last cut.
+/// The fixture's miner `number`, as if the last cut had registered it.
 fn newcomer(state: &State, number: u16) -> Participant {
     let (hotkey, coldkey) = (hotkey(number), coldkey(number));
     let one = Newcomer { hotkey, coldkey, role: Role::Miner, seed_tail: None };
     Participant::newcomer(&one, state.epoch())
 }
 
-/// The uid falls vacant with the last cut.
+/// Vacates `uid`, as if the last cut had ended its membership.
 fn vacate(state: &mut State, uid: u16) {
     let epoch = state.epoch();
     state.vacate(Uid::new(uid), epoch);
@@ -179,7 +179,7 @@ fn a_task_preimage_may_lie_on_either_side_of_the_one_shown_last() {
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
     let state = close(&state, &[subnet.commit(0, 2, 2, &row)]);
-    // The later commit is shown first, and its element with it.
+    // The later commit is revealed first, which also publishes its seed element.
     let state = close(&state, &[subnet.reveal(0, 2, 2, &row)]);
     assert_eq!(state.participant(Uid::new(0)).unwrap().seed_epoch, Epoch::new(2));
     let late = subnet.reveal(0, 1, 1, &row);
@@ -198,7 +198,7 @@ fn a_chain_begun_between_commit_and_reveal_leaves_open_commits_on_the_one_before
     let subnet = hidden(2);
     let row = [(2, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
-    // The tail that hotkey 7 would have; the commit of that very cut is of the chain before.
+    // Start a new chain with the tail of hotkey 7. The commit in the same cut uses the old chain.
     let seed_tail = Some(element(7, 0));
     let serve = Operation::Serve { role: Role::Validator, seed_tail };
     let serve = subnet.of_hotkey(0, 0, serve);
@@ -286,7 +286,7 @@ fn a_commit_may_be_shown_within_its_grace_and_then_expires() {
     for grace in 1..=3 {
         let subnet = hidden(grace);
         let (row, other) = ([(2, MAX)], [(3, MAX)]);
-        // A row of epoch 1 stands, and a commit of epoch 2 is never shown.
+        // The weights of epoch 1 are stored, and the commit of epoch 2 is never revealed.
         let mut state = close(&genesis(&subnet), &[0, 1].map(|n| subnet.commit(n, 1, 1, &row)));
         let items = [0, 1].map(|n| subnet.reveal(n, 1, 1, &row));
         state = close(&state, &[&items[..], &[subnet.commit(0, 2, 2, &other)]].concat());
@@ -298,11 +298,12 @@ fn a_commit_may_be_shown_within_its_grace_and_then_expires() {
             assert!(forfeits(&executed).is_empty() && paid(&executed, 0) > 0);
             state = close(&state, &[]);
         }
-        // In the last cut it may come, and so does not expire there.
+        // A reveal in the last allowed cut is executed before the commit would expire.
         let executed = run(&state, std::slice::from_ref(&reveal));
         assert_eq!(outcome(&executed, &reveal), Outcome::Applied);
         assert!(forfeits(&executed).is_empty());
-        // Without it the row falls before Yuma, and the dividend with it.
+        // Without the reveal, the weights are cleared before Yuma runs and the dividend is
+        // forfeited.
         let executed = run(&state, &[]);
         assert_eq!((forfeits(&executed), paid(&executed, 0)), (vec![0], 0));
         assert!(executed.state().weights(Uid::new(0)).is_empty());
@@ -385,14 +386,14 @@ fn a_rotated_hotkey_shows_what_it_committed_to_before() {
 /// How a uid changes hands at the end of an epoch.
 #[derive(Clone, Copy, Debug)]
 enum Change {
-    /// It falls vacant and stays so for this many epochs.
+    /// The uid stays vacant for this many epochs.
     Vacant(u64),
-    /// It is replaced at once.
+    /// The uid gets a new participant immediately.
     Replaced,
 }
 
-/// One epoch of validators 0 and 1, who commit to `row` and show what they committed to `delay`
-/// epochs ago.
+/// The items of one epoch, in which validators 0 and 1 commit to `row` and reveal their commits of
+/// `delay` epochs ago.
 fn cycle(subnet: &Subnet, state: &State, delay: u64, row: &[(u16, u16)]) -> Vec<Item> {
     let epoch = state.next_epoch().get();
     let mut items = Vec::new();
@@ -427,7 +428,8 @@ fn a_uid_that_changes_hands_anywhere_in_the_cycle_inherits_nothing() {
                     Change::Replaced => 0,
                     Change::Vacant(epochs) => epochs,
                 };
-                // The first row that can mean the newcomer is committed to one epoch after it came.
+                // The first weights that can refer to the new miner are committed one epoch after
+                // it registers.
                 let (came, first) = (at + vacant, at + vacant + 1 + delay);
                 while state.epoch().get() < first + 2 {
                     let items = cycle(&subnet, &state, delay, &row);
@@ -483,7 +485,8 @@ fn a_validator_that_goes_takes_its_rows_and_commits_along() {
             assert!(state.participant(Uid::new(1)).is_none_or(|one| !one.permit));
             let open = subnet.reveal(1, at, at, &row);
             assert_eq!(refusal(&state, &open), "not_registered");
-            // Nothing of it expires, and whoever came pays for nothing.
+            // The old commits are gone, so none expires and the uid's new participant forfeits
+            // nothing.
             for _ in 0..4 {
                 let executed = run(&state, &[]);
                 let forfeited = forfeits(&executed);
@@ -496,7 +499,8 @@ fn a_validator_that_goes_takes_its_rows_and_commits_along() {
 
 #[test]
 fn yuma_sees_the_oldest_open_commit() {
-    // Miner 4 came in epoch 2; the row that means it is of epoch 3, but the commit of epoch 1 is open.
+    // Miner 4 registers in epoch 2. The weights for it are from epoch 3, but the commit of epoch 1
+    // is still open.
     let subnet = hidden(3);
     let row = [(2, MAX), (4, MAX)];
     let state = close(&genesis(&subnet), &[subnet.commit(0, 1, 1, &row)]);
@@ -537,7 +541,8 @@ fn the_owners_uid_is_that_of_its_oldest_validator() {
     assert_eq!(state.owner_uid(), Some(Uid::new(0)));
     state.slots[0].as_mut().unwrap().registered_at = Epoch::new(1);
     assert_eq!(state.owner_uid(), Some(Uid::new(1)));
-    // Anybody may register a validator in its name, but not stake on it.
+    // Anyone may register a validator in the owner's name, but only the owner can add its own
+    // stake.
     state.slots[1].as_mut().unwrap().stake = Rao::ZERO;
     assert_eq!(state.owner_uid(), Some(Uid::new(2)));
 }
